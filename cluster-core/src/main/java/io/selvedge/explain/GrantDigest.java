@@ -64,7 +64,8 @@ public final class GrantDigest {
     }
 
     /**
-     * Returns the nodes whose {@link #expectedOn} digest may differ between the two views, because a setting, grant or Community that they should receive has changed.
+     * Returns the nodes whose {@link #expectedOn} digest may differ between the two views, because
+     * a setting, grant or Community that they should receive has changed.
      */
     public static SortedSet<Subject> affectedNodes(View before, View after) {
         var change = after.since(before);

@@ -27,10 +27,11 @@ public final class BoundedFile {
     public static byte[] read(Path file, int maxBytes) throws IOException {
         try (var in = Files.newInputStream(file)) {
             var bytes = in.readNBytes(maxBytes);
-            if (bytes.length == maxBytes && in.read() >= 0) { // Test for more data only if the limit was
-                                                              // reached. Otherwise a small file that has
-                                                              // just grown would be reported as too
-                                                              // large.
+            if (bytes.length == maxBytes
+                    && in.read() >= 0) { // Test for more data only if the limit was
+                // reached. Otherwise a small file that has
+                // just grown would be reported as too
+                // large.
 
                 throw new IOException(
                         ("%s exceeds the limit of %d bytes; check that it is the" + " correct file")

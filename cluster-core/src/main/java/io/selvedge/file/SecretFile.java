@@ -66,7 +66,9 @@ public final class SecretFile {
     }
 
     /**
-     * Removes group and other permissions from a file or directory that Selvedge created. Earlier versions created some files with such permissions, which would now prevent the node from starting.
+     * Removes group and other permissions from a file or directory that Selvedge created. Earlier
+     * versions created some files with such permissions, which would now prevent the node from
+     * starting.
      */
     public static Path makePrivate(Path path) throws IOException {
         if (!Files.isSymbolicLink(path)

@@ -62,12 +62,16 @@ public final class AkkaClusterManager implements AutoCloseable {
     private static final Duration JOIN_RETRY_INTERVAL = Duration.ofSeconds(8);
 
     /**
-     * The shortened Akka gossip interval that is used while members are joining or leaving. Entities must wait until all members have seen the membership change, which takes too long at Akka's default interval.
+     * The shortened Akka gossip interval that is used while members are joining or leaving.
+     * Entities must wait until all members have seen the membership change, which takes too long at
+     * Akka's default interval.
      */
     private static final Duration FAST_GOSSIP_INTERVAL = Duration.ofMillis(200);
 
     /**
-     * The longest time for which Akka gossip stays accelerated after a membership change. Gossip never converges while a member is unresponsive, so without this limit it would stay accelerated.
+     * The longest time for which Akka gossip stays accelerated after a membership change. Gossip
+     * never converges while a member is unresponsive, so without this limit it would stay
+     * accelerated.
      */
     private static final Duration FAST_GOSSIP_DURATION = Duration.ofSeconds(10);
 
@@ -95,7 +99,7 @@ public final class AkkaClusterManager implements AutoCloseable {
             new MailboxMonitor(
                     actor -> onThread(() -> restart("the mailbox of " + actor + " is full")));
 
-    private volatile @Nullable RunningSystem running;
+    private volatile @Nullable RunningActorSystem running;
     private volatile boolean closed;
     private @Nullable SeedNodes seeds;
     private Backoff backoff;
@@ -264,7 +268,7 @@ public final class AkkaClusterManager implements AutoCloseable {
         }
         try {
             var system = ActorSystem.create(guardian(), SYSTEM, mailboxes.setup(config));
-            var current = new RunningSystem(system, Cluster.get(system), System.nanoTime());
+            var current = new RunningActorSystem(system, Cluster.get(system), System.nanoTime());
             // Create Akka's cluster manager actor now. Akka creates it on first use, which would
             // fail if the system were terminating by then.
             var _ = current.cluster().manager();
@@ -305,7 +309,7 @@ public final class AkkaClusterManager implements AutoCloseable {
         });
     }
 
-    private void startComponent(RunningSystem current) {
+    private void startComponent(RunningActorSystem current) {
         if (!current.equals(running)) {
             return;
         }
@@ -317,7 +321,7 @@ public final class AkkaClusterManager implements AutoCloseable {
         }
     }
 
-    private void onTerminated(RunningSystem terminated) {
+    private void onTerminated(RunningActorSystem terminated) {
         if (terminated.equals(running)) {
             running = null;
             if (closed) {
@@ -352,7 +356,7 @@ public final class AkkaClusterManager implements AutoCloseable {
     }
 
     private Address address(IpAddress fabricAddress) {
-        return new Address("akka", SYSTEM, AkkaHost.of(fabricAddress), settings.port());
+        return new Address("akka", SYSTEM, AkkaAddressConverter.of(fabricAddress), settings.port());
     }
 
     private void poll() {
@@ -373,7 +377,7 @@ public final class AkkaClusterManager implements AutoCloseable {
         }
     }
 
-    private void pollAsCloudNode(RunningSystem current) {
+    private void pollAsCloudNode(RunningActorSystem current) {
         // Retry periodically, because the result of mayForm() changes over time.
         if (System.nanoTime() - lastJoinNanos > JOIN_RETRY_INTERVAL.toNanos()) {
             join();
@@ -415,7 +419,7 @@ public final class AkkaClusterManager implements AutoCloseable {
         }
     }
 
-    private boolean isSplitFromCloud(RunningSystem current) {
+    private boolean isSplitFromCloud(RunningActorSystem current) {
         return current.isMember() && !current.reachesCloudMember() && reachableNodes.cloud();
     }
 
@@ -432,7 +436,7 @@ public final class AkkaClusterManager implements AutoCloseable {
         }
     }
 
-    private void forceStopLater(RunningSystem terminating) {
+    private void forceStopLater(RunningActorSystem terminating) {
         var _ =
                 thread.schedule(
                         () -> forceStop(terminating),
@@ -445,7 +449,7 @@ public final class AkkaClusterManager implements AutoCloseable {
      * occasionally a stream never does, which would leave the port bound forever. Sending {@code
      * Done} to the remoting terminator makes the shutdown continue.
      */
-    private void forceStop(RunningSystem terminating) {
+    private void forceStop(RunningActorSystem terminating) {
         if (terminating.equals(running)) {
             LOG.warn("the Akka actor system did not terminate in time; forcing remoting to stop");
             terminating
@@ -454,7 +458,7 @@ public final class AkkaClusterManager implements AutoCloseable {
                     .actorSelection("/system/remoting-terminator")
                     .tell(Done.getInstance(), ActorRef.noSender());
             forceStopLater(terminating); // Repeat later: on a busy host, the terminator may get the
-                                         // message before it is ready for it.
+            // message before it is ready for it.
         }
     }
 }

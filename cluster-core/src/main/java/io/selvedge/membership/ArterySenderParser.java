@@ -65,7 +65,8 @@ final class ArterySenderParser {
     }
 
     /**
-     * Adds the frame's sender host, if any, to {@code hosts}. Uses Artery's own header parser, so that a crafted frame cannot show one sender to this check and another sender to Artery.
+     * Adds the frame's sender host, if any, to {@code hosts}. Uses Artery's own header parser, so
+     * that a crafted frame cannot show one sender to this check and another sender to Artery.
      */
     private static void addSender(ByteBuffer frame, List<String> hosts) throws SSLException {
         try {

@@ -92,7 +92,7 @@ public final class ArteryTls implements SSLEngineProvider {
             return Stream.ofNullable(names)
                     .flatMap(Collection::stream)
                     .filter(name -> name.getFirst().equals(IP_ADDRESS))
-                    .map(name -> AkkaHost.of(IpAddress.parse(name.get(1).toString())))
+                    .map(name -> AkkaAddressConverter.of(IpAddress.parse(name.get(1).toString())))
                     .findFirst()
                     .orElseThrow(() ->
                             new SSLException("the peer's certificate contains no fabric address"));

@@ -37,7 +37,7 @@ public final class ClusterConfig {
         return ConfigFactory.parseMap(
                 Map.of(
                         artery + "canonical.hostname",
-                        AkkaHost.of(settings.fabricAddress()),
+                        AkkaAddressConverter.of(settings.fabricAddress()),
                         artery + "canonical.port",
                         settings.port(),
                         tls + "key-store",

@@ -33,7 +33,9 @@ public record ClusterMember(String address, String status, String dataCenter, bo
     }
 
     /**
-     * Returns whether a cluster member is reachable. Akka reports a remote data center as unreachable as soon as one of its members is unreachable. A member of such a data center is still considered reachable if it answers this node's heartbeats.
+     * Returns whether a cluster member is reachable. Akka reports a remote data center as
+     * unreachable as soon as one of its members is unreachable. A member of such a data center is
+     * still considered reachable if it answers this node's heartbeats.
      */
     private static boolean isReachable(Cluster cluster, Member member) {
         var state = cluster.state();

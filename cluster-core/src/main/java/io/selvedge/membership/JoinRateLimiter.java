@@ -24,10 +24,11 @@ final class JoinRateLimiter {
     private Set<String> cloud = Set.of();
 
     /**
-     * Exempts the given cloud nodes from the limit on join requests. The authority's entities wait for these nodes to join, so a delayed join would delay the entities too.
+     * Exempts the given cloud nodes from the limit on join requests. The authority's entities wait
+     * for these nodes to join, so a delayed join would delay the entities too.
      */
     synchronized void exempt(List<IpAddress> nodes) {
-        cloud = nodes.stream().map(AkkaHost::of).collect(Collectors.toSet());
+        cloud = nodes.stream().map(AkkaAddressConverter::of).collect(Collectors.toSet());
     }
 
     synchronized boolean isCloud(String host) {

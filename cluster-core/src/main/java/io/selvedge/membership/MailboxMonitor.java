@@ -44,7 +44,7 @@ public final class MailboxMonitor extends Setup {
      * by default.
      */
     public ActorSystemSetup setup(Config settings) {
-        var type = CountedMailbox.class.getName();
+        var type = MonitoredMailbox.class.getName();
         var overrides =
                 ConfigFactory.parseMap(
                         Map.of(

@@ -33,7 +33,7 @@ final class NoExpiryTrustManager extends X509ExtendedTrustManager {
             var parameters = new PKIXBuilderParameters(anchors, null);
             parameters.setDate(chain[0].getNotAfter());
             parameters.setRevocationEnabled(false); // keys are revoked by signed records, not by
-                                                    // CRLs or OCSP
+            // CRLs or OCSP
             var trust = TrustManagerFactory.getInstance("PKIX");
             trust.init(new CertPathTrustManagerParameters(parameters));
             return (X509ExtendedTrustManager) trust.getTrustManagers()[0];

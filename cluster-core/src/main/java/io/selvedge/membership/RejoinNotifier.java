@@ -55,7 +55,7 @@ final class RejoinNotifier {
         return due;
     }
 
-    static void send(RunningSystem from, Address to) {
+    static void send(RunningActorSystem from, Address to) {
         var self = from.cluster().selfMember().uniqueAddress();
         ActorRefResolver.get(from.system())
                 .resolveActorRef(to + "/user/" + ACTOR_NAME)
@@ -63,7 +63,9 @@ final class RejoinNotifier {
     }
 
     /**
-     * Starts an actor that receives rejoin requests from cloud nodes. The listener is called on an Akka thread with the sender's unique address, which changes whenever the sender's actor system restarts.
+     * Starts an actor that receives rejoin requests from cloud nodes. The listener is called on an
+     * Akka thread with the sender's unique address, which changes whenever the sender's actor
+     * system restarts.
      */
     static void listen(ActorContext<?> guardian, Consumer<UniqueAddress> listener) {
         // Other nodes can send messages of any type, and these must not stop the actor.

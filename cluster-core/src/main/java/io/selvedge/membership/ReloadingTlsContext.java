@@ -31,7 +31,9 @@ public final class ReloadingTlsContext implements Supplier<SSLContext> {
     @Override
     public synchronized SSLContext get() {
         try {
-            var latest = Files.getLastModifiedTime(stores.keyStore()); // a renewal writes the key store last
+            var latest =
+                    Files.getLastModifiedTime(
+                            stores.keyStore()); // a renewal writes the key store last
             if (!latest.equals(lastModified)) {
                 context = TlsContexts.of(stores);
                 lastModified = latest;

@@ -41,7 +41,9 @@ public final class RemoteQueryService implements ClusterComponent {
     }
 
     /**
-     * A text query from another node. Only {@code line} is transmitted, because a reply address inside the message could be forged. The other fields come from the sender in Artery's envelope, which {@link ArteryTls} checks against the peer's certificate.
+     * A text query from another node. Only {@code line} is transmitted, because a reply address
+     * inside the message could be forged. The other fields come from the sender in Artery's
+     * envelope, which {@link ArteryTls} checks against the peer's certificate.
      */
     record Query(IpAddress requester, String line, ActorRef<String> replyTo) {}
 
@@ -68,7 +70,7 @@ public final class RemoteQueryService implements ClusterComponent {
 
     private static Query query(String line, ActorRef<String> sender) {
         var host = sender.path().address().getHost().orElseThrow();
-        return new Query(AkkaHost.parse(host), line, sender);
+        return new Query(AkkaAddressConverter.parse(host), line, sender);
     }
 
     /** Answers each query on a virtual thread, and drops the queries that exceed the limit. */

@@ -11,7 +11,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Tracks the nodes that did not answer their last query, so that further queries can fail fast. When a node's process stops, its tunnels stay up and its host rejects TCP connections immediately. Akka Artery does not report that error, so this class opens its own TCP connection to detect it. Thread-safe.
+ * Tracks the nodes that did not answer their last query, so that further queries can fail fast.
+ * When a node's process stops, its tunnels stay up and its host rejects TCP connections
+ * immediately. Akka Artery does not report that error, so this class opens its own TCP connection
+ * to detect it. Thread-safe.
  */
 final class UnresponsiveNodes {
     private static final int CONNECT_TIMEOUT_MILLIS = 1_000;

@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
 /** An IPv4 or IPv6 address prefix in CIDR notation. The host bits are always zero. */
 public record Cidr(IpAddress base, int length) implements Comparable<Cidr> {
     /**
-     * The number of low-order address bits within which the health probe address is chosen. The limit places the address near the start of a large IPv6 prefix.
+     * The number of low-order address bits within which the health probe address is chosen. The
+     * limit places the address near the start of a large IPv6 prefix.
      */
     private static final int PROBE_BITS = 16;
 
@@ -35,8 +36,9 @@ public record Cidr(IpAddress base, int length) implements Comparable<Cidr> {
         }
     }
 
-/**
+    /**
      * Parses a prefix such as {@code 10.244.1.0/24}.
+     *
      * @throws IllegalArgumentException if the text is malformed or has host bits set
      */
     public static Cidr parse(String text) {

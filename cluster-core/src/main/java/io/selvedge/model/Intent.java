@@ -200,14 +200,14 @@ public record Intent(
     }
 
     /**
-     * Returns this intent with large services split into {@link ServiceParts}, as they are
+     * Returns this intent with large services split into {@link ServiceRecordSplitter}, as they are
      * published.
      */
     public Intent withSplitServices() {
         var parts = new TreeMap<>(services);
         services.forEach((id, service) -> {
-            if (service.pods() > ServiceParts.FIRST_PART_PODS) {
-                parts.putAll(ServiceParts.split(id, service));
+            if (service.pods() > ServiceRecordSplitter.FIRST_PART_PODS) {
+                parts.putAll(ServiceRecordSplitter.split(id, service));
             }
         });
         return new Intent(fabric, nodes, communities, parts);

@@ -8,8 +8,12 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * A record in which a node lists the service pods that it actually runs, to correct outdated data from the Kubernetes API. The record overrides the API only for the pods that it lists, so an old record from an unresponsive node cannot hide newer pods.
- * @param unheard whether the node has been disconnected from the cloud for so long that Kubernetes probably considers the node down
+ * A record in which a node lists the service pods that it actually runs, to correct outdated data
+ * from the Kubernetes API. The record overrides the API only for the pods that it lists, so an old
+ * record from an unresponsive node cannot hide newer pods.
+ *
+ * @param unheard whether the node has been disconnected from the cloud for so long that Kubernetes
+ *     probably considers the node down
  */
 public record LocalPods(SortedSet<Entry> entries, boolean unheard) implements Payload {
     public static final LocalPods NONE = new LocalPods(new TreeSet<>(), false);
@@ -29,14 +33,23 @@ public record LocalPods(SortedSet<Entry> entries, boolean unheard) implements Pa
     }
 
     /**
-     * The state that a node reports for one pod address of one service. The natural order is consistent with {@code equals}.
+     * The state that a node reports for one pod address of one service. The natural order is
+     * consistent with {@code equals}.
+     *
      * @param service the service, as {@code namespace/name}
      * @param claim the reported state of the pod
-     * @param basis the version of the service record that the node had when it reported this state; data from the Kubernetes API takes precedence only once it has a newer version
-     * @param since the time at which this state was first reported, in seconds of the node's wall clock
+     * @param basis the version of the service record that the node had when it reported this state;
+     *     data from the Kubernetes API takes precedence only once it has a newer version
+     * @param since the time at which this state was first reported, in seconds of the node's wall
+     *     clock
      */
     public record Entry(
-            String service, String pod, IpAddress address, Claim claim, Version basis, long since)
+            String service,
+            String pod,
+            IpAddress address,
+            Claim claim,
+            RecordVersion basis,
+            long since)
             implements Comparable<Entry> {
         /** Orders entries by service, pod and address, ignoring the reported state. */
         public static final Comparator<Entry> BY_POD =

@@ -224,7 +224,8 @@ public sealed interface Payload
         }
 
         /**
-         * Returns whether the node is a connector or can host the authority. Such nodes send traffic and records on behalf of many other nodes, so they have higher rate limits.
+         * Returns whether the node is a connector or can host the authority. Such nodes send
+         * traffic and records on behalf of many other nodes, so they have higher rate limits.
          */
         public boolean isConnectorOrAuthority() {
             return hasAuthority() || isConnector();
@@ -317,14 +318,17 @@ public sealed interface Payload
         }
 
         /**
-         * Creates the revocation for a removed node, including the node's name and address. Removing a node deletes its grant, so an authority that has lost its state can recover these values only from the revocation.
+         * Creates the revocation for a removed node, including the node's name and address.
+         * Removing a node deletes its grant, so an authority that has lost its state can recover
+         * these values only from the revocation.
          */
         public static Revocation ofNode(RecordKey key, String name, @Nullable Holder holder) {
             return new Revocation(key, "node %s is no longer wanted".formatted(name), holder);
         }
 
         /**
-         * Returns the text form, omitting {@code holder} if it is null. Existing journals contain this text, so the format must not change.
+         * Returns the text form, omitting {@code holder} if it is null. Existing journals contain
+         * this text, so the format must not change.
          */
         @Override
         public String toString() {
@@ -378,8 +382,12 @@ public sealed interface Payload
     }
 
     /**
-     * One slice of a roster, which is an authority's signed list of its live records in a scope. If no slice lists a record that the authority published in this or an earlier publication, nodes delete that record.
-     * @param live the hashes of (type, subject) of the live records, {@value #HASH_SIZE} bytes each and at most {@value #MAX_LIVE} per slice
+     * One slice of a roster, which is an authority's signed list of its live records in a scope. If
+     * no slice lists a record that the authority published in this or an earlier publication, nodes
+     * delete that record.
+     *
+     * @param live the hashes of (type, subject) of the live records, {@value #HASH_SIZE} bytes each
+     *     and at most {@value #MAX_LIVE} per slice
      */
     record Roster(long publication, int slice, int slices, SortedSet<Bytes> live)
             implements Payload {

@@ -8,7 +8,9 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A decision or observation that a node sends to the authority to be journaled. Reports are numbered consecutively per node. A {@link Gap} replaces lost reports and covers all their sequence numbers.
+ * A decision or observation that a node sends to the authority to be journaled. Reports are
+ * numbered consecutively per node. A {@link Gap} replaces lost reports and covers all their
+ * sequence numbers.
  */
 public sealed interface Report {
     /** The priority of a report. Telemetry is dropped first when space runs out. */
@@ -30,7 +32,7 @@ public sealed interface Report {
      * Reports that the node process started. Reports that the previous process had not yet written
      * to disk are lost.
      */
-    record Started(Cause cause) implements Report {}
+    record Started(ReportCause cause) implements Report {}
 
     /**
      * Reports that changed records resulted in a new plan for the node.
@@ -38,7 +40,7 @@ public sealed interface Report {
      * @param added the number of resources and peers added to the plan
      * @param removed the number of resources and peers removed from the plan
      */
-    record PlanChanged(int added, int removed, Cause cause) implements Report {
+    record PlanChanged(int added, int removed, ReportCause cause) implements Report {
         public PlanChanged {
             if (added < 0 || removed < 0) {
                 throw new IllegalArgumentException(
@@ -48,7 +50,7 @@ public sealed interface Report {
     }
 
     /** Reports a state change of a tunnel, as observed by one of its two nodes. */
-    record Tunnel(Subject peer, Stage stage, Way way, Cause cause) implements Report {
+    record Tunnel(Subject peer, Stage stage, Way way, ReportCause cause) implements Report {
         @Override
         public Weight weight() {
             return stage == Stage.REKEYED ? Weight.TELEMETRY : Weight.DECISION;
@@ -56,9 +58,13 @@ public sealed interface Report {
     }
 
     /**
-     * Reports all planned peers of the node whose identifiers are within a range. The authority can conclude that a tunnel to any other peer in the range was removed, even if the report of the removal was lost. A long peer list is split into several independent inventories.
+     * Reports all planned peers of the node whose identifiers are within a range. The authority can
+     * conclude that a tunnel to any other peer in the range was removed, even if the report of the
+     * removal was lost. A long peer list is split into several independent inventories.
+     *
      * @param after the exclusive lower bound of the range; null if unbounded
-     * @param open whether the range has no upper bound; otherwise it ends with the last of {@code peers}
+     * @param open whether the range has no upper bound; otherwise it ends with the last of {@code
+     *     peers}
      */
     record Inventory(@Nullable Subject after, SortedSet<Subject> peers, boolean open)
             implements Report {
@@ -88,9 +94,7 @@ public sealed interface Report {
     /** The lifecycle events of a tunnel. */
     enum Stage {
         PLANNED,
-        /**
-         * The direct tunnel to the peer is healthy, so traffic needs no relay.
-         */
+        /** The direct tunnel to the peer is healthy, so traffic needs no relay. */
         ESTABLISHED,
         /** Traffic to the peer flows through the relay. */
         RELAYED,
@@ -119,9 +123,9 @@ public sealed interface Report {
      * @param from the address or subject of the sender
      * @param times the number of occurrences since the same rejection was last reported
      */
-    record RecordRefused(String from, int times, Cause cause) implements Report {
+    record RecordRefused(String from, int times, ReportCause cause) implements Report {
         public RecordRefused {
-            if (times < 1 || from.length() > Cause.TEXT_MAX) {
+            if (times < 1 || from.length() > ReportCause.TEXT_MAX) {
                 throw new IllegalArgumentException(
                         "a rejection report needs a count of at least 1 and a sender name"
                                 + " within the length limit");
@@ -138,9 +142,9 @@ public sealed interface Report {
      * Reports that something else modified the host's configuration and that the node restored it
      * to match the plan.
      */
-    record DriftHealed(String driver, int operations, Cause cause) implements Report {
+    record DriftHealed(String driver, int operations, ReportCause cause) implements Report {
         public DriftHealed {
-            if (operations < 1 || driver.length() > Cause.TEXT_MAX) {
+            if (operations < 1 || driver.length() > ReportCause.TEXT_MAX) {
                 throw new IllegalArgumentException(
                         "a drift report needs at least 1 operation and a driver name within"
                                 + " the length limit");
@@ -155,9 +159,9 @@ public sealed interface Report {
      * @param mended whether the fault has been resolved
      * @param cause the description of the fault
      */
-    record Fault(String part, boolean mended, Cause cause) implements Report {
+    record Fault(String part, boolean mended, ReportCause cause) implements Report {
         public Fault {
-            if (part.isBlank() || part.length() > Cause.TEXT_MAX) {
+            if (part.isBlank() || part.length() > ReportCause.TEXT_MAX) {
                 throw new IllegalArgumentException(
                         "a fault report needs a non-blank component name within the length limit");
             }
@@ -171,7 +175,7 @@ public sealed interface Report {
      *     or 1
      * @param since a time at or before the first missing report
      */
-    record Gap(Why why, long numbers, Hlc since) implements Report {
+    record Gap(Why why, long numbers, HybridTimestamp since) implements Report {
         public Gap {
             if (numbers < 1) {
                 throw new IllegalArgumentException("a gap must cover at least one sequence number");

@@ -40,7 +40,9 @@ public sealed interface Scope extends Comparable<Scope> {
      */
     record OfService(String name) implements Scope {
         /**
-         * The 32 scopes over which all service records are distributed. With this number, each shard is cheap to hash again after a change, and the list of shards still fits in one datagram.
+         * The 32 scopes over which all service records are distributed. With this number, each
+         * shard is cheap to hash again after a change, and the list of shards still fits in one
+         * datagram.
          */
         public static final List<OfService> SHARDS =
                 IntStream.range(0, 32).mapToObj(shard -> new OfService("#" + shard)).toList();
@@ -50,7 +52,8 @@ public sealed interface Scope extends Comparable<Scope> {
          * {@code namespace/name}.
          */
         public static int shard(String service) {
-            return Math.floorMod(ServiceParts.serviceOf(service).hashCode(), SHARDS.size());
+            return Math.floorMod(
+                    ServiceRecordSplitter.serviceOf(service).hashCode(), SHARDS.size());
         }
 
         public static OfService of(String service) {

@@ -90,7 +90,8 @@ public record ServiceSpec(
     }
 
     /**
-     * Returns the text form of the service. Existing journals contain this text, so the format must not change.
+     * Returns the text form of the service. Existing journals contain this text, so the format must
+     * not change.
      */
     @Override
     public String toString() {

@@ -12,7 +12,7 @@ import java.time.temporal.ChronoUnit;
  * @param hlc the hybrid logical clock timestamp, which is higher than that of all earlier reports
  *     from the node
  */
-public record TimestampedReport(Instant at, Hlc hlc, Report report) {
+public record TimestampedReport(Instant at, HybridTimestamp hlc, Report report) {
     public TimestampedReport {
         at = at.truncatedTo(ChronoUnit.MILLIS);
     }

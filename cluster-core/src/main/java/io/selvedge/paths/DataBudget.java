@@ -44,7 +44,7 @@ public record DataBudget(long bytes, int resetDay) {
         long added = now.bytes() - (sameCounter ? before.last().bytes() : 0);
         var since =
                 periodStart(today); // This date can be in a past period if the clock has not been
-                                    // set since boot.
+        // set since boot.
         return since.isAfter(before.since())
                 ? new Usage(since, added, now)
                 : new Usage(before.since(), before.bytes() + added, now);

@@ -38,12 +38,12 @@ public final class HealthProbeHistory {
      * @param lastReplyAt the time of the last reply, or {@link #NEVER} before the first reply
      * @param missed the number of lost probes among the last {@value #WINDOW_SIZE}
      */
-    public record ProbeSummary(Health health, long lastReplyAt, int missed) {
+    public record ProbeSummary(PathHealth health, long lastReplyAt, int missed) {
         /** The value of {@code lastReplyAt} before the first reply. */
         public static final long NEVER = -1;
 
         /** The summary for an address that has not been probed yet. */
-        public static final ProbeSummary NONE = new ProbeSummary(Health.UNKNOWN, NEVER, 0);
+        public static final ProbeSummary NONE = new ProbeSummary(PathHealth.UNKNOWN, NEVER, 0);
     }
 
     /**
@@ -78,17 +78,17 @@ public final class HealthProbeHistory {
             return new ProbeSummary(health(losses, now), lastReplyAt, losses);
         }
 
-        private Health health(int losses, long now) {
+        private PathHealth health(int losses, long now) {
             if (now - updatedAt > STALE_AFTER_MILLIS) {
-                return Health.UNKNOWN;
+                return PathHealth.UNKNOWN;
             }
             if (consecutiveLosses() >= DOWN_THRESHOLD) {
-                return Health.DOWN;
+                return PathHealth.DOWN;
             }
             if (lastReplyAt == ProbeSummary.NEVER) {
-                return Health.UNKNOWN;
+                return PathHealth.UNKNOWN;
             }
-            return losses >= DEGRADED_THRESHOLD ? Health.DEGRADED : Health.HEALTHY;
+            return losses >= DEGRADED_THRESHOLD ? PathHealth.DEGRADED : PathHealth.HEALTHY;
         }
     }
 

@@ -43,7 +43,8 @@ public record IkeSa(
     }
 
     /**
-     * Creates an IKE SA as a daemon reports it. All CHILD_SAs, including those for relayed traffic, are still in {@code children}.
+     * Creates an IKE SA as a daemon reports it. All CHILD_SAs, including those for relayed traffic,
+     * are still in {@code children}.
      */
     public IkeSa(
             long id,
@@ -71,7 +72,9 @@ public record IkeSa(
     }
 
     /**
-     * Returns the CHILD_SAs for relayed traffic. Their traffic selectors cover the whole fabric rather than only the two nodes at the ends of the tunnel.
+     * Returns the CHILD_SAs for relayed traffic. Their traffic selectors cover the whole fabric
+     * rather than only the two nodes at the ends of the tunnel.
+     *
      * @param own this node's fabric address
      */
     public List<Child> wide(@Nullable IpAddress own) {
@@ -110,7 +113,9 @@ public record IkeSa(
     }
 
     /**
-     * Returns the id of the newest CHILD_SA, or 0 if there is none. If several CHILD_SAs match a packet, the one with the highest id encrypts it. After a slow negotiation, that CHILD_SA can belong to an older IKE SA.
+     * Returns the id of the newest CHILD_SA, or 0 if there is none. If several CHILD_SAs match a
+     * packet, the one with the highest id encrypts it. After a slow negotiation, that CHILD_SA can
+     * belong to an older IKE SA.
      */
     public long newestChildId() {
         return children.stream().mapToLong(Child::id).max().orElse(0);

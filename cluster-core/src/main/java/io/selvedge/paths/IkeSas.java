@@ -76,7 +76,8 @@ public final class IkeSas {
     }
 
     /**
-     * Returns whether the IKE SA has the planned CHILD_SA for relayed (transit) traffic. If the connection plans no such CHILD_SA, returns whether the IKE SA has none either.
+     * Returns whether the IKE SA has the planned CHILD_SA for relayed (transit) traffic. If the
+     * connection plans no such CHILD_SA, returns whether the IKE SA has none either.
      */
     public static boolean hasTransit(IkeSa sa, Connection connection) {
         var planned = connection.transit();
@@ -87,7 +88,9 @@ public final class IkeSas {
     }
 
     /**
-     * Returns whether the IKE SA's traffic selectors match the planned connection, either completely or narrowed to the only IP family that the peer supports. Returns false if they were narrowed further because the peer has a different plan.
+     * Returns whether the IKE SA's traffic selectors match the planned connection, either
+     * completely or narrowed to the only IP family that the peer supports. Returns false if they
+     * were narrowed further because the peer has a different plan.
      */
     public static boolean isAccepted(IkeSa sa, Connection connection) {
         return sa.children().stream()

@@ -6,21 +6,17 @@ import io.selvedge.plan.IpsecResource.Connection;
 import io.selvedge.plan.PeerPlan.Daemon;
 import java.util.Objects;
 
-/** An operation on an IKE daemon that {@code PathLogic} requests, together with its cause. */
+/** An operation on an IKE daemon that {@code PathSelector} requests, together with its cause. */
 public sealed interface PathAction {
     /** Returns the IKE daemon that must perform the action. */
     Daemon daemon();
 
-    /**
-     * Returns the name of the IKE connection that the action applies to.
-     */
+    /** Returns the name of the IKE connection that the action applies to. */
     String connectionName();
 
     String cause();
 
-    /**
-     * Returns the name of the peer whose tunnel the action applies to.
-     */
+    /** Returns the name of the peer whose tunnel the action applies to. */
     default String peer() {
         return Objects.requireNonNullElse(IkeSas.peerOf(connectionName()), connectionName());
     }
@@ -33,9 +29,7 @@ public sealed interface PathAction {
         }
     }
 
-    /**
-     * Adds a CHILD_SA for relayed (transit) traffic to the connection's established IKE SA.
-     */
+    /** Adds a CHILD_SA for relayed (transit) traffic to the connection's established IKE SA. */
     record Widen(Daemon daemon, Connection connection, String cause) implements PathAction {
         @Override
         public String connectionName() {

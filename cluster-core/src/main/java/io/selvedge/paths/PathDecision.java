@@ -6,7 +6,7 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Subject;
 import io.selvedge.plan.IpResource;
-import io.selvedge.plan.Planned;
+import io.selvedge.plan.PlannedResource;
 import java.util.Collections;
 import java.util.List;
 import java.util.Set;
@@ -15,8 +15,8 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * The result of one {@code PathLogic} step. The caller applies the routes first and then performs
- * the actions.
+ * The result of one {@code PathSelector} step. The caller applies the routes first and then
+ * performs the actions.
  *
  * @param routes all path routes that should be installed, by key
  * @param abandoned the reason why each direct path was abandoned in this step, by peer name
@@ -37,7 +37,7 @@ import java.util.TreeSet;
  * @param settled whether no decision is waiting for a timer
  */
 public record PathDecision(
-        SortedMap<String, Planned<IpResource>> routes,
+        SortedMap<String, PlannedResource<IpResource>> routes,
         SortedMap<String, String> abandoned,
         List<PathAction> actions,
         SortedSet<IkeEndpoint> ikeProbeTargets,

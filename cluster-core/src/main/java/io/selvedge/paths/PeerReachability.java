@@ -15,9 +15,12 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The peers that a node can currently reach, and the addresses from which they connect. Gossip uses these values to select neighbours and to publish observed addresses.
+ * The peers that a node can currently reach, and the addresses from which they connect. Gossip uses
+ * these values to select neighbours and to publish observed addresses.
+ *
  * @param peers the peers that are currently reachable
- * @param observedEndpoints on a connector, the source address and port from which each peer connects
+ * @param observedEndpoints on a connector, the source address and port from which each peer
+ *     connects
  */
 public record PeerReachability(
         SortedSet<Subject> peers, SortedMap<Subject, ObservedEndpoint> observedEndpoints) {

@@ -62,7 +62,10 @@ public record PeerSas(List<IkeSa> planned, List<IkeSa> unplanned) {
     }
 
     /**
-     * Returns the routes with the tunnel device of the IKE daemon that has the newest SA to the peer, preferring SAs for relayed traffic. On a connector, that daemon may be a worker. If no SA covers relayed traffic, routes to the peer's pods stay on the main daemon's device, because only the main daemon can forward to another connector.
+     * Returns the routes with the tunnel device of the IKE daemon that has the newest SA to the
+     * peer, preferring SAs for relayed traffic. On a connector, that daemon may be a worker. If no
+     * SA covers relayed traffic, routes to the peer's pods stay on the main daemon's device,
+     * because only the main daemon can forward to another connector.
      */
     public List<PathRoute> routeToDaemon(
             List<PathRoute> routes, IpAddress peer, @Nullable IpAddress self) {
@@ -102,7 +105,9 @@ public record PeerSas(List<IkeSa> planned, List<IkeSa> unplanned) {
     }
 
     /**
-     * Returns whether both ends of the tunnel have switched to the planned connection. This is the case if outgoing packets use it, and it has either received packets or is the only connection to the peer.
+     * Returns whether both ends of the tunnel have switched to the planned connection. This is the
+     * case if outgoing packets use it, and it has either received packets or is the only connection
+     * to the peer.
      */
     public boolean isPlannedInUse() {
         return planned.stream().anyMatch(each -> each.id() == activeSaId())

@@ -32,7 +32,7 @@ final class AllowRules {
     private final boolean isConnector;
     private final boolean relaysCommunities;
     private final SortedSet<Subject> touched;
-    private final SortedMap<String, Planned<FilterResource>> filter;
+    private final SortedMap<String, PlannedResource<FilterResource>> filter;
     private final Map<Subject, @Nullable Party> parties = new HashMap<>();
 
     /**
@@ -46,7 +46,7 @@ final class AllowRules {
             View view,
             boolean isConnector,
             SortedSet<Subject> touched,
-            SortedMap<String, Planned<FilterResource>> filter) {
+            SortedMap<String, PlannedResource<FilterResource>> filter) {
         this.self = self;
         this.view = view;
         this.isConnector = isConnector;
@@ -56,9 +56,7 @@ final class AllowRules {
         this.filter = filter;
     }
 
-    /**
-     * One of the two nodes between whose pods traffic is allowed, with its grant and pod CIDRs.
-     */
+    /** One of the two nodes between whose pods traffic is allowed, with its grant and pod CIDRs. */
     private record Party(
             Subject node, Trusted<NodeGrant> grant, List<Prefix> pods, boolean touched) {}
 
@@ -86,13 +84,14 @@ final class AllowRules {
             var party = party(other);
             if (party != null && needsUpdate(cloud, party)) {
                 var records = List.of(cloud.grant().record(), party.grant().record());
-                allowPair(cloud, party, new Reason(CloudPlanner.RULE, records));
+                allowPair(cloud, party, new PlanReason(CloudPlanner.RULE, records));
             }
         }
     }
 
     /**
-     * Returns the names of the Communities whose allow rules may need to be recomputed, because one of their members has changed.
+     * Returns the names of the Communities whose allow rules may need to be recomputed, because one
+     * of their members has changed.
      */
     private SortedSet<String> communities() {
         var names = new TreeSet<String>();
@@ -114,7 +113,7 @@ final class AllowRules {
         if (community == null || (!isConnector && !view.isMember(self, name))) {
             return;
         }
-        var reason = new Reason("community " + name, List.of(community.record()));
+        var reason = new PlanReason("community " + name, List.of(community.record()));
         boolean allMembers = relaysCommunities || touched.contains(self);
         var here = members(name, relaysCommunities ? touched : Set.of(self));
         var there = members(name, allMembers ? community.payload().members() : touched);
@@ -144,7 +143,7 @@ final class AllowRules {
         return (a.touched() || b.touched()) && !a.node().equals(b.node());
     }
 
-    private void allowPair(Party a, Party b, Reason reason) {
+    private void allowPair(Party a, Party b, PlanReason reason) {
         if (a.grant().payload().isIsolatedFrom(b.grant().payload())) {
             return;
         }
@@ -158,10 +157,10 @@ final class AllowRules {
         }
     }
 
-    private void put(Prefix from, Prefix to, Reason reason) {
+    private void put(Prefix from, Prefix to, PlanReason reason) {
         filter.putIfAbsent(
                 Pair.key(from.text(), to.text()),
-                new Planned<>(new Pair(from.cidr(), to.cidr()), reason));
+                new PlannedResource<>(new Pair(from.cidr(), to.cidr()), reason));
     }
 
     private @Nullable Party party(Subject node) {

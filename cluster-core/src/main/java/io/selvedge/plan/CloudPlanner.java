@@ -18,7 +18,9 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
- * Adds to a plan the routes, filter rules and NAT that connect edges with all nodes in the cloud. On a node whose pods use another CNI plugin, only traffic to edge prefixes is blocked by default. Traffic within the cloud therefore still works if Selvedge's records are missing.
+ * Adds to a plan the routes, filter rules and NAT that connect edges with all nodes in the cloud.
+ * On a node whose pods use another CNI plugin, only traffic to edge prefixes is blocked by default.
+ * Traffic within the cloud therefore still works if Selvedge's records are missing.
  */
 final class CloudPlanner {
 
@@ -29,9 +31,9 @@ final class CloudPlanner {
     private final NodeGrant own;
     private final CloudNetwork cloud;
     private final HostConfig config;
-    private final Reason reason;
-    private final SortedMap<String, Planned<IpResource>> ip;
-    private final SortedMap<String, Planned<FilterResource>> filter;
+    private final PlanReason reason;
+    private final SortedMap<String, PlannedResource<IpResource>> ip;
+    private final SortedMap<String, PlannedResource<FilterResource>> filter;
 
     CloudPlanner(
             Plan plan,
@@ -44,7 +46,7 @@ final class CloudPlanner {
         this.own = own;
         this.cloud = settings.payload().cloud();
         this.config = config;
-        this.reason = new Reason(RULE, List.of(settings.record()));
+        this.reason = new PlanReason(RULE, List.of(settings.record()));
         this.ip = new TreeMap<>(plan.ip());
         this.filter = new TreeMap<>(plan.filter());
     }
@@ -104,7 +106,7 @@ final class CloudPlanner {
 
     private void failClosed(Trusted<NodeGrant> edge) {
         var closed =
-                new Reason(
+                new PlanReason(
                         "fail closed: edges are reachable only through a connector",
                         List.of(edge.record()));
         for (var cidr : config.supported(edge.payload().podCidrs())) {
@@ -164,8 +166,8 @@ final class CloudPlanner {
         return hosts;
     }
 
-    private static <R extends Resource> void put(
-            SortedMap<String, Planned<R>> all, R resource, Reason reason) {
-        all.putIfAbsent(resource.key(), new Planned<>(resource, reason));
+    private static <R extends HostResource> void put(
+            SortedMap<String, PlannedResource<R>> all, R resource, PlanReason reason) {
+        all.putIfAbsent(resource.key(), new PlannedResource<>(resource, reason));
     }
 }

@@ -15,7 +15,7 @@ import java.util.stream.Collectors;
  * @param mtu the MTU of pod interfaces, in bytes
  */
 public record Conflist(String name, String bridge, int mtu, SortedSet<Cidr> podCidrs)
-        implements Resource {
+        implements HostResource {
     public Conflist {
         podCidrs = Collections.unmodifiableSortedSet(new TreeSet<>(podCidrs));
     }

@@ -18,10 +18,15 @@ import org.jspecify.annotations.Nullable;
  * @param initiator the only end that initiates IKE
  * @param addresses the underlay addresses of the responder, in order of preference
  */
-record DirectPath(Via via, Subject initiator, List<IpAddress> addresses, int port, Reason reason) {
+record DirectPath(
+        Via via, Subject initiator, List<IpAddress> addresses, int port, PlanReason reason) {
 
     /**
-     * Returns a path through two NATs that uses UDP hole punching. Returns null unless the nodes are in different sites, both know their NAT mappings, and at least one mapping is endpoint-independent. The node whose external port is less predictable initiates, because the initiator must know the responder's port, whereas the responder's NAT may accept any source port.
+     * Returns a path through two NATs that uses UDP hole punching. Returns null unless the nodes
+     * are in different sites, both know their NAT mappings, and at least one mapping is
+     * endpoint-independent. The node whose external port is less predictable initiates, because the
+     * initiator must know the responder's port, whereas the responder's NAT may accept any source
+     * port.
      */
     static @Nullable DirectPath withHolePunching(TunnelEnd a, TunnelEnd b) {
         var mappingA = a.mapping();
@@ -50,7 +55,7 @@ record DirectPath(Via via, Subject initiator, List<IpAddress> addresses, int por
                 (aInitiates ? a : b).node(),
                 List.of(at.address()),
                 at.port(),
-                new Reason(rule, records));
+                new PlanReason(rule, records));
     }
 
     private static int portUnpredictability(NatMapping mapping) {
@@ -78,7 +83,8 @@ record DirectPath(Via via, Subject initiator, List<IpAddress> addresses, int por
     }
 
     /**
-     * Returns the text "NAME is behind NAT". It uses the node's name instead of "this node", because both ends of a tunnel must produce the same text.
+     * Returns the text "NAME is behind NAT". It uses the node's name instead of "this node",
+     * because both ends of a tunnel must produce the same text.
      */
     private static String behindNat(TunnelEnd end) {
         return end.payload().name() + " is behind NAT";
@@ -90,7 +96,7 @@ record DirectPath(Via via, Subject initiator, List<IpAddress> addresses, int por
             return null;
         }
         var reason =
-                new Reason(
+                new PlanReason(
                         "both are on the LAN of site " + high.payload().site(),
                         List.of(high.grant().record(), endpoint.record()));
         return new DirectPath(
@@ -114,7 +120,7 @@ record DirectPath(Via via, Subject initiator, List<IpAddress> addresses, int por
                     initiator.node(),
                     addresses,
                     port == 0 ? IpsecResource.Connection.IKE_PORT : port,
-                    new Reason(rule, records));
+                    new PlanReason(rule, records));
         }
     }
 

@@ -10,7 +10,7 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /** A resource that Selvedge manages in its own nftables table. */
-public sealed interface FilterResource extends Resource {
+public sealed interface FilterResource extends HostResource {
 
     /**
      * The fixed chains and rules of the nftables table. They change only with the software version,
@@ -147,7 +147,9 @@ public sealed interface FilterResource extends Resource {
     }
 
     /**
-     * A prefix of the host's own network that overlaps the fabric's ranges but contains no allocated pod or fabric addresses. Both the host and its pods may exchange traffic with the prefix outside the tunnels.
+     * A prefix of the host's own network that overlaps the fabric's ranges but contains no
+     * allocated pod or fabric addresses. Both the host and its pods may exchange traffic with the
+     * prefix outside the tunnels.
      */
     record Lan(Cidr cidr) implements FilterResource {
         @Override

@@ -117,7 +117,9 @@ public record HostConfig(
     public static final int PATH_PRIORITY = 210;
 
     /**
-     * The priority of the routing rules that bypass the routes installed by the IKE daemon for connector tunnels. The kernel evaluates these rules after the rule for {@link #PATH_TABLE} and before the daemon's own rule.
+     * The priority of the routing rules that bypass the routes installed by the IKE daemon for
+     * connector tunnels. The kernel evaluates these rules after the rule for {@link #PATH_TABLE}
+     * and before the daemon's own rule.
      */
     public static final int DAEMON_BYPASS_PRIORITY = 215;
 
@@ -131,12 +133,15 @@ public record HostConfig(
     static final int UNDERLAY_PRIORITY = PATH_PRIORITY - 1;
 
     /**
-     * The priority of the routing rules that send fabric traffic to the main table if no tunnel route matched. They come directly after the IKE daemon's rule, so that a later rule of another program cannot capture this traffic.
+     * The priority of the routing rules that send fabric traffic to the main table if no tunnel
+     * route matched. They come directly after the IKE daemon's rule, so that a later rule of
+     * another program cannot capture this traffic.
      */
     public static final int LAST_PRIORITY = 221;
 
     /**
-     * The sysctls that every node needs in order to forward pod traffic: IPv4 forwarding on, reverse path filtering and ICMP redirects off.
+     * The sysctls that every node needs in order to forward pod traffic: IPv4 forwarding on,
+     * reverse path filtering and ICMP redirects off.
      */
     static final List<IpResource.Sysctl> SYSCTLS =
             List.of(

@@ -12,12 +12,18 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * The address translation that lets edge pods reach cloud hosts, and cloud pods reach edge hosts, at their Kubernetes node addresses. A node address cannot be routed into a tunnel, because it may be the tunnel's own endpoint. Packets are therefore sent to the gateway address of the node's pod CIDR instead.
+ * The address translation that lets edge pods reach cloud hosts, and cloud pods reach edge hosts,
+ * at their Kubernetes node addresses. A node address cannot be routed into a tunnel, because it may
+ * be the tunnel's own endpoint. Packets are therefore sent to the gateway address of the node's pod
+ * CIDR instead.
+ *
  * @param pods the pod prefixes whose packets to {@code remoteGateways} are translated
- * @param remotePods the cloud's pod prefixes on an edge, or the edges' pod prefixes on a node in the cloud
+ * @param remotePods the cloud's pod prefixes on an edge, or the edges' pod prefixes on a node in
+ *     the cloud
  * @param remoteGateways the gateway address for each node address of a remote host
  * @param localGateways the gateway address for each node address of the local node
- * @param senders the source addresses for packets to {@code remotePods} that do not come from a pod, such as NodePort traffic
+ * @param senders the source addresses for packets to {@code remotePods} that do not come from a
+ *     pod, such as NodePort traffic
  */
 public record HostNat(
         SortedSet<Cidr> pods,

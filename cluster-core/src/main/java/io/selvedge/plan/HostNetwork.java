@@ -65,12 +65,12 @@ public record HostNetwork(SortedSet<Cidr> prefixes, SortedMap<Cidr, Router> rout
                                 .ifPresent(connector -> {
                                     var route = new IpResource.EdgeRoute(to, hops.get(connector));
                                     var reason =
-                                            new Reason(
+                                            new PlanReason(
                                                     "follows the cloud's route to the connector address "
                                                             + connector,
                                                     List.of());
                                     ip.remove(new IpResource.EdgeRoute(to, null).key());
-                                    ip.put(route.key(), new Planned<>(route, reason));
+                                    ip.put(route.key(), new PlannedResource<>(route, reason));
                                 }));
 
         return plan.with(ip, plan.filter(), cloud);
@@ -129,17 +129,17 @@ public record HostNetwork(SortedSet<Cidr> prefixes, SortedMap<Cidr, Router> rout
             }
         }
         overlaps.forEach((prefix, other) -> {
-            var reason = new Reason("the host's own network overlaps " + other, List.of());
+            var reason = new PlanReason("the host's own network overlaps " + other, List.of());
             senders.forEach(device -> {
                 var rule =
                         new IpResource.UnderlayRule(prefix, device, HostConfig.UNDERLAY_PRIORITY);
-                ip.put(rule.key(), new Planned<>(rule, reason));
+                ip.put(rule.key(), new PlannedResource<>(rule, reason));
             });
             var host = new FilterResource.Underlay(prefix);
-            filter.put(host.key(), new Planned<>(host, reason));
+            filter.put(host.key(), new PlannedResource<>(host, reason));
             if (isUnusedByFabric(prefix, view)) {
                 var lan = new FilterResource.Lan(prefix);
-                filter.put(lan.key(), new Planned<>(lan, reason));
+                filter.put(lan.key(), new PlannedResource<>(lan, reason));
             }
         });
         return plan.with(ip, filter, plan.cloud());

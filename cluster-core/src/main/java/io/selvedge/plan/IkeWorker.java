@@ -17,7 +17,9 @@ import java.util.stream.IntStream;
  */
 public record IkeWorker(int number) {
     /**
-     * The number of IKE worker daemons on a connector. Each node derives its worker from this number, so it is not configurable: a node that missed a change would connect to a worker that has no configuration for the node.
+     * The number of IKE worker daemons on a connector. Each node derives its worker from this
+     * number, so it is not configurable: a node that missed a change would connect to a worker that
+     * has no configuration for the node.
      */
     public static final int COUNT = 8;
 
@@ -73,8 +75,8 @@ public record IkeWorker(int number) {
      * Returns the resources from {@link Plan#relay} that this worker loads, or an empty map if the
      * plan does not use workers.
      */
-    public SortedMap<String, Planned<IpsecResource>> resources(Plan plan) {
-        var resources = new TreeMap<String, Planned<IpsecResource>>();
+    public SortedMap<String, PlannedResource<IpsecResource>> resources(Plan plan) {
+        var resources = new TreeMap<String, PlannedResource<IpsecResource>>();
         if (areEnabled(plan)) {
             resources.putAll(plan.relay());
             for (var peer : plan.peers().values()) {

@@ -31,7 +31,7 @@ final class IncrementalPeerPlanner {
     private final HostConfig config;
     private final Map<Subject, CachedPeer> cache = new HashMap<>();
     private SortedMap<Subject, PeerPlan> plans = new TreeMap<>();
-    private final Map<Daemon, SortedMap<String, Planned<IpsecResource>>> resources =
+    private final Map<Daemon, SortedMap<String, PlannedResource<IpsecResource>>> resources =
             new EnumMap<>(Daemon.class);
     private @Nullable Trusted<NodeGrant> own;
     private @Nullable Trusted<FabricSettings> settings;
@@ -46,13 +46,13 @@ final class IncrementalPeerPlanner {
             Peering peering, TunnelEnd here, TunnelEnd there, Trusted<FabricSettings> settings) {}
 
     /** A planned IKE connection with its resource key. */
-    private record KeyedConnection(String key, Planned<IpsecResource> connection) {
+    private record KeyedConnection(String key, PlannedResource<IpsecResource> connection) {
         static @Nullable KeyedConnection of(PeerPlan plan) {
             var connection = plan.connection();
             return connection == null
                     ? null
                     : new KeyedConnection(
-                            connection.key(), new Planned<>(connection, plan.reason()));
+                            connection.key(), new PlannedResource<>(connection, plan.reason()));
         }
     }
 
@@ -63,7 +63,8 @@ final class IncrementalPeerPlanner {
         }
 
         /**
-         * Returns a copy with new inputs and the same plan, for use when the inputs changed but the resulting plan did not.
+         * Returns a copy with new inputs and the same plan, for use when the inputs changed but the
+         * resulting plan did not.
          */
         CachedPeer withInputs(Inputs other) {
             return new CachedPeer(other, plan, keyed);
@@ -74,7 +75,7 @@ final class IncrementalPeerPlanner {
         return plans;
     }
 
-    SortedMap<String, Planned<IpsecResource>> resources(Daemon daemon) {
+    SortedMap<String, PlannedResource<IpsecResource>> resources(Daemon daemon) {
         return resources.getOrDefault(daemon, new TreeMap<>());
     }
 
@@ -177,13 +178,13 @@ final class IncrementalPeerPlanner {
         }
     }
 
-    private static SortedMap<String, Planned<IpsecResource>> withKey(
-            SortedMap<String, Planned<IpsecResource>> resources, Trusted<NodeGrant> own) {
+    private static SortedMap<String, PlannedResource<IpsecResource>> withKey(
+            SortedMap<String, PlannedResource<IpsecResource>> resources, Trusted<NodeGrant> own) {
         var key = new OwnKey(own.payload().ikeKey());
-        var reason = new Reason("authenticates this node in IKE", List.of(own.record()));
+        var reason = new PlanReason("authenticates this node in IKE", List.of(own.record()));
         var next = new TreeMap<>(resources);
         next.values().removeIf(planned -> planned.resource() instanceof OwnKey);
-        next.put(key.key(), new Planned<>(key, reason));
+        next.put(key.key(), new PlannedResource<>(key, reason));
         return next;
     }
 
@@ -191,7 +192,7 @@ final class IncrementalPeerPlanner {
      * Returns a daemon's resources with the old connections replaced by the new ones. Resource keys
      * never collide, because they contain a hash of the peer's IKE key.
      */
-    private SortedMap<String, Planned<IpsecResource>> replaceConnections(
+    private SortedMap<String, PlannedResource<IpsecResource>> replaceConnections(
             Daemon daemon,
             Collection<@Nullable CachedPeer> before,
             Collection<@Nullable CachedPeer> after) {

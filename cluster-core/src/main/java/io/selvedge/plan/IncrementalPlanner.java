@@ -29,12 +29,12 @@ public final class IncrementalPlanner {
     private final HostConfig config;
     private final ViewDiff viewDiff = new ViewDiff();
     private final IncrementalPeerPlanner peers;
-    private final PairFilterPlanner pairs;
+    private final PacketFilterPlanner pairs;
     private final Map<Subject, IpAddress> authorities = new HashMap<>();
     private SortedSet<IpAddress> rateLimitExempt = new TreeSet<>();
     private @Nullable Trusted<FabricSettings> settings;
     private @Nullable Trusted<NodeGrant> own;
-    private @Nullable NodeBaseline baseline;
+    private @Nullable BaseNodePlan baseline;
     private @Nullable Parts parts;
     private @Nullable Plan plan;
 
@@ -45,7 +45,7 @@ public final class IncrementalPlanner {
         this.self = self;
         this.config = config;
         this.peers = new IncrementalPeerPlanner(self, config);
-        this.pairs = new PairFilterPlanner(self);
+        this.pairs = new PacketFilterPlanner(self);
     }
 
     /**
@@ -80,7 +80,7 @@ public final class IncrementalPlanner {
         var own = supportedGrant(view.grant(self));
         if (own == null || !config.supports(own.payload().fabricAddress().asCidr())) {
             reset();
-            return failClosedPlan(NodeBaseline.of(settings, null, new TreeSet<>(), config));
+            return failClosedPlan(BaseNodePlan.of(settings, null, new TreeSet<>(), config));
         }
         var changes = viewDiff.update(view);
         var baseline = updateBaseline(settings, own, rateLimitExempt(own.payload(), changes));
@@ -171,7 +171,7 @@ public final class IncrementalPlanner {
         return all;
     }
 
-    private NodeBaseline updateBaseline(
+    private BaseNodePlan updateBaseline(
             Trusted<FabricSettings> settings,
             Trusted<NodeGrant> own,
             SortedSet<IpAddress> rateLimitExempt) {
@@ -180,7 +180,7 @@ public final class IncrementalPlanner {
                 || !settings.equals(this.settings)
                 || !own.equals(this.own)
                 || !rateLimitExempt.equals(this.rateLimitExempt)) {
-            current = NodeBaseline.of(settings, own, rateLimitExempt, config);
+            current = BaseNodePlan.of(settings, own, rateLimitExempt, config);
         }
         this.settings = settings;
         this.own = own;
@@ -189,7 +189,7 @@ public final class IncrementalPlanner {
         return current;
     }
 
-    private Plan assemble(Trusted<NodeGrant> own, NodeBaseline baseline) {
+    private Plan assemble(Trusted<NodeGrant> own, BaseNodePlan baseline) {
         var next =
                 new Parts(
                         baseline,
@@ -206,10 +206,10 @@ public final class IncrementalPlanner {
 
     /** The immutable parts from which a plan is assembled. */
     private record Parts(
-            NodeBaseline baseline,
-            SortedMap<String, Planned<FilterResource>> filter,
-            SortedMap<String, Planned<IpsecResource>> relay,
-            SortedMap<String, Planned<IpsecResource>> direct,
+            BaseNodePlan baseline,
+            SortedMap<String, PlannedResource<FilterResource>> filter,
+            SortedMap<String, PlannedResource<IpsecResource>> relay,
+            SortedMap<String, PlannedResource<IpsecResource>> direct,
             SortedMap<Subject, PeerPlan> peers) {
         @SuppressWarnings("ReferenceEquality") // A map is replaced whenever it changes.
         boolean isSame(Parts other) {
@@ -234,7 +234,7 @@ public final class IncrementalPlanner {
         }
     }
 
-    private Plan failClosedPlan(NodeBaseline baseline) {
+    private Plan failClosedPlan(BaseNodePlan baseline) {
         return new Plan(
                 self,
                 null,

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * A resource that Selvedge manages in the kernel's IP stack, such as a device, address, route,
  * routing rule or sysctl. Tunnels and the packet filter have their own resource types.
  */
-public sealed interface IpResource extends Resource {
+public sealed interface IpResource extends HostResource {
     /** A policy routing rule. The kernel evaluates rules in ascending order of priority. */
     sealed interface Rule extends IpResource {
         int priority();
@@ -268,7 +268,10 @@ public sealed interface IpResource extends Resource {
     }
 
     /**
-     * Enables packet forwarding on a network device, even if replies arrive on a different device. For a device that Selvedge manages, this resource also requires that the device is up and has its MTU, routes and bridge ports. A device that does not exist yet is left alone, because it will inherit the default sysctls when it is created.
+     * Enables packet forwarding on a network device, even if replies arrive on a different device.
+     * For a device that Selvedge manages, this resource also requires that the device is up and has
+     * its MTU, routes and bridge ports. A device that does not exist yet is left alone, because it
+     * will inherit the default sysctls when it is created.
      */
     record Forwarder(String device) implements IpResource {
         @Override

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * A key or connection that Selvedge loads into an IKE daemon. Security associations are runtime
  * state and are not planned resources.
  */
-public sealed interface IpsecResource extends Resource {
+public sealed interface IpsecResource extends HostResource {
 
     /** The node's private IKE key, identified by its public key. */
     record OwnKey(IkeKey publicKey) implements IpsecResource {
@@ -114,7 +114,8 @@ public sealed interface IpsecResource extends Resource {
         public static final int NAT_PORT = 4500;
 
         /**
-         * Returns a copy with a second CHILD_SA for relayed (transit) traffic, or this connection if the argument is null. This connection must not have such a CHILD_SA yet.
+         * Returns a copy with a second CHILD_SA for relayed (transit) traffic, or this connection
+         * if the argument is null. This connection must not have such a CHILD_SA yet.
          */
         public Connection withTransit(@Nullable Selectors second) {
             if (second == null) {
@@ -194,9 +195,7 @@ public sealed interface IpsecResource extends Resource {
             return "net-" + digest(localSelectors, remoteSelectors);
         }
 
-        /**
-         * Returns the name of the CHILD_SA for relayed (transit) traffic.
-         */
+        /** Returns the name of the CHILD_SA for relayed (transit) traffic. */
         public String transitChild() {
             return "transit-" + digest(name);
         }

@@ -28,7 +28,7 @@ public record PeerPlan(
         Via via,
         @Nullable Connection connection,
         List<IpResource.PathRoute> routes,
-        Reason reason,
+        PlanReason reason,
         AlternatePaths alternates) {
     public PeerPlan {
         pods = List.copyOf(pods);
@@ -70,7 +70,7 @@ public record PeerPlan(
                 via,
                 newConnection,
                 routes,
-                new Reason(reason.rule() + "; " + why, reason.records()),
+                new PlanReason(reason.rule() + "; " + why, reason.records()),
                 newAlternates);
     }
 
@@ -99,7 +99,8 @@ public record PeerPlan(
          */
         COMMUNITY,
         /**
-         * The tunnel is used only for control traffic such as gossip, so that sites without a common Community can still exchange records.
+         * The tunnel is used only for control traffic such as gossip, so that sites without a
+         * common Community can still exchange records.
          */
         BACKBONE;
 

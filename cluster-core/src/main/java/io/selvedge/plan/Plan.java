@@ -23,11 +23,11 @@ import org.jspecify.annotations.Nullable;
 public record Plan(
         Subject self,
         @Nullable IpAddress ownAddress,
-        SortedMap<String, Planned<IpResource>> ip,
-        SortedMap<String, Planned<FilterResource>> filter,
-        SortedMap<String, Planned<Conflist>> cni,
-        SortedMap<String, Planned<IpsecResource>> relay,
-        SortedMap<String, Planned<IpsecResource>> direct,
+        SortedMap<String, PlannedResource<IpResource>> ip,
+        SortedMap<String, PlannedResource<FilterResource>> filter,
+        SortedMap<String, PlannedResource<Conflist>> cni,
+        SortedMap<String, PlannedResource<IpsecResource>> relay,
+        SortedMap<String, PlannedResource<IpsecResource>> direct,
         SortedMap<Subject, PeerPlan> peers,
         CloudPlan cloud) {
     public Plan {
@@ -54,8 +54,8 @@ public record Plan(
      * tunnels.
      */
     Plan with(
-            SortedMap<String, Planned<IpResource>> otherIp,
-            SortedMap<String, Planned<FilterResource>> otherFilter,
+            SortedMap<String, PlannedResource<IpResource>> otherIp,
+            SortedMap<String, PlannedResource<FilterResource>> otherFilter,
             CloudPlan otherCloud) {
         return new Plan(
                 self, ownAddress, otherIp, otherFilter, cni, relay, direct, peers, otherCloud);
@@ -75,7 +75,7 @@ public record Plan(
             var previous = Objects.requireNonNull(otherPeers.put(peer.peer(), peer));
             var connection = Objects.requireNonNull(peer.connection());
             otherRelay.remove(Objects.requireNonNull(previous.connection()).key());
-            otherRelay.put(connection.key(), new Planned<>(connection, peer.reason()));
+            otherRelay.put(connection.key(), new PlannedResource<>(connection, peer.reason()));
         }
         return new Plan(self, ownAddress, ip, filter, cni, otherRelay, direct, otherPeers, cloud);
     }
@@ -84,9 +84,9 @@ public record Plan(
      * Indexes resources by key. If two rules plan the same resource, the reason of the first rule
      * is used.
      */
-    static <R extends Resource> SortedMap<String, Planned<R>> byKey(
-            Collection<Planned<R>> resources) {
-        var map = new TreeMap<String, Planned<R>>();
+    static <R extends HostResource> SortedMap<String, PlannedResource<R>> byKey(
+            Collection<PlannedResource<R>> resources) {
+        var map = new TreeMap<String, PlannedResource<R>>();
         resources.forEach(planned -> map.putIfAbsent(planned.resource().key(), planned));
         return map;
     }

@@ -91,7 +91,7 @@ record TunnelPlanner(Trusted<FabricSettings> settings, HostConfig config) {
                 Via.DIRECT,
                 connection,
                 routes(here, isConnector(here) ? remote : all, config.relayDevice()),
-                new Reason(peering.rule(), records),
+                new PlanReason(peering.rule(), records),
                 new AlternatePaths(
                         usesOtherConnector,
                         null,
@@ -123,7 +123,7 @@ record TunnelPlanner(Trusted<FabricSettings> settings, HostConfig config) {
         var path = plain == null && community ? DirectPath.withHolePunching(here, there) : plain;
         if (path == null) {
             var reason =
-                    new Reason(
+                    new PlanReason(
                             peering.rule() + "; relayed because no direct path is known",
                             List.copyOf(records));
             return peer(
@@ -157,7 +157,7 @@ record TunnelPlanner(Trusted<FabricSettings> settings, HostConfig config) {
                 connection(here, there, target, Selectors.ofCommonFamilies(local, remote))
                         .withTransit(transit),
                 routes,
-                new Reason(peering.rule() + "; " + path.reason().rule(), List.copyOf(records)),
+                new PlanReason(peering.rule() + "; " + path.reason().rule(), List.copyOf(records)),
                 new AlternatePaths(
                         false,
                         punch,
@@ -168,7 +168,8 @@ record TunnelPlanner(Trusted<FabricSettings> settings, HostConfig config) {
     }
 
     /**
-     * Returns the traffic selectors with which a relay edge forwards traffic for the other edge. Returns null unless exactly one of the two edges is a relay.
+     * Returns the traffic selectors with which a relay edge forwards traffic for the other edge.
+     * Returns null unless exactly one of the two edges is a relay.
      */
     private @Nullable Selectors transitSelectors(TunnelEnd here, TunnelEnd there) {
         if (here.payload().isRelay() == there.payload().isRelay()) {
@@ -215,7 +216,7 @@ record TunnelPlanner(Trusted<FabricSettings> settings, HostConfig config) {
             Via via,
             @Nullable Connection connection,
             List<PathRoute> routes,
-            Reason reason,
+            PlanReason reason,
             AlternatePaths alternates) {
         return new PeerPlan(
                 there.node(),

@@ -100,7 +100,7 @@ public record UplinkChoice(
                             && connection.localAddress() == null)) {
                 peers.remove(peer.peer());
             } else if (previous != null && connection != null) {
-                daemon.put(connection.key(), new Planned<>(connection, previous.reason()));
+                daemon.put(connection.key(), new PlannedResource<>(connection, previous.reason()));
                 peers.put(peer.peer(), peer.with(connection, peer.alternates().withBarred(barred)));
                 addPeerRoutes(peer, connection, ip);
             }
@@ -157,7 +157,7 @@ public record UplinkChoice(
      * punching and TCP fallback do not bind to a source address, so they need these routes.
      */
     private void addPeerRoutes(
-            PeerPlan peer, Connection connection, Map<String, Planned<IpResource>> ip) {
+            PeerPlan peer, Connection connection, Map<String, PlannedResource<IpResource>> ip) {
         var punch = peer.alternates().punch();
         Stream.concat(
                         connection.remoteAddresses().stream(),
@@ -189,7 +189,8 @@ public record UplinkChoice(
         return rules;
     }
 
-    private static void put(IpResource resource, String why, Map<String, Planned<IpResource>> ip) {
-        ip.put(resource.key(), new Planned<>(resource, new Reason(why, List.of())));
+    private static void put(
+            IpResource resource, String why, Map<String, PlannedResource<IpResource>> ip) {
+        ip.put(resource.key(), new PlannedResource<>(resource, new PlanReason(why, List.of())));
     }
 }

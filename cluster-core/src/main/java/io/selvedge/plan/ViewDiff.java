@@ -20,7 +20,8 @@ final class ViewDiff {
     private @Nullable View last;
 
     /**
-     * A record's payload before and after a change. {@code before} is null for an added record, and {@code after} is null for a removed record.
+     * A record's payload before and after a change. {@code before} is null for an added record, and
+     * {@code after} is null for a removed record.
      */
     record Change<P extends Payload>(@Nullable Trusted<P> before, @Nullable Trusted<P> after) {}
 

@@ -14,7 +14,8 @@ public final class WorkerBypassPlan {
     private WorkerBypassPlan() {}
 
     /**
-     * Returns the plan with the tunnels to the given connectors addressed to their main IKE daemons instead of their workers. Returns the same plan if none of these tunnels uses a worker.
+     * Returns the plan with the tunnels to the given connectors addressed to their main IKE daemons
+     * instead of their workers. Returns the same plan if none of these tunnels uses a worker.
      */
     public static Plan of(Plan plan, Set<Subject> connectors) {
         var moved = new ArrayList<PeerPlan>();

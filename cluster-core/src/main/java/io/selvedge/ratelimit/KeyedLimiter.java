@@ -12,15 +12,15 @@ import java.time.Instant;
  * @param <K> the type that identifies a sender
  */
 public final class KeyedLimiter<K> {
-    private final Rate rate;
+    private final TokenBucketRate rate;
     private final BoundedCache<K, TokenBucket> buckets;
 
     /** Creates a limiter that tracks at most {@link FloodLimits#MAX_SENDERS} keys. */
-    public KeyedLimiter(Rate rate) {
+    public KeyedLimiter(TokenBucketRate rate) {
         this(rate, FloodLimits.MAX_SENDERS);
     }
 
-    public KeyedLimiter(Rate rate, int maxKeys) {
+    public KeyedLimiter(TokenBucketRate rate, int maxKeys) {
         this.rate = rate;
         this.buckets = new BoundedCache<>(maxKeys);
     }

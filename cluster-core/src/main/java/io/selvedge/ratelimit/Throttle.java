@@ -5,13 +5,15 @@ package io.selvedge.ratelimit;
 import java.time.Instant;
 
 /**
- * Throttles a node's own work with two token buckets. The sustained rate limits the long-term average, and the higher peak rate limits how fast a backlog is processed. Each unit of work takes one token from both buckets. Not thread-safe.
+ * Throttles a node's own work with two token buckets. The sustained rate limits the long-term
+ * average, and the higher peak rate limits how fast a backlog is processed. Each unit of work takes
+ * one token from both buckets. Not thread-safe.
  */
 public final class Throttle {
     private final TokenBucket sustained;
     private final TokenBucket peak;
 
-    public Throttle(Rate sustained, Rate peak) {
+    public Throttle(TokenBucketRate sustained, TokenBucketRate peak) {
         this.sustained = new TokenBucket(sustained, Instant.EPOCH);
         this.peak = new TokenBucket(peak, Instant.EPOCH);
     }

@@ -10,19 +10,20 @@ import java.time.Instant;
  * tokens, and a clock that jumps ahead adds at most one burst.
  */
 public final class TokenBucket {
-    private final Rate rate;
+    private final TokenBucketRate rate;
 
     /** The capacity, in the units of {@link #balance}. */
     private long capacity;
 
     /**
-     * The current number of tokens, multiplied by the rate's period in milliseconds. This scaling makes each millisecond add a whole number, so refilling has no rounding errors.
+     * The current number of tokens, multiplied by the rate's period in milliseconds. This scaling
+     * makes each millisecond add a whole number, so refilling has no rounding errors.
      */
     private long balance;
 
     private long refilledAt;
 
-    public TokenBucket(Rate rate, Instant now) {
+    public TokenBucket(TokenBucketRate rate, Instant now) {
         this.rate = rate;
         this.capacity = units(rate.burst());
         this.balance = capacity;
@@ -40,7 +41,8 @@ public final class TokenBucket {
     }
 
     /**
-     * Returns the milliseconds until the bucket contains the given number of tokens, or 0 if it already does.
+     * Returns the milliseconds until the bucket contains the given number of tokens, or 0 if it
+     * already does.
      */
     public long millisUntil(long tokens, Instant now) {
         return Math.max(0, Math.ceilDiv(units(tokens) - refill(now), rate.tokens()));

@@ -2,10 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.report;
 
-import io.selvedge.model.Cause;
 import io.selvedge.model.Report;
 import io.selvedge.model.Report.Stage;
 import io.selvedge.model.Report.Way;
+import io.selvedge.model.ReportCause;
 import io.selvedge.model.Subject;
 import io.selvedge.paths.IkeSa;
 import io.selvedge.paths.ObservedPaths;
@@ -24,7 +24,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Generates reports for the authority by comparing a node's plans and paths with the previous ones.
- * <p>After a restart, tunnels may already exist. They are reported once their paths have been observed, and are marked "as found". The full peer list is reported too, so that the authority can detect tunnels that the previous process removed without a report.
+ *
+ * <p>After a restart, tunnels may already exist. They are reported once their paths have been
+ * observed, and are marked "as found". The full peer list is reported too, so that the authority
+ * can detect tunnels that the previous process removed without a report.
+ *
  * <p>Not thread-safe.
  */
 public final class ChangeReporter {
@@ -49,7 +53,9 @@ public final class ChangeReporter {
     }
 
     /**
-     * Records the authority's current epoch, which changes when its journal is restored or rebuilt. The authority may then have lost earlier reports, so after a change this method starts to report the full state again.
+     * Records the authority's current epoch, which changes when its journal is restored or rebuilt.
+     * The authority may then have lost earlier reports, so after a change this method starts to
+     * report the full state again.
      */
     public List<Report> onEpoch(long next) {
         boolean same = epoch == next;
@@ -193,7 +199,7 @@ public final class ChangeReporter {
     private Report currentState(PeerPlan peer) {
         var now = pathStates.getOrDefault(peer.peer(), PathState.NONE);
         var stage = Objects.requireNonNullElse(stage(PathState.NONE, now), Stage.PLANNED);
-        var rule = Cause.found(rule(Way.NONE, now.way(), stage));
+        var rule = ReportCause.found(rule(Way.NONE, now.way(), stage));
         return tunnel(peer.peer(), stage, now.way(), cause(rule, peer));
     }
 
@@ -255,11 +261,11 @@ public final class ChangeReporter {
         };
     }
 
-    private static Report tunnel(Subject peer, Stage stage, Way way, Cause cause) {
+    private static Report tunnel(Subject peer, Stage stage, Way way, ReportCause cause) {
         return new Report.Tunnel(peer, stage, way, cause);
     }
 
-    private static Cause cause(String what, PeerPlan peer) {
-        return Cause.of(what + "; " + peer.reason().rule(), peer.reason().records());
+    private static ReportCause cause(String what, PeerPlan peer) {
+        return ReportCause.of(what + "; " + peer.reason().rule(), peer.reason().records());
     }
 }

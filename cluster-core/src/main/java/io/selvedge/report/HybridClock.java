@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.report;
 
-import io.selvedge.model.Hlc;
+import io.selvedge.model.HybridTimestamp;
 import java.time.Duration;
 import java.time.Instant;
 
@@ -17,35 +17,35 @@ public final class HybridClock {
      */
     public static final Duration MAX_SKEW = Duration.ofMinutes(1);
 
-    private Hlc last;
+    private HybridTimestamp last;
 
     /**
      * Creates a clock that continues after the given timestamp, such as the last one of a previous
      * process.
      */
-    public HybridClock(Hlc last) {
+    public HybridClock(HybridTimestamp last) {
         this.last = last;
     }
 
-    public Hlc last() {
+    public HybridTimestamp last() {
         return last;
     }
 
     /** Returns a new timestamp that is later than all previous ones. */
-    public Hlc next(Instant now) {
+    public HybridTimestamp next(Instant now) {
         long millis = Math.max(0, now.toEpochMilli());
         if (millis > last.millis()) {
-            last = new Hlc(millis, 0);
+            last = new HybridTimestamp(millis, 0);
         } else if (last.count() < Integer.MAX_VALUE) {
-            last = new Hlc(last.millis(), last.count() + 1);
+            last = new HybridTimestamp(last.millis(), last.count() + 1);
         } else {
-            last = new Hlc(last.millis() + 1, 0);
+            last = new HybridTimestamp(last.millis() + 1, 0);
         }
         return last;
     }
 
     /** Advances the clock to a timestamp from a trusted source, if that timestamp is later. */
-    public void follow(Hlc remote) {
+    public void follow(HybridTimestamp remote) {
         last = last.max(remote);
     }
 
@@ -53,7 +53,7 @@ public final class HybridClock {
      * Advances the clock to a timestamp from an untrusted source. A timestamp that is too far ahead
      * of the wall clock is ignored, so that one node cannot push all clocks forward.
      */
-    public void observe(Hlc remote, Instant now) {
+    public void observe(HybridTimestamp remote, Instant now) {
         if (remote.millis() <= now.plus(MAX_SKEW).toEpochMilli()) {
             follow(remote);
         }

@@ -20,13 +20,15 @@ public final class JournalQuota {
     static final int COMMIT_COST = 4;
 
     /**
-     * The additional quota cost, in reports, of a request to restart report numbering in a new epoch. It is high because a well-behaved node makes this request only when its disk is new or damaged.
+     * The additional quota cost, in reports, of a request to restart report numbering in a new
+     * epoch. It is high because a well-behaved node makes this request only when its disk is new or
+     * damaged.
      */
     static final int EPOCH_COST = 28;
 
     private final TokenBucket tokens;
     private final Consumer<FromNode> journaled;
-    private @Nullable Receipt last;
+    private @Nullable ReportAck last;
 
     /**
      * Creates a quota that draws from the given token bucket.
@@ -64,7 +66,7 @@ public final class JournalQuota {
      *
      * @param receipt the journal's receipt; null if there was none
      */
-    public void answered(FromNode message, @Nullable Receipt receipt) {
+    public void answered(FromNode message, @Nullable ReportAck receipt) {
         if (receipt == null || receipt.equals(last)) {
             refund(message);
         } else {

@@ -25,7 +25,9 @@ public final class JournalQuotas {
             new BoundedCache<>(MAX_SENDERS);
 
     /**
-     * The token buckets for the journal quotas of cloud nodes. A cloud node reports on thousands of tunnels, so its bucket has a reserve that grows with the size of the fabric. It also gains tokens whenever other nodes report.
+     * The token buckets for the journal quotas of cloud nodes. A cloud node reports on thousands of
+     * tunnels, so its bucket has a reserve that grows with the size of the fabric. It also gains
+     * tokens whenever other nodes report.
      */
     private final KeyedLimiter<Subject> cloudNodeLimiter =
             new KeyedLimiter<>(FloodLimits.JOURNAL_RECEIVE);
@@ -44,7 +46,9 @@ public final class JournalQuotas {
     }
 
     /**
-     * Credits the cost of a journaled message to the quotas of all connectors and cloud nodes. An event that an edge or the gateway reports for one end of a tunnel may also have to be reported by the node at the other end.
+     * Credits the cost of a journaled message to the quotas of all connectors and cloud nodes. An
+     * event that an edge or the gateway reports for one end of a tunnel may also have to be
+     * reported by the node at the other end.
      */
     public void journaled(FromNode message) {
         cloudNodeLimiter.creditAll(JournalQuota.cost(message));

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.report;
 
-import io.selvedge.model.Hlc;
+import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.Report;
 import io.selvedge.model.Report.Gap;
 import io.selvedge.model.TimestampedReport;
@@ -169,7 +169,8 @@ public final class Outbox {
     }
 
     /**
-     * Returns the messages to send now. These are report batches or, while the outbox has no epoch in which to number its reports, a request for an epoch.
+     * Returns the messages to send now. These are report batches or, while the outbox has no epoch
+     * in which to number its reports, a request for an epoch.
      */
     public List<ReportMessage.FromNode> due(long millis) {
         return epoch == 0
@@ -178,7 +179,8 @@ public final class Outbox {
     }
 
     /**
-     * Handles a gateway's response: an acknowledgement of reports, or a new epoch in which report numbering restarts.
+     * Handles a gateway's response: an acknowledgement of reports, or a new epoch in which report
+     * numbering restarts.
      */
     public void received(ReportMessage.FromGateway message, long millis) {
         clock.follow(message.now());
@@ -205,7 +207,7 @@ public final class Outbox {
      * Returns the latest hybrid logical clock timestamp that the outbox has seen, including those
      * of previous processes.
      */
-    public Hlc time() {
+    public HybridTimestamp time() {
         return clock.last();
     }
 

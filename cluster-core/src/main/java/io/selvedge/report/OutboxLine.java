@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.report;
 
-import io.selvedge.model.Hlc;
+import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.TimestampedReport;
 import java.util.List;
 
@@ -33,7 +33,8 @@ public sealed interface OutboxLine {
     }
 
     /**
-     * Returns the number of lines at the start of the outbox file whose sequence numbers are consecutive. A jump in the numbers means that lines were lost.
+     * Returns the number of lines at the start of the outbox file whose sequence numbers are
+     * consecutive. A jump in the numbers means that lines were lost.
      */
     static int inSequence(List<OutboxLine> lines) {
         long last = VALUE_LIMIT;
@@ -67,10 +68,11 @@ public sealed interface OutboxLine {
      * @param last the last sequence number assigned before the following lines
      * @param hlc a timestamp that is no earlier than that of the last report
      */
-    record Head(long epoch, long last, Hlc hlc) implements OutboxLine {}
+    record Head(long epoch, long last, HybridTimestamp hlc) implements OutboxLine {}
 
     /**
-     * A line that stores one report with its sequence number. {@code epoch} is the run of sequence numbers that the report belongs to, or 0 if the gateway has not assigned one yet.
+     * A line that stores one report with its sequence number. {@code epoch} is the run of sequence
+     * numbers that the report belongs to, or 0 if the gateway has not assigned one yet.
      */
     record Entry(long epoch, long number, TimestampedReport what) implements OutboxLine {}
 

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.report;
 
-import io.selvedge.model.Hlc;
+import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.Report.Gap;
 import io.selvedge.model.TimestampedReport;
 import java.time.Instant;
@@ -26,7 +26,7 @@ record OutboxReplay(
         long previousEpoch,
         long previousEpochLast,
         long last,
-        Hlc hlc,
+        HybridTimestamp hlc,
         List<StoredReport> reports) {
     OutboxReplay {
         reports = List.copyOf(reports);
@@ -44,7 +44,7 @@ record OutboxReplay(
         private long highest;
         private long highestLast;
         private long last;
-        private Hlc hlc = Hlc.ZERO;
+        private HybridTimestamp hlc = HybridTimestamp.ZERO;
 
         Replayer all(List<OutboxLine> lines) {
             for (var line : lines) {
@@ -69,7 +69,7 @@ record OutboxReplay(
         private void entry(long epoch, StoredReport next) {
             if (next.first() <= last && !reports.isEmpty()) {
                 return; // Skip a duplicate number. The first report is never skipped, in case the
-                        // number in the head line is corrupt.
+                // number in the head line is corrupt.
             }
             if ((hasHead || !reports.isEmpty()) && next.first() > last + 1) {
                 var before = justBefore(next.hlc());
@@ -84,12 +84,13 @@ record OutboxReplay(
         }
 
         /**
-         * Returns the latest timestamp before the given one. It is used for the placeholder of lost reports, which must sort between the reports before and after the loss.
+         * Returns the latest timestamp before the given one. It is used for the placeholder of lost
+         * reports, which must sort between the reports before and after the loss.
          */
-        private static Hlc justBefore(Hlc hlc) {
+        private static HybridTimestamp justBefore(HybridTimestamp hlc) {
             return hlc.count() > 0
-                    ? new Hlc(hlc.millis(), hlc.count() - 1)
-                    : new Hlc(Math.max(0, hlc.millis() - 1), Integer.MAX_VALUE);
+                    ? new HybridTimestamp(hlc.millis(), hlc.count() - 1)
+                    : new HybridTimestamp(Math.max(0, hlc.millis() - 1), Integer.MAX_VALUE);
         }
 
         private void number(long epoch, long number) {

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.report;
 
-import io.selvedge.replication.gossip.RateClass;
+import io.selvedge.replication.gossip.GossipRateLimitTier;
 import java.time.Duration;
 
 /**
@@ -23,7 +23,7 @@ public record OutboxSettings(
         int window,
         Duration resendMin,
         Duration resendMax,
-        RateClass tier) {
+        GossipRateLimitTier tier) {
     public static final OutboxSettings DEFAULT =
             new OutboxSettings(
                     1 << 20,
@@ -31,9 +31,9 @@ public record OutboxSettings(
                     16,
                     Duration.ofMillis(500),
                     Duration.ofSeconds(15),
-                    RateClass.AUTHORITY);
+                    GossipRateLimitTier.AUTHORITY);
 
-    public OutboxSettings with(long bytesMax, RateClass tier) {
+    public OutboxSettings with(long bytesMax, GossipRateLimitTier tier) {
         return new OutboxSettings(bytesMax, datagram, window, resendMin, resendMax, tier);
     }
 }

@@ -12,7 +12,8 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Splits a node's peer list into reports that each fit into one datagram. Each report covers a range of peer identifiers, and together the ranges cover all possible identifiers.
+ * Splits a node's peer list into reports that each fit into one datagram. Each report covers a
+ * range of peer identifiers, and together the ranges cover all possible identifiers.
  */
 final class PeerListChunker {
     private static final int CHARS_MAX = 900;

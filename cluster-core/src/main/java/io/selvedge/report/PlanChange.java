@@ -2,11 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.report;
 
-import io.selvedge.model.Cause;
 import io.selvedge.model.Report;
+import io.selvedge.model.ReportCause;
+import io.selvedge.plan.HostResource;
 import io.selvedge.plan.Plan;
-import io.selvedge.plan.Planned;
-import io.selvedge.plan.Resource;
+import io.selvedge.plan.PlannedResource;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
 final class PlanChange {
     private int added;
     private int removed;
-    private @Nullable Cause addedFor;
-    private @Nullable Cause removedFor;
+    private @Nullable ReportCause addedFor;
+    private @Nullable ReportCause removedFor;
 
     private PlanChange() {}
 
@@ -39,8 +39,9 @@ final class PlanChange {
     }
 
     @SuppressWarnings("ReferenceEquality") // Plans share their unchanged maps.
-    private <R extends Resource> void count(
-            SortedMap<String, Planned<R>> before, SortedMap<String, Planned<R>> now) {
+    private <R extends HostResource> void count(
+            SortedMap<String, PlannedResource<R>> before,
+            SortedMap<String, PlannedResource<R>> now) {
         if (before == now) {
             return;
         }
@@ -49,7 +50,7 @@ final class PlanChange {
                 added++;
                 if (addedFor == null) {
                     var reason = planned.reason();
-                    addedFor = Cause.of(reason.rule(), reason.records());
+                    addedFor = ReportCause.of(reason.rule(), reason.records());
                 }
             }
         });
@@ -58,7 +59,8 @@ final class PlanChange {
                 removed++;
                 if (removedFor == null) {
                     var reason = planned.reason();
-                    removedFor = Cause.of("no longer applies: " + reason.rule(), reason.records());
+                    removedFor =
+                            ReportCause.of("no longer applies: " + reason.rule(), reason.records());
                 }
             }
         });

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.report;
 
-import io.selvedge.model.Hlc;
+import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.Report;
 import io.selvedge.model.Report.Gap;
 import io.selvedge.model.TimestampedReport;
@@ -66,7 +66,7 @@ record StoredReport(long first, TimestampedReport what, int size) {
         return of(number + 1, withReport(new Gap(gap.why(), last() - number, gap.since())));
     }
 
-    Hlc hlc() {
+    HybridTimestamp hlc() {
         return what.hlc();
     }
 

@@ -6,7 +6,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.RecordKey;
-import io.selvedge.model.Version;
+import io.selvedge.model.RecordVersion;
 import io.selvedge.wire.proto.AgreedProto;
 import io.selvedge.wire.proto.BucketsProto;
 import io.selvedge.wire.proto.DatagramProto;
@@ -250,7 +250,7 @@ public final class GossipCodec {
             throws MalformedRecord {
         return new GossipMessage.ListedRecord(
                 hash(field + ".slot", proto.getSlot()),
-                new Version(
+                new RecordVersion(
                         WireFields.count(field + ".epoch", proto.getEpoch()),
                         WireFields.count(field + ".sequence", proto.getSequence())),
                 hash(field + ".hash", proto.getHash()));

@@ -3,8 +3,8 @@
 package io.selvedge.wire;
 
 import io.selvedge.model.Bytes;
+import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
-import io.selvedge.model.Version;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
  */
 public sealed interface GossipMessage {
     /**
-     * The size in bytes of the long hashes in gossip messages: record identifiers, record content hashes, and digests of sets of records.
+     * The size in bytes of the long hashes in gossip messages: record identifiers, record content
+     * hashes, and digests of sets of records.
      */
     int HASH_SIZE = 16;
 
@@ -49,7 +50,10 @@ public sealed interface GossipMessage {
             implements GossipMessage {}
 
     /**
-     * Digests of the sender's records, grouped into buckets by leading hash bits. If {@code scope} is set, each bucket covers some records of that scope. If it is null, each bucket covers some of the scopes that both nodes replicate.
+     * Digests of the sender's records, grouped into buckets by leading hash bits. If {@code scope}
+     * is set, each bucket covers some records of that scope. If it is null, each bucket covers some
+     * of the scopes that both nodes replicate.
+     *
      * @param bits the number of hash bits; there are 2^bits buckets
      * @param first the index of the bucket that the first digest belongs to
      * @param digests the digests of consecutive buckets, {@value #SHORT_SIZE} bytes each
@@ -77,7 +81,8 @@ public sealed interface GossipMessage {
     record ScopeDigest(Scope scope, Bytes digest) {}
 
     /**
-     * Lists the versions of all the sender's records in one scope, within a range of record identifiers (slot hashes).
+     * Lists the versions of all the sender's records in one scope, within a range of record
+     * identifiers (slot hashes).
      */
     record Listing(
             Scope scope, @Nullable Bytes after, @Nullable Bytes upTo, List<ListedRecord> records)
@@ -88,9 +93,10 @@ public sealed interface GossipMessage {
     }
 
     /**
-     * The identifier ({@code slot}), version and content hash of one record in a listing. If the writer signed two conflicting records with the same version, both are listed.
+     * The identifier ({@code slot}), version and content hash of one record in a listing. If the
+     * writer signed two conflicting records with the same version, both are listed.
      */
-    record ListedRecord(Bytes slot, Version version, Bytes hash) {}
+    record ListedRecord(Bytes slot, RecordVersion version, Bytes hash) {}
 
     /** Transfers records, each in the encoding that {@link RecordCodec#parse} reads. */
     record Push(List<Bytes> records) implements GossipMessage {
@@ -100,7 +106,8 @@ public sealed interface GossipMessage {
     }
 
     /**
-     * Requests records of one scope from the receiver. {@code slots} contains the identifiers of the requested records.
+     * Requests records of one scope from the receiver. {@code slots} contains the identifiers of
+     * the requested records.
      */
     record Pull(Scope scope, List<Bytes> slots) implements GossipMessage {
         public Pull {

@@ -4,11 +4,11 @@ package io.selvedge.wire;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.selvedge.model.Bytes;
-import io.selvedge.model.Header;
 import io.selvedge.model.Payload;
+import io.selvedge.model.RecordHeader;
 import io.selvedge.model.RecordKey;
 import io.selvedge.model.RecordType;
-import io.selvedge.model.Version;
+import io.selvedge.model.RecordVersion;
 import io.selvedge.wire.proto.HeaderProto;
 import io.selvedge.wire.proto.RecordBodyProto;
 import io.selvedge.wire.proto.SignedRecordProto;
@@ -33,10 +33,10 @@ public final class RecordCodec {
      *
      * @param body the signed bytes, exactly as they were received
      */
-    public record Parts(Header header, Bytes payload, Bytes body, Bytes signature) {}
+    public record Parts(RecordHeader header, Bytes payload, Bytes body, Bytes signature) {}
 
     /** Encodes a header and payload as the record body, which is the input to the signature. */
-    public static Bytes body(Header header, Bytes payload) {
+    public static Bytes body(RecordHeader header, Bytes payload) {
         var head =
                 HeaderProto.newBuilder()
                         .setType(header.type().number())
@@ -63,9 +63,11 @@ public final class RecordCodec {
                         .toByteArray());
     }
 
-/**
+    /**
      * Parses an encoded record without verifying its signature.
-     * @throws MalformedRecord if the record is larger than {@link #RECORD_SIZE_MAX} or has an invalid field
+     *
+     * @throws MalformedRecord if the record is larger than {@link #RECORD_SIZE_MAX} or has an
+     *     invalid field
      */
     public static Parts parse(Bytes record) throws MalformedRecord {
         if (record.size() > RECORD_SIZE_MAX) {
@@ -113,15 +115,15 @@ public final class RecordCodec {
         }
     }
 
-    private static Header header(HeaderProto header) throws MalformedRecord {
+    private static RecordHeader header(HeaderProto header) throws MalformedRecord {
         int type = WireFields.number("header.type", header.getType(), 1, Integer.MAX_VALUE);
         var writer = WireFields.bytes("header.writer", header.getWriter(), 32);
-        return new Header(
+        return new RecordHeader(
                 new RecordType(type),
                 WireFields.subject("header.subject", header.getSubject()),
                 new RecordKey(writer),
                 WireFields.scope("header.scope", header.getScope()),
-                new Version(
+                new RecordVersion(
                         WireFields.count("header.epoch", header.getEpoch()),
                         WireFields.count("header.sequence", header.getSequence())),
                 WireFields.count("header.publication", header.getPublication()));

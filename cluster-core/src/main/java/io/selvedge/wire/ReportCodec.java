@@ -4,9 +4,9 @@ package io.selvedge.wire;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.selvedge.model.Bytes;
-import io.selvedge.model.Cause;
-import io.selvedge.model.Hlc;
+import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.Report;
+import io.selvedge.model.ReportCause;
 import io.selvedge.model.Subject;
 import io.selvedge.model.TimestampedReport;
 import io.selvedge.wire.proto.CauseProto;
@@ -187,20 +187,21 @@ public final class ReportCodec {
                 () -> new Report.Gap(GAP_REASONS.get(reason - 1), proto.getNumbers(), since));
     }
 
-    private static CauseProto cause(Cause cause) {
+    private static CauseProto cause(ReportCause cause) {
         return CauseProto.newBuilder().setRule(cause.rule()).addAllRecords(cause.records()).build();
     }
 
-    private static Cause cause(CauseProto proto) throws MalformedRecord {
+    private static ReportCause cause(CauseProto proto) throws MalformedRecord {
         return WireFields.checked(
-                "cause", () -> new Cause(proto.getRule(), proto.getRecordsList()));
+                "cause", () -> new ReportCause(proto.getRule(), proto.getRecordsList()));
     }
 
-    static HlcProto hlc(Hlc hlc) {
+    static HlcProto hlc(HybridTimestamp hlc) {
         return HlcProto.newBuilder().setMillis(hlc.millis()).setCount(hlc.count()).build();
     }
 
-    static Hlc hlc(String field, HlcProto proto) throws MalformedRecord {
-        return WireFields.checked(field, () -> new Hlc(proto.getMillis(), proto.getCount()));
+    static HybridTimestamp hlc(String field, HlcProto proto) throws MalformedRecord {
+        return WireFields.checked(
+                field, () -> new HybridTimestamp(proto.getMillis(), proto.getCount()));
     }
 }

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.wire;
 
-import io.selvedge.model.Hlc;
+import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.RecordKey;
 import io.selvedge.model.TimestampedReport;
 import java.util.List;
@@ -21,11 +21,13 @@ public sealed interface ReportMessage {
         RecordKey node();
 
         /** Returns the current time of the gateway's hybrid logical clock. */
-        Hlc now();
+        HybridTimestamp now();
     }
 
     /**
-     * Requests a new epoch, in which the node numbers its reports from 1 again. A node sends this request when its outbox file is new or may have lost data.
+     * Requests a new epoch, in which the node numbers its reports from 1 again. A node sends this
+     * request when its outbox file is new or may have lost data.
+     *
      * @param nonce identifies this request; the reply repeats it
      * @param previousEpoch the epoch of the reports on the node's disk; 0 if there are none
      */
@@ -33,7 +35,9 @@ public sealed interface ReportMessage {
 
     /**
      * A batch of reports with consecutive sequence numbers.
-     * @param epoch the run of sequence numbers that the reports belong to, as assigned in a {@link Welcome}
+     *
+     * @param epoch the run of sequence numbers that the reports belong to, as assigned in a {@link
+     *     Welcome}
      * @param base the lowest sequence number that the node still stores
      * @param first the sequence number of the first report in the batch
      */
@@ -49,17 +53,25 @@ public sealed interface ReportMessage {
     }
 
     /**
-     * Replies to a {@link Hello} with a new epoch, in which the node's report numbering restarts. Reports from earlier epochs are no longer accepted.
-     * @param previousUpTo the last sequence number accepted in the previous epoch; 0 if there was none
+     * Replies to a {@link Hello} with a new epoch, in which the node's report numbering restarts.
+     * Reports from earlier epochs are no longer accepted.
+     *
+     * @param previousUpTo the last sequence number accepted in the previous epoch; 0 if there was
+     *     none
      * @param first whether no report has ever been accepted from this node
      */
     record Welcome(
-            RecordKey node, long nonce, long epoch, long previousUpTo, boolean first, Hlc now)
+            RecordKey node,
+            long nonce,
+            long epoch,
+            long previousUpTo,
+            boolean first,
+            HybridTimestamp now)
             implements FromGateway {}
 
     /**
      * Acknowledges that all reports of the epoch up to {@code upTo} are journaled, so that the node
      * can delete them.
      */
-    record Ack(RecordKey node, long epoch, long upTo, Hlc now) implements FromGateway {}
+    record Ack(RecordKey node, long epoch, long upTo, HybridTimestamp now) implements FromGateway {}
 }

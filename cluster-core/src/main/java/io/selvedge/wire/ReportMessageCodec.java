@@ -16,7 +16,8 @@ import io.selvedge.wire.proto.WelcomeProto;
 /** Encodes and decodes the report messages that nodes and gateways exchange. */
 public final class ReportMessageCodec {
     /**
-     * The maximum framing overhead of a report batch in bytes. Each report in the batch adds {@link #REPORT_OVERHEAD} bytes.
+     * The maximum framing overhead of a report batch in bytes. Each report in the batch adds {@link
+     * #REPORT_OVERHEAD} bytes.
      */
     public static final int BATCH_OVERHEAD = 40;
 
@@ -48,7 +49,9 @@ public final class ReportMessageCodec {
         switch (message) {
             case ReportMessage.Hello(long nonce, long previousEpoch) ->
                     proto.setHello(
-                            HelloProto.newBuilder().setNonce(nonce).setPreviousEpoch(previousEpoch));
+                            HelloProto.newBuilder()
+                                    .setNonce(nonce)
+                                    .setPreviousEpoch(previousEpoch));
             case ReportMessage.Batch(long epoch, long base, long first, var reports) -> {
                 var batch = BatchProto.newBuilder().setEpoch(epoch).setBase(base).setFirst(first);
                 reports.forEach(
@@ -77,7 +80,8 @@ public final class ReportMessageCodec {
 
     private static ReportMessage hello(HelloProto proto) throws MalformedRecord {
         return new ReportMessage.Hello(
-                proto.getNonce(), WireFields.count("hello.previous_epoch", proto.getPreviousEpoch()));
+                proto.getNonce(),
+                WireFields.count("hello.previous_epoch", proto.getPreviousEpoch()));
     }
 
     private static ReportMessage batch(BatchProto proto) throws MalformedRecord {

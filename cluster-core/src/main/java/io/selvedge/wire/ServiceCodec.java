@@ -6,6 +6,7 @@ import io.selvedge.model.Bytes;
 import io.selvedge.model.LocalPods;
 import io.selvedge.model.LocalPods.Claim;
 import io.selvedge.model.PeerLatencies;
+import io.selvedge.model.RecordVersion;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.ServiceSpec.Condition;
 import io.selvedge.model.ServiceSpec.Distribution;
@@ -15,7 +16,6 @@ import io.selvedge.model.ServiceSpec.Pod;
 import io.selvedge.model.ServiceSpec.Port;
 import io.selvedge.model.ServiceSpec.Traits;
 import io.selvedge.model.Subject;
-import io.selvedge.model.Version;
 import io.selvedge.wire.proto.LinksProto;
 import io.selvedge.wire.proto.LocalPodProto;
 import io.selvedge.wire.proto.LocalPodsProto;
@@ -210,7 +210,7 @@ final class ServiceCodec {
                 WireFields.name("pods.pod", proto.getPod()),
                 WireFields.address("pods.address", proto.getAddress()),
                 byNumber(CLAIMS, proto.getClaim(), Claim.RUNNING),
-                new Version(
+                new RecordVersion(
                         WireFields.count("pods.basis_epoch", proto.getBasisEpoch()),
                         WireFields.count("pods.basis_sequence", proto.getBasisSequence())),
                 Math.min(WireFields.count("pods.since", proto.getSince()), 1L << 40));

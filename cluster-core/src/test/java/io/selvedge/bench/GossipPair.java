@@ -3,14 +3,14 @@
 package io.selvedge.bench;
 
 import io.selvedge.model.Subject;
-import io.selvedge.ratelimit.Quota;
+import io.selvedge.ratelimit.RecordQuota;
 import io.selvedge.replication.gossip.Gossip;
 import io.selvedge.replication.gossip.Gossip.NeighbourInfo;
+import io.selvedge.replication.gossip.GossipRateLimitTier;
 import io.selvedge.replication.gossip.GossipSettings;
-import io.selvedge.replication.gossip.RateClass;
 import io.selvedge.replication.index.RecordSet;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.trust.Subscriptions;
+import io.selvedge.replication.trust.ScopeSubscriptions;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.Collection;
@@ -40,20 +40,25 @@ final class GossipPair {
     GossipPair(LargeFabric fabric) {
         this.fabric = fabric;
         var records = EdgeRecords.signed(fabric.edgeRecords());
-        connector = node(records, Subscriptions.ALL);
+        connector = node(records, ScopeSubscriptions.ALL);
         edge = node(records, fabric.edgeView().subscriptions(EDGE));
-        addNeighbour(connector, "cloud", EDGE, new NeighbourInfo("site-0", RateClass.EDGE));
-        addNeighbour(edge, "site-0", CONNECTOR, new NeighbourInfo("cloud", RateClass.AUTHORITY));
+        addNeighbour(
+                connector, "cloud", EDGE, new NeighbourInfo("site-0", GossipRateLimitTier.EDGE));
+        addNeighbour(
+                edge,
+                "site-0",
+                CONNECTOR,
+                new NeighbourInfo("cloud", GossipRateLimitTier.AUTHORITY));
         for (int i = 0; i < 10; i++) {
             poll();
         }
     }
 
-    private Gossip node(Collection<SignedRecord> records, Subscriptions subscriptions) {
+    private Gossip node(Collection<SignedRecord> records, ScopeSubscriptions subscriptions) {
         var gossip =
                 new Gossip(Set.of(), new RecordSet(records), _ -> true, GossipSettings.DEFAULT);
         gossip.on(new Gossip.Subscribed(subscriptions), now, random);
-        gossip.on(new Gossip.QuotasChanged(_ -> Quota.AUTHORITY), now, random);
+        gossip.on(new Gossip.QuotasChanged(_ -> RecordQuota.AUTHORITY), now, random);
         return gossip;
     }
 
@@ -62,7 +67,9 @@ final class GossipPair {
         gossip.on(
                 new Gossip.NeighboursChanged(
                         site,
-                        info.isConnectorOrAuthority() ? RateClass.EDGE : RateClass.AUTHORITY,
+                        info.isConnectorOrAuthority()
+                                ? GossipRateLimitTier.EDGE
+                                : GossipRateLimitTier.AUTHORITY,
                         live),
                 now,
                 random);

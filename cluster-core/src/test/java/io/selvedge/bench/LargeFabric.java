@@ -4,15 +4,15 @@ package io.selvedge.bench;
 
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.Header;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
+import io.selvedge.model.RecordHeader;
 import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Role;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
-import io.selvedge.model.Version;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.trust.View;
 import java.nio.ByteBuffer;
@@ -147,7 +147,8 @@ final class LargeFabric {
     private static DecodedRecord record(
             Subject subject, RecordKey writer, Scope scope, Payload payload, long sequence) {
         return new DecodedRecord(
-                new Header(payload.type(), subject, writer, scope, new Version(1, sequence)),
+                new RecordHeader(
+                        payload.type(), subject, writer, scope, new RecordVersion(1, sequence)),
                 payload);
     }
 

@@ -89,7 +89,7 @@ class ClusterConfigTest {
             var host = config.getString("akka.remote.artery.canonical.hostname");
             var address = new Address("akka", AkkaClusterManager.SYSTEM, host, 2551);
             assertThat(AddressFromURIString.parse(address.toString())).isEqualTo(address);
-            assertThat(AkkaHost.parse(host)).isEqualTo(node);
+            assertThat(AkkaAddressConverter.parse(host)).isEqualTo(node);
         }
     }
 

@@ -34,7 +34,7 @@ class JoinRateLimiterTest {
     void exemptsCloudNodes() {
         var cloud = IpAddress.parse("fd71::11");
         limiter.exempt(List.of(cloud));
-        assertThat(allowed(AkkaHost.of(cloud), 0)).isEqualTo(100);
+        assertThat(allowed(AkkaAddressConverter.of(cloud), 0)).isEqualTo(100);
     }
 
     @Test

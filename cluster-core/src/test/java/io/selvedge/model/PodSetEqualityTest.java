@@ -48,7 +48,7 @@ class PodSetEqualityTest {
                                                                         "till-0",
                                                                         ADDRESS,
                                                                         claim,
-                                                                        new Version(1, 1),
+                                                                        new RecordVersion(1, 1),
                                                                         0))),
                                                 false))
                                 .toList())

@@ -17,10 +17,10 @@ class HealthProbeHistoryTest {
     void isUnknownBeforeFirstReply() {
         assertThat(history.of(PEER, 10)).isEqualTo(HealthProbeHistory.ProbeSummary.NONE);
         history.missed(PEER, 1);
-        assertThat(history.of(PEER, 10).health()).isEqualTo(Health.UNKNOWN);
+        assertThat(history.of(PEER, 10).health()).isEqualTo(PathHealth.UNKNOWN);
         history.answered(PEER, 2);
         assertThat(history.of(PEER, 10))
-                .isEqualTo(new HealthProbeHistory.ProbeSummary(Health.HEALTHY, 2, 0));
+                .isEqualTo(new HealthProbeHistory.ProbeSummary(PathHealth.HEALTHY, 2, 0));
     }
 
     @Test
@@ -28,14 +28,14 @@ class HealthProbeHistoryTest {
         history.answered(PEER, 0);
         for (int i = 1; i < HealthProbeHistory.DOWN_THRESHOLD; i++) {
             history.missed(PEER, i);
-            assertThat(history.of(PEER, i).health()).isNotEqualTo(Health.DOWN);
+            assertThat(history.of(PEER, i).health()).isNotEqualTo(PathHealth.DOWN);
         }
         history.missed(PEER, 9);
-        assertThat(history.of(PEER, 10).health()).isEqualTo(Health.DOWN);
+        assertThat(history.of(PEER, 10).health()).isEqualTo(PathHealth.DOWN);
         assertThat(history.of(PEER, 10).lastReplyAt()).isZero();
         history.answered(PEER, 10);
         assertThat(history.of(PEER, 10))
-                .isEqualTo(new HealthProbeHistory.ProbeSummary(Health.HEALTHY, 10, 0));
+                .isEqualTo(new HealthProbeHistory.ProbeSummary(PathHealth.HEALTHY, 10, 0));
     }
 
     @Test
@@ -48,11 +48,11 @@ class HealthProbeHistoryTest {
             }
         }
         history.answered(PEER, 9);
-        assertThat(history.of(PEER, 10).health()).isEqualTo(Health.DEGRADED);
+        assertThat(history.of(PEER, 10).health()).isEqualTo(PathHealth.DEGRADED);
         for (int i = 0; i < HealthProbeHistory.WINDOW_SIZE; i++) {
             history.answered(PEER, i);
         }
-        assertThat(history.of(PEER, 10).health()).isEqualTo(Health.HEALTHY);
+        assertThat(history.of(PEER, 10).health()).isEqualTo(PathHealth.HEALTHY);
     }
 
     /** The prober may have exited, so missing results give no information about the path. */
@@ -60,9 +60,9 @@ class HealthProbeHistoryTest {
     void isUnknownWhenResultsAreStale() {
         history.answered(PEER, 0);
         assertThat(history.of(PEER, HealthProbeHistory.STALE_AFTER_MILLIS).health())
-                .isEqualTo(Health.HEALTHY);
+                .isEqualTo(PathHealth.HEALTHY);
         assertThat(history.of(PEER, HealthProbeHistory.STALE_AFTER_MILLIS + 1))
-                .isEqualTo(new HealthProbeHistory.ProbeSummary(Health.UNKNOWN, 0, 0));
+                .isEqualTo(new HealthProbeHistory.ProbeSummary(PathHealth.UNKNOWN, 0, 0));
     }
 
     @Test

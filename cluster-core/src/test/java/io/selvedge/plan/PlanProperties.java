@@ -268,12 +268,13 @@ class PlanProperties {
             @ForAll("worlds") GeneratedFabric from, @ForAll("worlds") GeneratedFabric to) {
         var before = Fabrics.plan(1, Fabrics.view(from.records())).direct();
         var after = Fabrics.plan(1, Fabrics.view(to.records())).direct();
-        var diff = Diff.between(new TreeSet<>(before.keySet()), after);
+        var diff = HostResourceDiff.between(new TreeSet<>(before.keySet()), after);
         var applied = new TreeSet<>(before.keySet());
         applied.removeAll(diff.remove());
         diff.add().forEach(planned -> applied.add(planned.resource().key()));
         assertThat(applied).isEqualTo(after.keySet());
-        assertThat(Diff.between(new TreeSet<>(after.keySet()), after).isEmpty()).isTrue();
+        assertThat(HostResourceDiff.between(new TreeSet<>(after.keySet()), after).isEmpty())
+                .isTrue();
         assertThat(diff.size())
                 .as("minimal")
                 .isEqualTo(symmetricDifference(before.keySet(), after.keySet()));

@@ -2,16 +2,16 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan;
 
-import io.selvedge.model.Header;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.Community;
 import io.selvedge.model.Payload.Endpoint;
 import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Payload.Observation;
+import io.selvedge.model.RecordHeader;
+import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Role;
 import io.selvedge.model.Scope;
-import io.selvedge.model.Version;
 import io.selvedge.replication.record.DecodedRecord;
 import java.util.ArrayList;
 import java.util.List;
@@ -75,12 +75,12 @@ final class RandomRecordChanges {
     private DecodedRecord newer(DecodedRecord old) {
         var header = old.header();
         return new DecodedRecord(
-                new Header(
+                new RecordHeader(
                         header.type(),
                         header.subject(),
                         header.writer(),
                         header.scope(),
-                        new Version(1, ++sequence)),
+                        new RecordVersion(1, ++sequence)),
                 changed(old.payload()));
     }
 

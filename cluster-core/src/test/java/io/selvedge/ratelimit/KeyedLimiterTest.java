@@ -10,7 +10,8 @@ import org.junit.jupiter.api.Test;
 class KeyedLimiterTest {
     private static final Instant NOW = Instant.EPOCH;
 
-    private final KeyedLimiter<String> limiter = new KeyedLimiter<>(new Rate(1, 1, 3), 2);
+    private final KeyedLimiter<String> limiter =
+            new KeyedLimiter<>(new TokenBucketRate(1, 1, 3), 2);
 
     @Test
     void aFloodDoesNotAffectOtherKeys() {

@@ -8,7 +8,8 @@ import java.time.Instant;
 import org.junit.jupiter.api.Test;
 
 class ThrottleTest {
-    private final Throttle throttle = new Throttle(new Rate(1, 60, 3), new Rate(1, 1, 1));
+    private final Throttle throttle =
+            new Throttle(new TokenBucketRate(1, 60, 3), new TokenBucketRate(1, 1, 1));
 
     @Test
     void reservationsFollowThePeakRateAndThenTheSustainedRate() {

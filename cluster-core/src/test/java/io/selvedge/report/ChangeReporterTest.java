@@ -75,7 +75,8 @@ class ChangeReporterTest {
         assertThat(observe(PeerPath.PathType.NONE))
                 .isEqualTo("PLANNED NONE as found: no path is healthy");
         assertThat(observe(PeerPath.PathType.NONE)).isEmpty();
-        assertThat(observe(PeerPath.PathType.RELAY)).isEqualTo("RELAYED RELAY the relayed path is healthy");
+        assertThat(observe(PeerPath.PathType.RELAY))
+                .isEqualTo("RELAYED RELAY the relayed path is healthy");
         reporter.planned(plan(Map.of()));
         assertThat(stages(reporter.planned(plan))).contains(Stage.PLANNED);
     }

@@ -4,7 +4,7 @@ package io.selvedge.report;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.model.Hlc;
+import io.selvedge.model.HybridTimestamp;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -21,8 +21,8 @@ class HybridClockTest {
     @Property(tries = 200)
     void isMonotonicRegardlessOfWallClock(
             @ForAll @Size(max = 40) List<@LongRange(min = -2, max = 20) Long> seconds) {
-        var clock = new HybridClock(Hlc.ZERO);
-        var timestamps = new ArrayList<Hlc>();
+        var clock = new HybridClock(HybridTimestamp.ZERO);
+        var timestamps = new ArrayList<HybridTimestamp>();
         for (long second : seconds) {
             timestamps.add(clock.next(Instant.ofEpochSecond(second)));
         }
@@ -31,25 +31,25 @@ class HybridClockTest {
 
     @Test
     void advancesPastObservedTimestamp() {
-        var ahead = new Hlc(NOON.plusSeconds(30).toEpochMilli(), 7);
-        var clock = new HybridClock(Hlc.ZERO);
+        var ahead = new HybridTimestamp(NOON.plusSeconds(30).toEpochMilli(), 7);
+        var clock = new HybridClock(HybridTimestamp.ZERO);
         clock.observe(ahead, NOON);
-        assertThat(clock.next(NOON)).isEqualTo(new Hlc(ahead.millis(), 8));
+        assertThat(clock.next(NOON)).isEqualTo(new HybridTimestamp(ahead.millis(), 8));
     }
 
     @Test
     void acceptsFarFutureTimestampOnlyFromTrustedSource() {
-        var far = new Hlc(NOON.plus(Duration.ofDays(1)).toEpochMilli(), 0);
-        var clock = new HybridClock(Hlc.ZERO);
+        var far = new HybridTimestamp(NOON.plus(Duration.ofDays(1)).toEpochMilli(), 0);
+        var clock = new HybridClock(HybridTimestamp.ZERO);
         clock.observe(far, NOON);
-        assertThat(clock.next(NOON)).isEqualTo(new Hlc(NOON.toEpochMilli(), 0));
+        assertThat(clock.next(NOON)).isEqualTo(new HybridTimestamp(NOON.toEpochMilli(), 0));
         clock.follow(far);
         assertThat(clock.next(NOON)).isGreaterThan(far);
     }
 
     @Test
     void counterOverflowAdvancesToNextMillisecond() {
-        var clock = new HybridClock(new Hlc(5, Integer.MAX_VALUE));
-        assertThat(clock.next(Instant.EPOCH)).isEqualTo(new Hlc(6, 0));
+        var clock = new HybridClock(new HybridTimestamp(5, Integer.MAX_VALUE));
+        assertThat(clock.next(Instant.EPOCH)).isEqualTo(new HybridTimestamp(6, 0));
     }
 }

@@ -4,16 +4,16 @@ package io.selvedge.report;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.model.Cause;
-import io.selvedge.model.Hlc;
+import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.Report;
 import io.selvedge.model.Report.Gap;
 import io.selvedge.model.Report.Stage;
 import io.selvedge.model.Report.Way;
+import io.selvedge.model.ReportCause;
 import io.selvedge.model.Subject;
 import io.selvedge.model.TimestampedReport;
 import io.selvedge.ratelimit.FloodLimits;
-import io.selvedge.replication.gossip.RateClass;
+import io.selvedge.replication.gossip.GossipRateLimitTier;
 import io.selvedge.testing.TestKeys;
 import io.selvedge.wire.ReportMessage;
 import io.selvedge.wire.ReportMessage.Ack;
@@ -40,7 +40,7 @@ class OutboxTest {
                     3,
                     Duration.ofMillis(500),
                     Duration.ofSeconds(4),
-                    RateClass.AUTHORITY);
+                    GossipRateLimitTier.AUTHORITY);
 
     private final List<OutboxLine> file = new ArrayList<>();
     private Outbox outbox = open(false, 1);
@@ -139,7 +139,7 @@ class OutboxTest {
                         false,
                         NOW,
                         1,
-                        OutboxSettings.DEFAULT.with(1 << 20, RateClass.CONNECTOR));
+                        OutboxSettings.DEFAULT.with(1 << 20, GossipRateLimitTier.CONNECTOR));
         openFirstEpoch();
         int sent = 0;
         for (int millis = 1; millis <= 2_001; millis += 4) {
@@ -158,7 +158,11 @@ class OutboxTest {
     void edgeStaysWithinJournalQuota() {
         outbox =
                 Outbox.of(
-                        file, false, NOW, 1, OutboxSettings.DEFAULT.with(1 << 20, RateClass.EDGE));
+                        file,
+                        false,
+                        NOW,
+                        1,
+                        OutboxSettings.DEFAULT.with(1 << 20, GossipRateLimitTier.EDGE));
         openFirstEpoch();
         IntStream.range(0, 1_000).forEach(number -> outbox.add(decision(number), NOW));
         write();
@@ -231,7 +235,7 @@ class OutboxTest {
             assertThat(retained).contains(decision(i));
         }
         assertThat(retained.getFirst())
-                .isEqualTo(new Gap(Gap.Why.NO_ROOM, 4, new Hlc(NOW.toEpochMilli(), 1)));
+                .isEqualTo(new Gap(Gap.Why.NO_ROOM, 4, new HybridTimestamp(NOW.toEpochMilli(), 1)));
         assertThat(retained.stream().mapToLong(Report::numbers).sum()).isEqualTo(added);
     }
 
@@ -288,7 +292,7 @@ class OutboxTest {
         outbox.add(decision(2), Instant.EPOCH);
         write();
         var reported = batches(outbox.due(0)).getFirst().reports().getFirst();
-        assertThat(reported.hlc()).isGreaterThan(new Hlc(NOW.toEpochMilli(), 0));
+        assertThat(reported.hlc()).isGreaterThan(new HybridTimestamp(NOW.toEpochMilli(), 0));
         assertThat(reported.at()).isEqualTo(Instant.EPOCH);
     }
 
@@ -329,7 +333,9 @@ class OutboxTest {
         write();
         var batch = batches(outbox.due(0)).getFirst();
         assertThat(reports(List.of(batch)))
-                .startsWith(decision(1), new Gap(Gap.Why.DISK, 1, new Hlc(NOW.toEpochMilli(), 2)))
+                .startsWith(
+                        decision(1),
+                        new Gap(Gap.Why.DISK, 1, new HybridTimestamp(NOW.toEpochMilli(), 2)))
                 .contains(decision(3));
         assertThat(batch.reports().stream().map(TimestampedReport::hlc))
                 .isSorted()
@@ -362,12 +368,19 @@ class OutboxTest {
 
     private void welcome(long nonce, long epoch, long previousUpTo, boolean first) {
         outbox.received(
-                new Welcome(TestKeys.signer(1).key(), nonce, epoch, previousUpTo, first, Hlc.ZERO),
+                new Welcome(
+                        TestKeys.signer(1).key(),
+                        nonce,
+                        epoch,
+                        previousUpTo,
+                        first,
+                        HybridTimestamp.ZERO),
                 0);
     }
 
     private void ack(long epoch, long upTo, long millis) {
-        outbox.received(new Ack(TestKeys.signer(1).key(), epoch, upTo, Hlc.ZERO), millis);
+        outbox.received(
+                new Ack(TestKeys.signer(1).key(), epoch, upTo, HybridTimestamp.ZERO), millis);
     }
 
     private Outbox open(boolean damaged, long nonce) {
@@ -409,18 +422,18 @@ class OutboxTest {
     }
 
     private static Report decision(int number) {
-        return new Report.Started(Cause.of("decision " + number));
+        return new Report.Started(ReportCause.of("decision " + number));
     }
 
     private static Report telemetry() {
-        return new Report.RecordRefused("outsider", 1, Cause.of("unreadable"));
+        return new Report.RecordRefused("outsider", 1, ReportCause.of("unreadable"));
     }
 
     @Test
     void tunnelReportsAreDecisionsExceptRekeys() {
         var peer = new Subject("beijing", "edge2");
         for (var stage : Stage.values()) {
-            var weight = new Report.Tunnel(peer, stage, Way.LAN, Cause.of("why")).weight();
+            var weight = new Report.Tunnel(peer, stage, Way.LAN, ReportCause.of("why")).weight();
             assertThat(weight == Report.Weight.TELEMETRY).isEqualTo(stage == Stage.REKEYED);
         }
     }

@@ -20,11 +20,11 @@ import io.selvedge.model.NatMapping;
 import io.selvedge.model.Payload;
 import io.selvedge.model.PeerLatencies;
 import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Role;
 import io.selvedge.model.Scope;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.Subject;
-import io.selvedge.model.Version;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -95,9 +95,9 @@ public final class Arbitraries {
         return bytesOf(91).map(IkeKey::new);
     }
 
-    public static Arbitrary<Version> versions() {
+    public static Arbitrary<RecordVersion> versions() {
         return Combinators.combine(longs().greaterOrEqual(0), longs().greaterOrEqual(0))
-                .as(Version::new);
+                .as(RecordVersion::new);
     }
 
     public static Arbitrary<Scope> scopes() {
@@ -283,7 +283,7 @@ public final class Arbitraries {
                                 names(),
                                 addresses(),
                                 net.jqwik.api.Arbitraries.of(LocalPods.Claim.class),
-                                ports().map(number -> new Version(1, number)),
+                                ports().map(number -> new RecordVersion(1, number)),
                                 ports())
                         .as(LocalPods.Entry::new);
         return Combinators.combine(sets(entry), net.jqwik.api.Arbitraries.of(false, true))

@@ -6,12 +6,12 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.Bytes;
-import io.selvedge.model.Header;
 import io.selvedge.model.Payload;
+import io.selvedge.model.RecordHeader;
+import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Report;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
-import io.selvedge.model.Version;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.RecordSigner;
 import io.selvedge.replication.record.RecordVerifier;
@@ -62,7 +62,7 @@ class GoldenBytesTest {
     @MethodSource("payloads")
     void recordsMatchGoldenBytes(Payload payload) throws IOException, MalformedRecord {
         var scope = new Scope.OfNode(WireExamples.EDGE1);
-        var version = new Version(1, 42);
+        var version = new RecordVersion(1, 42);
 
         var record = SIGNER.sign(WireExamples.EDGE1, scope, version, payload);
 
@@ -79,12 +79,12 @@ class GoldenBytesTest {
         var payload = WireExamples.grant(List.of(Subject.parse("beijing/far")));
         var scope = new Scope.OfNode(WireExamples.EDGE1);
         var header =
-                new Header(
+                new RecordHeader(
                         payload.type(),
                         WireExamples.EDGE1,
                         SIGNER.key(),
                         scope,
-                        new Version(1, 42),
+                        new RecordVersion(1, 42),
                         7);
 
         var record = SIGNER.sign(header, payload);
@@ -102,7 +102,7 @@ class GoldenBytesTest {
                 SIGNER.sign(
                         WireExamples.EDGE1,
                         new Scope.OfNode(WireExamples.EDGE1),
-                        new Version(1, 42),
+                        new RecordVersion(1, 42),
                         payload);
 
         var golden = golden("NodeGrantOfPossession", record.bytes());

@@ -5,8 +5,8 @@ package io.selvedge.wire;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.Bytes;
-import io.selvedge.model.Header;
 import io.selvedge.model.Payload;
+import io.selvedge.model.RecordHeader;
 import io.selvedge.model.RecordType;
 import io.selvedge.testing.Arbitraries;
 import net.jqwik.api.Arbitrary;
@@ -25,7 +25,7 @@ class RecordCodecProperties {
 
     @Property(tries = 200)
     void recordRoundTrips(
-            @ForAll("headers") Header header,
+            @ForAll("headers") RecordHeader header,
             @ForAll("payloadBytes") Bytes payload,
             @ForAll("signatures") Bytes signature)
             throws MalformedRecord {
@@ -67,7 +67,7 @@ class RecordCodecProperties {
     }
 
     @Provide
-    Arbitrary<Header> headers() {
+    Arbitrary<RecordHeader> headers() {
         return Combinators.combine(
                         net.jqwik.api.Arbitraries.integers().greaterOrEqual(1).map(RecordType::new),
                         Arbitraries.subjects(),
@@ -75,7 +75,7 @@ class RecordCodecProperties {
                         Arbitraries.scopes(),
                         Arbitraries.versions(),
                         net.jqwik.api.Arbitraries.longs().greaterOrEqual(0))
-                .as(Header::new);
+                .as(RecordHeader::new);
     }
 
     @Provide

@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import io.selvedge.model.Bytes;
-import io.selvedge.model.Cause;
-import io.selvedge.model.Hlc;
+import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.Report;
+import io.selvedge.model.ReportCause;
 import io.selvedge.model.TimestampedReport;
 import io.selvedge.wire.proto.HlcProto;
 import io.selvedge.wire.proto.ReportedProto;
@@ -26,7 +26,7 @@ class ReportCodecTest {
         var newer = Bytes.ofHex("0801" + "12020807" + "fa010178");
         var read = ReportCodec.decode(newer);
         assertThat(read.report()).isEqualTo(new Report.Unknown(newer));
-        assertThat(read.hlc()).isEqualTo(new Hlc(7, 0));
+        assertThat(read.hlc()).isEqualTo(new HybridTimestamp(7, 0));
         assertThat(ReportCodec.encode(read)).isEqualTo(newer);
     }
 
@@ -64,10 +64,12 @@ class ReportCodecTest {
 
     @Test
     void truncatesLongCause() {
-        var cause = Cause.of("x".repeat(2_000), List.of("a", "b", "c", "d", "e"));
-        assertThat(cause.rule()).hasSize(Cause.TEXT_MAX).endsWith("…");
+        var cause = ReportCause.of("x".repeat(2_000), List.of("a", "b", "c", "d", "e"));
+        assertThat(cause.rule()).hasSize(ReportCause.TEXT_MAX).endsWith("…");
         assertThat(cause.records()).containsExactly("a", "b", "c", "d");
-        var reported = new TimestampedReport(Instant.EPOCH, Hlc.ZERO, new Report.Started(cause));
+        var reported =
+                new TimestampedReport(
+                        Instant.EPOCH, HybridTimestamp.ZERO, new Report.Started(cause));
         assertThat(ReportCodec.encode(reported).size()).isLessThan(400);
     }
 }

@@ -5,10 +5,9 @@ package io.selvedge.wire;
 import io.selvedge.model.ActiveConnectors;
 import io.selvedge.model.AuthorityConstraints;
 import io.selvedge.model.Bytes;
-import io.selvedge.model.Cause;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudAccess;
-import io.selvedge.model.Hlc;
+import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.LocalPods;
@@ -17,13 +16,14 @@ import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.TrustBundle.Authority;
 import io.selvedge.model.PeerLatencies;
 import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Report;
+import io.selvedge.model.ReportCause;
 import io.selvedge.model.Role;
 import io.selvedge.model.Scope;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.Subject;
 import io.selvedge.model.TimestampedReport;
-import io.selvedge.model.Version;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
@@ -62,7 +62,7 @@ final class WireExamples {
                                                 "till-0",
                                                 address("10.244.1.7"),
                                                 LocalPods.Claim.GONE,
-                                                new Version(1, 3),
+                                                new RecordVersion(1, 3),
                                                 1_798_000_000))),
                         true),
                 new PeerLatencies(new TreeMap<>(Map.of(EDGE1, 3))),
@@ -105,7 +105,7 @@ final class WireExamples {
         var scope = new Scope.OfNode(EDGE1);
         var hash = Bytes.ofHex("000102030405060708090a0b0c0d0e0f");
         var eight = Bytes.ofHex("f0f1f2f3f4f5f6f7");
-        var listed = new GossipMessage.ListedRecord(hash, new Version(1, 7), hash);
+        var listed = new GossipMessage.ListedRecord(hash, new RecordVersion(1, 7), hash);
         return Stream.of(
                 new GossipMessage.Summary(eight, Bytes.EMPTY, hash),
                 new GossipMessage.Agreed(hash),
@@ -120,21 +120,24 @@ final class WireExamples {
     }
 
     static Stream<Report> reports() {
-        var cause = new Cause("community line-1", List.of("NodeGrant beijing/5f0c8d2e-edge1@1.42"));
+        var cause =
+                new ReportCause(
+                        "community line-1", List.of("NodeGrant beijing/5f0c8d2e-edge1@1.42"));
         return Stream.of(
                 new Report.Started(cause),
                 new Report.PlanChanged(3, 1, cause),
                 new Report.Tunnel(CLOUD1, Report.Stage.RELAYED, Report.Way.RELAY, cause),
                 new Report.RecordRefused("100.71.0.12", 7, cause),
                 new Report.DriftHealed("nft", 2, cause),
-                new Report.Gap(Report.Gap.Why.NO_ROOM, 12, new Hlc(1_772_366_400_000L, 1)),
+                new Report.Gap(
+                        Report.Gap.Why.NO_ROOM, 12, new HybridTimestamp(1_772_366_400_000L, 1)),
                 new Report.Fault("underlay", false, cause),
                 new Report.Inventory(CLOUD1, new TreeSet<>(List.of(EDGE1)), true));
     }
 
     static Stream<ReportMessage> reportMessages() {
         var key = RecordKey.ofHex("11".repeat(32));
-        var now = new Hlc(1_772_366_400_000L, 3);
+        var now = new HybridTimestamp(1_772_366_400_000L, 3);
         return Stream.of(
                 new ReportMessage.Hello(-2, 4),
                 new ReportMessage.Batch(
@@ -149,7 +152,9 @@ final class WireExamples {
 
     static TimestampedReport reported(Report report) {
         return new TimestampedReport(
-                Instant.ofEpochMilli(1_772_366_400_001L), new Hlc(1_772_366_400_002L, 3), report);
+                Instant.ofEpochMilli(1_772_366_400_001L),
+                new HybridTimestamp(1_772_366_400_002L, 3),
+                report);
     }
 
     private static Payload settings() {

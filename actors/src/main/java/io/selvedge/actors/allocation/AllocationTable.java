@@ -102,7 +102,8 @@ public record AllocationTable(
     }
 
     /**
-     * Releases the pod CIDRs that are listed in a node's manifest. Pod CIDRs that were allocated to the node from a pod pool remain allocated.
+     * Releases the pod CIDRs that are listed in a node's manifest. Pod CIDRs that were allocated to
+     * the node from a pod pool remain allocated.
      */
     public AllocationTable withoutClaims(String uid) {
         var fewer = pods;
@@ -115,6 +116,7 @@ public record AllocationTable(
 
     /**
      * Replaces the pod CIDRs that were allocated from a node's manifest with the given CIDRs.
+     *
      * @throws IllegalArgumentException if a CIDR overlaps another allocated pod CIDR
      */
     public AllocationTable withClaims(String uid, IntentVersion version, Collection<Cidr> cidrs) {
@@ -155,7 +157,9 @@ public record AllocationTable(
     }
 
     /**
-     * Returns the fabric address that follows the highest allocated address, or null if the fabric CIDR is exhausted.
+     * Returns the fabric address that follows the highest allocated address, or null if the fabric
+     * CIDR is exhausted.
+     *
      * @param first the lowest host number to allocate within the fabric CIDR
      */
     public @Nullable IpAddress nextAddress(long first) {
@@ -198,7 +202,8 @@ public record AllocationTable(
     }
 
     /**
-     * Returns the pod CIDRs that a node got from pod pools if {@code fromPool} is true, and otherwise the pod CIDRs from its manifest.
+     * Returns the pod CIDRs that a node got from pod pools if {@code fromPool} is true, and
+     * otherwise the pod CIDRs from its manifest.
      */
     public SortedSet<Cidr> podsOf(String uid, boolean fromPool) {
         var own = new TreeSet<>(podsByUid.getOrDefault(uid, new TreeSet<>()));

@@ -11,7 +11,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The public keys that a node is registered with.
- * @param possession the node's proof to this authority that it has the private keys (see {@link io.selvedge.replication.record.ProofOfPossession}), or empty if the node provided no proof
+ *
+ * @param possession the node's proof to this authority that it has the private keys (see {@link
+ *     io.selvedge.replication.record.ProofOfPossession}), or empty if the node provided no proof
  */
 public record NodeKeys(
         RecordKey recordKey,

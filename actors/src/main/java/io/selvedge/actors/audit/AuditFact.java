@@ -9,7 +9,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A piece of an entity's state in the audit log, such as a node's addresses or a tunnel's health. Each such "fact" is valid from one event until a later event replaces it. Facts are stored as JSON, so subtypes and fields may be added but never renamed or removed.
+ * A piece of an entity's state in the audit log, such as a node's addresses or a tunnel's health.
+ * Each such "fact" is valid from one event until a later event replaces it. Facts are stored as
+ * JSON, so subtypes and fields may be added but never renamed or removed.
  */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "fact")
 @JsonSubTypes({
@@ -32,7 +34,9 @@ public sealed interface AuditFact {
 
     /**
      * The declaration of a node, with its roles, location and Communities.
-     * @param backbone the ids of the peers to which the node has tunnels for control traffic only, or null if an earlier release wrote this entry
+     *
+     * @param backbone the ids of the peers to which the node has tunnels for control traffic only,
+     *     or null if an earlier release wrote this entry
      */
     record OfNode(
             String name,
@@ -47,16 +51,16 @@ public sealed interface AuditFact {
     /** The fabric address and pod CIDRs that are allocated to a node. */
     record Allotted(String fabricAddress, List<String> podCidrs) implements AuditFact {}
 
-    /**
-     * The error message that explains why a node's request for addresses and keys was rejected.
-     */
+    /** The error message that explains why a node's request for addresses and keys was rejected. */
     record Problem(@JsonProperty("says") String message) implements AuditFact {}
 
     /**
      * The state of a tunnel as reported by one of its two nodes.
+     *
      * @param reporter the id ({@code cluster/uid}) of the reporting node
      * @param detail a description of the tunnel's path
-     * @param undated whether it is unknown when the tunnel entered this state; this is the case if the node did not observe the change and the audit log has no earlier state
+     * @param undated whether it is unknown when the tunnel entered this state; this is the case if
+     *     the node did not observe the change and the audit log has no earlier state
      */
     record TunnelEnd(String reporter, TunnelHealth health, String detail, boolean undated)
             implements AuditFact {
@@ -65,9 +69,7 @@ public sealed interface AuditFact {
         }
     }
 
-    /**
-     * The declaration of a Community, with the ids of its member nodes.
-     */
+    /** The declaration of a Community, with the ids of its member nodes. */
     record OfCommunity(List<String> members) implements AuditFact {}
 
     /** The declaration of a service. */

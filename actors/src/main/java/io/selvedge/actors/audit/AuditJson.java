@@ -5,10 +5,11 @@ package io.selvedge.actors.audit;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.selvedge.model.Cause;
+import io.selvedge.model.ReportCause;
 
 /**
- * Converts {@link AuditFact} and {@link Cause} values to and from the JSON that is stored in the audit tables.
+ * Converts {@link AuditFact} and {@link ReportCause} values to and from the JSON that is stored in
+ * the audit tables.
  */
 final class AuditJson {
     private static final ObjectMapper MAPPER =
@@ -20,16 +21,16 @@ final class AuditJson {
         return read(json, AuditFact.class);
     }
 
-    static Cause cause(String json) {
-        return read(json, Cause.class);
+    static ReportCause cause(String json) {
+        return read(json, ReportCause.class);
     }
 
     static String text(AuditFact fact) {
         return write(fact, AuditFact.class);
     }
 
-    static String text(Cause cause) {
-        return write(cause, Cause.class);
+    static String text(ReportCause cause) {
+        return write(cause, ReportCause.class);
     }
 
     private static <T> T read(String json, Class<T> type) {

@@ -26,7 +26,10 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
 /**
- * Runs the Akka projections that copy journal events into the audit tables. The events of each entity kind are split into partitions (slices), with one projection per partition. Each projection runs on one cloud node and fails over to another. Rows and offsets commit in one transaction, so every event is recorded exactly once.
+ * Runs the Akka projections that copy journal events into the audit tables. The events of each
+ * entity kind are split into partitions (slices), with one projection per partition. Each
+ * projection runs on one cloud node and fails over to another. Rows and offsets commit in one
+ * transaction, so every event is recorded exactly once.
  */
 public final class AuditProjections implements ClusterComponent {
     /**
@@ -41,7 +44,9 @@ public final class AuditProjections implements ClusterComponent {
     private static final String NAME = "audit";
 
     /**
-     * The delay before the audit projections start. It lets the entities recover from the journal first, without competing with the projections for the database. Entities take priority because callers are waiting for their replies.
+     * The delay before the audit projections start. It lets the entities recover from the journal
+     * first, without competing with the projections for the database. Entities take priority
+     * because callers are waiting for their replies.
      */
     private static final Duration START_DELAY = Duration.ofSeconds(3);
 

@@ -26,7 +26,8 @@ public interface AuditTrail {
     FabricStatus statusAt(Instant moment);
 
     /**
-     * Returns the current status of the fabric. The status also reflects events with future timestamps, which come from a host whose clock runs ahead.
+     * Returns the current status of the fabric. The status also reflects events with future
+     * timestamps, which come from a host whose clock runs ahead.
      */
     default FabricStatus status(Instant now) {
         return statusAt(Instant.ofEpochMilli(IntervalTreeNode.LATEST)).at(now);

@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
 /** Resolves the names that users type, such as a node name, to entity ids. */
 interface EntityNameResolver {
     /**
-     * Returns the ids of the entities that have the given name, at most one per entity kind. An entity's id is also accepted as its name.
+     * Returns the ids of the entities that have the given name, at most one per entity kind. An
+     * entity's id is also accepted as its name.
      */
     SortedMap<EntityKind, String> findByName(String name);
 
@@ -66,7 +67,8 @@ interface EntityNameResolver {
     }
 
     /**
-     * Returns the "not found" result for a tunnel name of the form {@code node|node}. If one of the two nodes is unknown, the result names that node. Otherwise it names the tunnel.
+     * Returns the "not found" result for a tunnel name of the form {@code node|node}. If one of the
+     * two nodes is unknown, the result names that node. Otherwise it names the tunnel.
      */
     private HistoryResult unknownTunnel(String name) {
         int bar = name.indexOf('|');

@@ -8,9 +8,9 @@ import io.selvedge.actors.fabric.FabricEvent;
 import io.selvedge.actors.node.NodeEvent;
 import io.selvedge.actors.resource.ResourceEvent;
 import io.selvedge.actors.tunnel.TunnelEvent;
-import io.selvedge.model.Cause;
-import io.selvedge.model.Hlc;
-import io.selvedge.model.Version;
+import io.selvedge.model.HybridTimestamp;
+import io.selvedge.model.RecordVersion;
+import io.selvedge.model.ReportCause;
 import io.selvedge.replication.record.SignedRecord;
 import java.time.Instant;
 import java.util.List;
@@ -18,19 +18,23 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Converts a journaled entity event to an audit event. An instance collects the event's human-readable summary, its cause and its changes to the entity's state in the audit log.
- * @param origin the reporting node and the report's timestamps, or null for a decision of the authority
+ * Converts a journaled entity event to an audit event. An instance collects the event's
+ * human-readable summary, its cause and its changes to the entity's state in the audit log.
+ *
+ * @param origin the reporting node and the report's timestamps, or null for a decision of the
+ *     authority
  */
 record EventMapper(
         String summary,
-        @Nullable Cause cause,
+        @Nullable ReportCause cause,
         @Nullable Origin origin,
-        List<FactChange> changes,
+        List<AuditFactChange> changes,
         @Nullable String name) {
     /**
      * The node that reported an event, and the times at which the event happened and was received.
      */
-    record Origin(String reporter, Instant nodeTime, Hlc happened, Instant receivedAt) {}
+    record Origin(
+            String reporter, Instant nodeTime, HybridTimestamp happened, Instant receivedAt) {}
 
     /**
      * Converts an event of any entity kind to an audit event.
@@ -49,7 +53,7 @@ record EventMapper(
                         eventName(event),
                         read.summary,
                         reported == null
-                                ? new Hlc(Math.max(0, writtenAt.toEpochMilli()), 0)
+                                ? new HybridTimestamp(Math.max(0, writtenAt.toEpochMilli()), 0)
                                 : reported.happened(),
                         reported == null ? null : reported.nodeTime(),
                         reported == null ? writtenAt : reported.receivedAt(),
@@ -82,11 +86,11 @@ record EventMapper(
                 .because(of(record, "recovered"));
     }
 
-    EventMapper because(@Nullable Cause why) {
+    EventMapper because(@Nullable ReportCause why) {
         var sanitized =
                 why == null
                         ? null
-                        : Cause.of(
+                        : ReportCause.of(
                                 TextSanitizer.of(why.rule()),
                                 why.records().stream().map(TextSanitizer::of).toList());
         return new EventMapper(summary, sanitized, origin, changes, name);
@@ -94,19 +98,20 @@ record EventMapper(
 
     /**
      * Returns a copy whose cause is a change of the fabric's desired state (the intent).
+     *
      * @param intent the version of the desired state that caused the event
      * @param rule a human-readable reason, such as "declared in a manifest"
      */
     EventMapper causedByIntent(IntentVersion intent, String rule) {
-        var version = new Version(intent.epoch(), intent.revision());
-        return because(Cause.of(rule, List.of("intent@" + version)));
+        var version = new RecordVersion(intent.epoch(), intent.revision());
+        return because(ReportCause.of(rule, List.of("intent@" + version)));
     }
 
     EventMapper reportedBy(Origin reportOrigin) {
         return new EventMapper(summary, cause, reportOrigin, changes, name);
     }
 
-    EventMapper withChanges(FactChange... factChanges) {
+    EventMapper withChanges(AuditFactChange... factChanges) {
         return new EventMapper(summary, cause, origin, List.of(factChanges), name);
     }
 
@@ -114,8 +119,8 @@ record EventMapper(
         return new EventMapper(summary, cause, origin, changes, displayName);
     }
 
-    private static Cause of(SignedRecord record, String rule) {
-        return Cause.of(rule, List.of(name(record) + "@" + record.header().version()));
+    private static ReportCause of(SignedRecord record, String rule) {
+        return ReportCause.of(rule, List.of(name(record) + "@" + record.header().version()));
     }
 
     private static String name(SignedRecord record) {

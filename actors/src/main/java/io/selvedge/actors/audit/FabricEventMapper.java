@@ -20,7 +20,7 @@ final class FabricEventMapper {
                     summarize("fabric %s created with fabric CIDR %s".formatted(cluster, cidr));
             case FabricEvent.Intended(var revision, var digest, var fabric) ->
                     summarize("intent revision %d accepted (digest %s)".formatted(revision, digest))
-                            .withChanges(new FactChange("settings", fact(fabric)));
+                            .withChanges(new AuditFactChange("settings", fact(fabric)));
             case FabricEvent.IntendedInPart(var revision) ->
                     summarize(
                             "intent revision %d accepted as one part of a large change"

@@ -9,7 +9,7 @@ import io.selvedge.actors.audit.FabricStatus.Service;
 import io.selvedge.actors.audit.FabricStatus.Tunnel;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.model.Role;
-import io.selvedge.model.ServiceParts;
+import io.selvedge.model.ServiceRecordSplitter;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -25,7 +25,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds the fabric's status from the pieces of entity state ({@link AuditFact}) that the audit log has for one point in time. The pieces may be added in any order.
+ * Builds the fabric's status from the pieces of entity state ({@link AuditFact}) that the audit log
+ * has for one point in time. The pieces may be added in any order.
  */
 final class FabricStatusBuilder {
     private static final String CONNECTOR = Role.CONNECTOR.toString();
@@ -65,9 +66,13 @@ final class FabricStatusBuilder {
             case AuditFact.OfCommunity _ -> communities.add(dated);
             case AuditFact.OfService(var ips, var ports, var pods) ->
                     services.merge(
-                            ServiceParts.serviceOf(id),
+                            ServiceRecordSplitter.serviceOf(id),
                             new Service(
-                                    ServiceParts.serviceOf(id), dated.since(), ips, ports, pods),
+                                    ServiceRecordSplitter.serviceOf(id),
+                                    dated.since(),
+                                    ips,
+                                    ports,
+                                    pods),
                             FabricStatusBuilder::mergeParts);
         }
     }
@@ -112,7 +117,9 @@ final class FabricStatusBuilder {
     }
 
     /**
-     * Builds a tunnel's status from the reports of its two nodes. The tunnel is omitted unless both nodes are currently declared. This filters out the tunnels of removed nodes, which never report that their tunnels are gone, and tunnels to reported peers that never existed.
+     * Builds a tunnel's status from the reports of its two nodes. The tunnel is omitted unless both
+     * nodes are currently declared. This filters out the tunnels of removed nodes, which never
+     * report that their tunnels are gone, and tunnels to reported peers that never existed.
      */
     private Stream<Tunnel> tunnel(String id, List<End> reports) {
         var ends = List.of(id.split("\\|", 2));
@@ -141,7 +148,9 @@ final class FabricStatusBuilder {
     }
 
     /**
-     * Returns the time of the tunnel's last state change, normally the time of the latest report. If the latest report merely confirms the state that the peer had already reported, returns the time of the peer's report instead.
+     * Returns the time of the tunnel's last state change, normally the time of the latest report.
+     * If the latest report merely confirms the state that the peer had already reported, returns
+     * the time of the peer's report instead.
      */
     private Instant since(String id, List<End> reports) {
         var byTime = reports.stream().sorted(Comparator.comparing(End::since)).toList();
@@ -157,7 +166,9 @@ final class FabricStatusBuilder {
     }
 
     /**
-     * Returns whether a tunnel is a backbone tunnel, which is used only for control traffic. That is the case if one node lists the other as a backbone peer, neither node is a connector, and the nodes share no Community.
+     * Returns whether a tunnel is a backbone tunnel, which is used only for control traffic. That
+     * is the case if one node lists the other as a backbone peer, neither node is a connector, and
+     * the nodes share no Community.
      */
     private boolean isBackbone(String one, String other) {
         var a = node(one);
@@ -181,7 +192,8 @@ final class FabricStatusBuilder {
     }
 
     /**
-     * Returns the name of the node with the given id ({@code cluster/uid}), or the id itself if no such node is declared at the queried time.
+     * Returns the name of the node with the given id ({@code cluster/uid}), or the id itself if no
+     * such node is declared at the queried time.
      */
     private String name(String subject) {
         var node = node(subject);

@@ -3,8 +3,8 @@
 package io.selvedge.actors.audit;
 
 import io.selvedge.actors.entity.EntityId;
-import io.selvedge.model.Cause;
-import io.selvedge.model.Hlc;
+import io.selvedge.model.HybridTimestamp;
+import io.selvedge.model.ReportCause;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
@@ -26,13 +26,13 @@ public record HistoryEntry(
         long sequence,
         String event,
         String message,
-        Hlc happened,
+        HybridTimestamp happened,
         @Nullable Instant nodeTime,
         Instant receivedAt,
         @Nullable String reporter,
-        @Nullable Cause cause,
+        @Nullable ReportCause cause,
         String details) {
-    HistoryEntry at(Hlc moment) {
+    HistoryEntry at(HybridTimestamp moment) {
         return new HistoryEntry(
                 entity,
                 sequence,

@@ -15,12 +15,14 @@ import java.util.List;
  */
 final class IntervalTreeNode {
     /**
-     * The reserved interval tree node under which time intervals that have not ended yet are stored. Unlike ordinary tree nodes, this value does not represent a time.
+     * The reserved interval tree node under which time intervals that have not ended yet are
+     * stored. Unlike ordinary tree nodes, this value does not represent a time.
      */
     static final long OPEN = -1;
 
     /**
-     * The reserved interval tree node for time intervals in which a part of an entity's state has no value, for example after a removal. Queries never search this node.
+     * The reserved interval tree node for time intervals in which a part of an entity's state has
+     * no value, for example after a removal. Queries never search this node.
      */
     static final long NO_FACT = -2;
 
@@ -50,14 +52,18 @@ final class IntervalTreeNode {
     }
 
     /**
-     * Returns the interval tree nodes that a query for the given time must search and that represent earlier times. An interval under such a node contains {@code moment} if it ends after {@code moment}.
+     * Returns the interval tree nodes that a query for the given time must search and that
+     * represent earlier times. An interval under such a node contains {@code moment} if it ends
+     * after {@code moment}.
      */
     static List<Long> before(long moment) {
         return ancestors(moment).stream().filter(node -> node < moment).toList();
     }
 
     /**
-     * Returns the interval tree nodes that a query for the given time must search and that represent the same or later times. An interval under such a node contains {@code moment} if it starts at or before {@code moment}.
+     * Returns the interval tree nodes that a query for the given time must search and that
+     * represent the same or later times. An interval under such a node contains {@code moment} if
+     * it starts at or before {@code moment}.
      */
     static List<Long> from(long moment) {
         return ancestors(moment).stream().filter(node -> node >= moment).toList();

@@ -4,7 +4,7 @@ package io.selvedge.actors.audit;
 
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.persistence.Sql;
-import io.selvedge.model.Hlc;
+import io.selvedge.model.HybridTimestamp;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
@@ -37,8 +37,8 @@ final class JdbcAuditRecorder {
      * @param happened the latest time of any recorded event, which is not necessarily the time of
      *     the last event
      */
-    record Position(long sequence, Hlc happened) {
-        static final Position NONE = new Position(0, Hlc.ZERO);
+    record Position(long sequence, HybridTimestamp happened) {
+        static final Position NONE = new Position(0, HybridTimestamp.ZERO);
 
         Position advance(HistoryEntry next) {
             return new Position(next.sequence(), happened.max(next.happened()));
@@ -50,7 +50,9 @@ final class JdbcAuditRecorder {
     }
 
     /**
-     * Writes events to the audit tables, skipping events that are already recorded. If this method throws, the caller must roll the transaction back.
+     * Writes events to the audit tables, skipping events that are already recorded. If this method
+     * throws, the caller must roll the transaction back.
+     *
      * @throws IllegalArgumentException if an entity's sequence numbers have a gap
      */
     void record(List<AuditEvent> events) throws SQLException {
@@ -63,7 +65,7 @@ final class JdbcAuditRecorder {
             }
             insert.executeBatch();
         }
-        try (var intervals = new JdbcFactIntervals(connection);
+        try (var intervals = new JdbcAuditFactStore(connection);
                 var names = new JdbcNameWriter(connection)) {
             for (var each : fresh) {
                 intervals.record(each);
@@ -89,14 +91,17 @@ final class JdbcAuditRecorder {
     }
 
     /**
-     * Reads an entity's first history row in the given SQL sort order. The table has an index for each order that callers pass.
+     * Reads an entity's first history row in the given SQL sort order. The table has an index for
+     * each order that callers pass.
      */
     private Position first(EntityId entity, String order) throws SQLException {
         var sql =
                 "SELECT sequence_number, happened, tick FROM history WHERE kind = ? AND entity = ?"
                         + " ORDER BY kind, entity, %s LIMIT 1".formatted(order);
         Sql.RowMapper<Position> last =
-                row -> new Position(row.getLong(1), new Hlc(row.getLong(2), row.getInt(3)));
+                row ->
+                        new Position(
+                                row.getLong(1), new HybridTimestamp(row.getLong(2), row.getInt(3)));
         var rows = Sql.query(connection, sql, last, entity.kind().name(), entity.id());
         return rows.isEmpty() ? Position.NONE : rows.getFirst();
     }

@@ -6,8 +6,8 @@ import io.selvedge.actors.audit.FabricStatusBuilder.DatedFact;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.persistence.Sql;
-import io.selvedge.model.Cause;
-import io.selvedge.model.Hlc;
+import io.selvedge.model.HybridTimestamp;
+import io.selvedge.model.ReportCause;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -90,7 +90,10 @@ public final class JdbcAuditTrail implements AuditTrail {
     }
 
     /**
-     * Builds the SQL query for the state of all entities at a time, given as Unix time in milliseconds. Numbers are inlined instead of being bound as parameters, so that H2 and PostgreSQL plan the query for the actual values. Inlining is safe because this method computes all the numbers itself.
+     * Builds the SQL query for the state of all entities at a time, given as Unix time in
+     * milliseconds. Numbers are inlined instead of being bound as parameters, so that H2 and
+     * PostgreSQL plan the query for the actual values. Inlining is safe because this method
+     * computes all the numbers itself.
      */
     private static String factsAtSql(long millis) {
         var select = "SELECT kind, entity, begins, fact FROM standing s ";
@@ -138,7 +141,7 @@ public final class JdbcAuditTrail implements AuditTrail {
                                 : " ORDER BY kind, entity, happened DESC, tick DESC,"
                                         + " sequence_number DESC")
                         + " LIMIT ?";
-        return HistoryOrder.of(
+        return AuditHistorySorter.of(
                 Sql.query(
                         connection,
                         sql,
@@ -163,7 +166,7 @@ public final class JdbcAuditTrail implements AuditTrail {
                 row.getLong("sequence_number"),
                 row.getString("event"),
                 row.getString("says"),
-                new Hlc(row.getLong("happened"), row.getInt("tick")),
+                new HybridTimestamp(row.getLong("happened"), row.getInt("tick")),
                 isReported ? Instant.ofEpochMilli(nodeTime) : null,
                 Instant.ofEpochMilli(row.getLong("received_at")),
                 row.getString("reporter"),
@@ -171,7 +174,7 @@ public final class JdbcAuditTrail implements AuditTrail {
                 row.getString("details"));
     }
 
-    private static @Nullable Cause cause(ResultSet row) throws SQLException {
+    private static @Nullable ReportCause cause(ResultSet row) throws SQLException {
         var json = row.getString("cause");
         return json == null ? null : AuditJson.cause(json);
     }

@@ -10,8 +10,8 @@ import io.selvedge.actors.command.NodeSpec;
 import io.selvedge.actors.command.RemovalReason;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.node.NodeEvent;
-import io.selvedge.model.Cause;
 import io.selvedge.model.Report;
+import io.selvedge.model.ReportCause;
 import io.selvedge.model.Subject;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -31,32 +31,33 @@ final class NodeEventMapper {
                                     "node %s declared %s"
                                             .formatted(spec.node().name(), rolesAndSite(spec)))
                             .causedByIntent(version, "declared in a manifest")
-                            .withChanges(new FactChange(DECLARATION_PART, fact(spec)))
+                            .withChanges(new AuditFactChange(DECLARATION_PART, fact(spec)))
                             .withName(spec.node().name());
             case NodeEvent.Removed(var version, var why) ->
                     summarize("node removed from the fabric")
                             .causedByIntent(version, describe(why))
                             .withChanges(
-                                    new FactChange(DECLARATION_PART, null),
-                                    new FactChange(ALLOCATION_PART, null),
-                                    new FactChange(PROBLEM_PART, null));
+                                    new AuditFactChange(DECLARATION_PART, null),
+                                    new AuditFactChange(ALLOCATION_PART, null),
+                                    new AuditFactChange(PROBLEM_PART, null));
             case NodeEvent.Granted(_, var allocation) -> {
                 var pods = texts(allocation.podCidrs());
                 yield summarize(
                                 "allocated fabric address %s and pod CIDRs %s"
                                         .formatted(allocation.fabricAddress(), pods))
                         .withChanges(
-                                new FactChange(
+                                new AuditFactChange(
                                         ALLOCATION_PART,
                                         new AuditFact.Allotted(
                                                 allocation.fabricAddress().toString(), pods),
                                         true),
-                                new FactChange(PROBLEM_PART, null));
+                                new AuditFactChange(PROBLEM_PART, null));
             }
             case NodeEvent.Refused(_, var problem) ->
                     summarize(problem)
                             .withChanges(
-                                    new FactChange(PROBLEM_PART, new AuditFact.Problem(problem)));
+                                    new AuditFactChange(
+                                            PROBLEM_PART, new AuditFact.Problem(problem)));
             case NodeEvent.Recovered(var record) -> EventMapper.recovered(record);
             case NodeEvent.Published(var record) -> EventMapper.published(record);
             case NodeEvent.EpochOpened(var epoch, _, _) ->
@@ -130,7 +131,7 @@ final class NodeEventMapper {
         };
     }
 
-    private static @Nullable Cause cause(Report report) {
+    private static @Nullable ReportCause cause(Report report) {
         return switch (report) {
             case Report.Started(var cause) -> cause;
             case Report.PlanChanged(_, _, var cause) -> cause;

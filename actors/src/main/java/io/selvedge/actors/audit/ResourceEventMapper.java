@@ -45,14 +45,14 @@ final class ResourceEventMapper {
         return summarize("declared " + with.formatted(count))
                 .causedByIntent(version, "declared in a manifest")
                 .withChanges(
-                        new FactChange(
+                        new AuditFactChange(
                                 DECLARATION_PART, fact, fact instanceof AuditFact.OfCommunity));
     }
 
     private static EventMapper removed(IntentVersion version) {
         return summarize("removed from the fabric")
                 .causedByIntent(version, "the manifest was deleted")
-                .withChanges(new FactChange(DECLARATION_PART, (@Nullable AuditFact) null));
+                .withChanges(new AuditFactChange(DECLARATION_PART, (@Nullable AuditFact) null));
     }
 
     private static AuditFact.OfService fact(ServiceSpec spec) {

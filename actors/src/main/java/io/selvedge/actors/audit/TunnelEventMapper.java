@@ -34,8 +34,8 @@ final class TunnelEventMapper {
                     reported(Stage.REMOVED, origin)
                             .withChanges(
                                     Stream.of(tunnel.id().split("\\|", 2))
-                                            .map(end -> new FactChange(end, null))
-                                            .toArray(FactChange[]::new));
+                                            .map(end -> new AuditFactChange(end, null))
+                                            .toArray(AuditFactChange[]::new));
         };
     }
 
@@ -64,7 +64,7 @@ final class TunnelEventMapper {
     private static EventMapper reported(Stage stage, ReportOrigin origin, TunnelHealth health) {
         var fact = new AuditFact.TunnelEnd(end(origin), health, describe(origin.way()));
         return reported(stage, origin)
-                .withChanges(new FactChange(end(origin), fact, origin.cause().wasFound()));
+                .withChanges(new AuditFactChange(end(origin), fact, origin.cause().wasFound()));
     }
 
     private static EventMapper reported(Stage stage, ReportOrigin origin) {

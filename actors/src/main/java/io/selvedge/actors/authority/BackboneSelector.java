@@ -17,8 +17,14 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Selects the backbone tunnels, which connect edges of different sites for control traffic only. Each site selects two partner sites, and at least one end of each link must have a public address.
- * <p>Partners are selected by rendezvous hashing, so adding or removing a site moves few links and needs no coordination. A site can also be selected by other sites, until it has {@value #MAX_LINKS} links. If all sites with a public address have reached that limit, the remaining sites get no backbone link and exchange control traffic only through the connectors.
+ * Selects the backbone tunnels, which connect edges of different sites for control traffic only.
+ * Each site selects two partner sites, and at least one end of each link must have a public
+ * address.
+ *
+ * <p>Partners are selected by rendezvous hashing, so adding or removing a site moves few links and
+ * needs no coordination. A site can also be selected by other sites, until it has {@value
+ * #MAX_LINKS} links. If all sites with a public address have reached that limit, the remaining
+ * sites get no backbone link and exchange control traffic only through the connectors.
  */
 public final class BackboneSelector {
     private static final int LINKS_PER_SITE = 2;
@@ -27,17 +33,22 @@ public final class BackboneSelector {
     private BackboneSelector() {}
 
     /**
-     * An edge node that can be the endpoint of a backbone link, a tunnel between two sites for control traffic.
+     * An edge node that can be the endpoint of a backbone link, a tunnel between two sites for
+     * control traffic.
      */
     private record Candidate(String name, long hash, boolean isPublic) {}
 
     /**
-     * A site and those of its edges that can be endpoints of control traffic tunnels to other sites. If any edge of the site has a public address, only edges with a public address are candidates.
+     * A site and those of its edges that can be endpoints of control traffic tunnels to other
+     * sites. If any edge of the site has a public address, only edges with a public address are
+     * candidates.
      */
     private record SiteCandidates(String site, long hash, boolean isPublic, List<Candidate> ends) {}
 
     /**
-     * Returns the backbone peers of each node, by node name. Backbone peers are edges in other sites to which the node has a tunnel for control traffic only. The relation is symmetric, and nodes without such peers are omitted.
+     * Returns the backbone peers of each node, by node name. Backbone peers are edges in other
+     * sites to which the node has a tunnel for control traffic only. The relation is symmetric, and
+     * nodes without such peers are omitted.
      */
     public static Map<String, SortedSet<String>> of(Collection<NodeIntent> nodes) {
         var sites = sites(nodes);
@@ -55,7 +66,9 @@ public final class BackboneSelector {
     }
 
     /**
-     * Selects the two sites to which a site opens tunnels for control traffic. They are the sites with the lowest rendezvous hashing scores among those that have not reached {@link #MAX_LINKS}.
+     * Selects the two sites to which a site opens tunnels for control traffic. They are the sites
+     * with the lowest rendezvous hashing scores among those that have not reached {@link
+     * #MAX_LINKS}.
      */
     private static List<SiteCandidates> nearest(
             SiteCandidates site, List<SiteCandidates> among, Map<String, Set<String>> links) {
@@ -120,7 +133,9 @@ public final class BackboneSelector {
     }
 
     /**
-     * Returns the name of the edge in {@code site} that is the endpoint of the tunnel to the site {@code other}. The choice depends on the hash of {@code other}, so that tunnels to different sites are spread across the edges.
+     * Returns the name of the edge in {@code site} that is the endpoint of the tunnel to the site
+     * {@code other}. The choice depends on the hash of {@code other}, so that tunnels to different
+     * sites are spread across the edges.
      */
     private static String end(SiteCandidates site, SiteCandidates other) {
         return site.ends().stream()

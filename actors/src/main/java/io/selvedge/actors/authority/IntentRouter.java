@@ -15,7 +15,7 @@ import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.actors.entity.MessageChunks;
 import io.selvedge.actors.fabric.FabricPrefixes;
 import io.selvedge.actors.fabric.NodeDirectory;
-import io.selvedge.actors.publication.SlotOwners;
+import io.selvedge.actors.publication.RecordOwnership;
 import io.selvedge.actors.resource.ResourceCommand;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
@@ -59,6 +59,7 @@ public final class IntentRouter {
 
     /**
      * Creates a router for a desired state (intent) in which no node's keys are revoked.
+     *
      * @param keys the registered keys of each node, by node name
      */
     public IntentRouter(Intent intent, SortedMap<String, NodeKeys> keys) {
@@ -66,7 +67,9 @@ public final class IntentRouter {
     }
 
     /**
-     * Creates a router that reuses the digest and service specs that were computed for the previous desired state (intent).
+     * Creates a router that reuses the digest and service specs that were computed for the previous
+     * desired state (intent).
+     *
      * @param revoked the names of the nodes that are removed because their keys were revoked
      * @param cache the cache that the caller reuses for successive intents
      */
@@ -119,8 +122,13 @@ public final class IntentRouter {
     }
 
     /**
-     * Returns the commands that apply the desired state (intent) to the Fabric entity. They must be sent in order.
-     * <p>A large change is split into several commands, which do not yet make the intent current. In that case, send them, read the node directory again and call this method again to get the final command.
+     * Returns the commands that apply the desired state (intent) to the Fabric entity. They must be
+     * sent in order.
+     *
+     * <p>A large change is split into several commands, which do not yet make the intent current.
+     * In that case, send them, read the node directory again and call this method again to get the
+     * final command.
+     *
      * @param known the current directory of the fabric's nodes
      * @param localRoutes the prefixes that the authority's host already has routes to
      * @param randomBytes 32 random bytes
@@ -168,17 +176,19 @@ public final class IntentRouter {
     }
 
     /**
-     * Returns the commands that apply the desired state (intent) to the node, Community and service entities. The result is empty unless the node directory shows that the Fabric entity has accepted this intent.
+     * Returns the commands that apply the desired state (intent) to the node, Community and service
+     * entities. The result is empty unless the node directory shows that the Fabric entity has
+     * accepted this intent.
      */
     public Routes route(NodeDirectory directory) {
-        return route(directory, new AckedCommands());
+        return route(directory, new AckedCommandCache());
     }
 
     /**
      * Returns the commands for the node, Community and service entities, except for commands that
      * they have already acknowledged.
      */
-    public Routes route(NodeDirectory directory, AckedCommands acked) {
+    public Routes route(NodeDirectory directory, AckedCommandCache acked) {
         return digest.equals(directory.digest())
                 ? new RoutingPass(directory, acked).routes()
                 : new Routes(List.of(), List.of());
@@ -201,11 +211,15 @@ public final class IntentRouter {
     }
 
     /**
-     * Returns the commands that let entities recover the records that their journals have lost. Each of the given records, which were collected from nodes, is addressed to the entity that published it. Send these commands at startup, before any desired state, and repeat them until no entity persists a new event.
+     * Returns the commands that let entities recover the records that their journals have lost.
+     * Each of the given records, which were collected from nodes, is addressed to the entity that
+     * published it. Send these commands at startup, before any desired state, and repeat them until
+     * no entity persists a new event.
+     *
      * @param owners maps each record to the entity that published it
      */
     public static List<CommandEnvelope> recoveryCommands(
-            SlotOwners owners, Collection<SignedRecord> records) {
+            RecordOwnership owners, Collection<SignedRecord> records) {
         var byEntity = new TreeMap<EntityId, List<SignedRecord>>();
         for (var record : records) {
             byEntity.computeIfAbsent(owners.of(record.slot()), _ -> new ArrayList<>()).add(record);
@@ -230,16 +244,17 @@ public final class IntentRouter {
     }
 
     /**
-     * Collects the commands and problems during one translation of the desired state into commands for the node, Community and service entities.
+     * Collects the commands and problems during one translation of the desired state into commands
+     * for the node, Community and service entities.
      */
     private final class RoutingPass {
         private final NodeDirectory directory;
-        private final AckedCommands acked;
+        private final AckedCommandCache acked;
         private final Map<String, Subject> present = new TreeMap<>();
         private final List<CommandEnvelope> outgoing = new ArrayList<>();
         private final List<String> problems = new ArrayList<>();
 
-        RoutingPass(NodeDirectory directory, AckedCommands acked) {
+        RoutingPass(NodeDirectory directory, AckedCommandCache acked) {
             this.acked = acked;
             this.directory = directory;
             directory

@@ -5,7 +5,7 @@ package io.selvedge.actors.authority;
 import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Intent.ServiceIntent;
-import io.selvedge.model.Memo;
+import io.selvedge.model.MemoizingCache;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.Subject;
 import java.util.ArrayList;
@@ -17,27 +17,36 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Caches the digest and the service specs that were computed from the last desired state (intent). Checking whether a large intent has changed is much cheaper than computing these results again. Not thread-safe.
+ * Caches the digest and the service specs that were computed from the last desired state (intent).
+ * Checking whether a large intent has changed is much cheaper than computing these results again.
+ * Not thread-safe.
  */
 public final class IntentRouterCache {
-    private final Memo<PlacedService, ServiceSpec> specs = new Memo<>();
+    private final MemoizingCache<PlacedService, ServiceSpec> specs = new MemoizingCache<>();
     private @Nullable DigestInput last;
     private String digest = "";
 
     /**
-     * The parts of the desired state (intent) that its digest covers. Services are represented only by their names. Their pods change constantly, and including the pods would create a new revision in the Fabric entity for each change. The component names are part of the digest and must not change.
+     * The parts of the desired state (intent) that its digest covers. Services are represented only
+     * by their names. Their pods change constantly, and including the pods would create a new
+     * revision in the Fabric entity for each change. The component names are part of the digest and
+     * must not change.
      */
     private record DigestInput(
             Intent intent, SortedMap<String, NodeKeys> keys, SortedSet<String> services) {}
 
     /**
      * The cache key of a service spec: the service and the nodes that run its pods.
-     * @param nodes the ids of the nodes that run the pods, in order; an element is null for a node that is not in the fabric
+     *
+     * @param nodes the ids of the nodes that run the pods, in order; an element is null for a node
+     *     that is not in the fabric
      */
     private record PlacedService(ServiceIntent service, List<@Nullable Subject> nodes) {}
 
     /**
-     * Returns the service spec to publish, in which each pod's node name is replaced by the node's id.
+     * Returns the service spec to publish, in which each pod's node name is replaced by the node's
+     * id.
+     *
      * @param present the ids of the fabric's current nodes, by node name
      */
     ServiceSpec spec(String name, ServiceIntent service, Map<String, Subject> present) {
@@ -63,7 +72,7 @@ public final class IntentRouterCache {
                         keys,
                         new TreeSet<>(intent.services().keySet()));
         if (!now.equals(last)) {
-            digest = CanonicalForm.digest(now);
+            digest = CanonicalTextEncoder.digest(now);
             last = now;
             specs.retain(now.services());
         }

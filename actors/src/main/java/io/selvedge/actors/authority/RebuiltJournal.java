@@ -2,9 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.authority;
 
-import io.selvedge.actors.authority.MemoryAuthority.JournaledEvent;
+import io.selvedge.actors.authority.InMemoryAuthority.JournaledEvent;
 import io.selvedge.actors.entity.EntityId;
-import io.selvedge.actors.publication.SlotOwners;
+import io.selvedge.actors.publication.RecordOwnership;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.RecordKey;
 import io.selvedge.replication.record.SignedRecord;
@@ -21,12 +21,20 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A replacement for a lost authority journal, rebuilt from the signed records that nodes store.
- * <p>The journal contains each node's name, uid, fabric address, pod CIDRs and keys, the revoked keys and the published records. Rebuilding signs nothing. Data that was never published cannot be recovered: node reports are lost, and pod pools and other settings must be read from the manifests again.
+ *
+ * <p>The journal contains each node's name, uid, fabric address, pod CIDRs and keys, the revoked
+ * keys and the published records. Rebuilding signs nothing. Data that was never published cannot be
+ * recovered: node reports are lost, and pod pools and other settings must be read from the
+ * manifests again.
+ *
  * @param history the rebuilt events, in a valid order
  * @param nodes the names of the nodes whose grants were found
  * @param named the Community and service entities
- * @param epoch the new epoch (the major part of a record version), which is higher than the epoch of any collected record
- * @param narrow the name of an edge that replicates all of the collected records, or null if there is no such edge; an edge stores only part of the fabric's records, so if they all came from that edge, other records may be missing
+ * @param epoch the new epoch (the major part of a record version), which is higher than the epoch
+ *     of any collected record
+ * @param narrow the name of an edge that replicates all of the collected records, or null if there
+ *     is no such edge; an edge stores only part of the fabric's records, so if they all came from
+ *     that edge, other records may be missing
  */
 public record RebuiltJournal(
         List<JournaledEvent> history,
@@ -40,9 +48,12 @@ public record RebuiltJournal(
 
     /**
      * Rebuilds an authority's journal from records that were collected from nodes.
+     *
      * @param root the root key under which grants are trusted
-     * @param authority the public key of the authority whose records are recovered; the private key is not needed
-     * @param signedRecords verified records from any writers, possibly with several versions of the same record
+     * @param authority the public key of the authority whose records are recovered; the private key
+     *     is not needed
+     * @param signedRecords verified records from any writers, possibly with several versions of the
+     *     same record
      * @throws IllegalArgumentException if the records do not include the fabric settings
      */
     public static RebuiltJournal of(
@@ -53,12 +64,13 @@ public record RebuiltJournal(
         var newest = SignedRecords.newest(signedRecords);
         var view = View.of(SignedRecords.decoded(newest), root);
         var host =
-                new MemoryAuthority(cluster, new FailingSigner(authority), new SplittableRandom(0));
+                new InMemoryAuthority(
+                        cluster, new FailingSigner(authority), new SplittableRandom(0));
         var own =
                 newest.stream()
                         .filter(record -> record.header().writer().equals(authority))
                         .toList();
-        IntentRouter.recoveryCommands(new SlotOwners(cluster), own).forEach(host::send);
+        IntentRouter.recoveryCommands(new RecordOwnership(cluster), own).forEach(host::send);
         host.settle();
         var directory =
                 host.directory()
@@ -89,7 +101,9 @@ public record RebuiltJournal(
     }
 
     /**
-     * A signer that always throws, used while a journal is rebuilt without the authority's private key. It is never expected to be called, because entities sign records only after they have received a desired state.
+     * A signer that always throws, used while a journal is rebuilt without the authority's private
+     * key. It is never expected to be called, because entities sign records only after they have
+     * received a desired state.
      */
     private record FailingSigner(RecordKey key) implements Signer {
         @Override

@@ -23,7 +23,9 @@ public sealed interface BackupRow {
 
     /**
      * A journaled event in a backup.
-     * @param deleted whether the row only preserves the sequence number, because a snapshot has replaced the event
+     *
+     * @param deleted whether the row only preserves the sequence number, because a snapshot has
+     *     replaced the event
      * @param writer the id of the entity incarnation that wrote the event
      * @param writtenAt the write time, as Unix time in milliseconds
      * @param adapter the manifest of an Akka event adapter; Selvedge uses none

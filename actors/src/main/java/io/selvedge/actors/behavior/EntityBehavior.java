@@ -60,7 +60,9 @@ public final class EntityBehavior<C extends EntityCommand, E, S>
     private static final int RETAINED_SNAPSHOTS = 2;
 
     /**
-     * The maximum size of a batch of commands whose events are persisted in one journal write. No further command is added once the batch has this many commands or this many events. The limit is lower than the number of events between two snapshots.
+     * The maximum size of a batch of commands whose events are persisted in one journal write. No
+     * further command is added once the batch has this many commands or this many events. The limit
+     * is lower than the number of events between two snapshots.
      */
     private static final int MAX_BATCH_SIZE = 64;
 

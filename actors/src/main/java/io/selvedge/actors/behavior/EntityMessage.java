@@ -9,7 +9,7 @@ import io.selvedge.actors.entity.EntityCommand;
 import io.selvedge.actors.entity.EntityQuery;
 import io.selvedge.actors.entity.QueryResult;
 import io.selvedge.actors.sharding.HmacMessage;
-import io.selvedge.report.Receipt;
+import io.selvedge.report.ReportAck;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
@@ -28,7 +28,8 @@ public sealed interface EntityMessage {
             implements EntityMessage, HmacMessage {}
 
     /**
-     * A read-only query for an entity. The constructor rejects a null query, which is how this message arrives from older releases.
+     * A read-only query for an entity. The constructor rejects a null query, which is how this
+     * message arrives from older releases.
      */
     record Look(EntityQuery<?> query, ActorRef<Sight> replyTo)
             implements EntityMessage, HmacMessage {
@@ -45,16 +46,20 @@ public sealed interface EntityMessage {
 
     /**
      * An entity's reply to a command.
+     *
      * @param decided the number of events that the command persisted
      * @param problems messages that each describe an error and its fix
-     * @param outgoing the commands that the caller must forward to other entities. A sharded entity sends its commands itself and lists only a node's pending request for addresses here. By forwarding that request, the caller learns whether it is rejected.
-     * @param receipt the acknowledgement for the node that sent reports, or null if the command did not come from a node
+     * @param outgoing the commands that the caller must forward to other entities. A sharded entity
+     *     sends its commands itself and lists only a node's pending request for addresses here. By
+     *     forwarding that request, the caller learns whether it is rejected.
+     * @param receipt the acknowledgement for the node that sent reports, or null if the command did
+     *     not come from a node
      */
     record Outcome(
             int decided,
             List<String> problems,
             @JsonProperty("tells") List<CommandEnvelope> outgoing,
-            @Nullable Receipt receipt)
+            @Nullable ReportAck receipt)
             implements HmacMessage {
         public Outcome {
             problems = List.copyOf(problems);

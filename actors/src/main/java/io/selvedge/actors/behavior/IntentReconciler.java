@@ -3,7 +3,7 @@
 package io.selvedge.actors.behavior;
 
 import io.selvedge.actors.allocation.NodeKeys;
-import io.selvedge.actors.authority.AckedCommands;
+import io.selvedge.actors.authority.AckedCommandCache;
 import io.selvedge.actors.authority.IntentRouter;
 import io.selvedge.actors.authority.IntentRouterCache;
 import io.selvedge.actors.behavior.EntityMessage.Outcome;
@@ -12,9 +12,9 @@ import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.entity.MessageChunks;
 import io.selvedge.actors.entity.PublishedRecords;
-import io.selvedge.actors.fabric.KeyHolders;
+import io.selvedge.actors.fabric.KeyOwnerIndex;
 import io.selvedge.actors.fabric.NodeDirectory;
-import io.selvedge.actors.publication.SlotOwners;
+import io.selvedge.actors.publication.RecordOwnership;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Intent;
@@ -50,7 +50,7 @@ public final class IntentReconciler {
     private final EntityClient entities;
     private final EntityId cluster;
     private final RandomGenerator random;
-    private final AckedCommands acked = new AckedCommands();
+    private final AckedCommandCache acked = new AckedCommandCache();
     private final IntentRouterCache cache = new IntentRouterCache();
     private NodeDirectory known = NodeDirectory.EMPTY;
 
@@ -98,7 +98,10 @@ public final class IntentReconciler {
     }
 
     /**
-     * Lets the entities recover records that they published earlier but that are missing from the journal, for example after a restore from a backup. Call this method before applying a desired state. Otherwise an entity could sign a new record with a version number that it has already used.
+     * Lets the entities recover records that they published earlier but that are missing from the
+     * journal, for example after a restore from a backup. Call this method before applying a
+     * desired state. Otherwise an entity could sign a new record with a version number that it has
+     * already used.
      */
     public void recoverRecords(Collection<SignedRecord> records)
             throws NoReplyException, InterruptedException {
@@ -116,7 +119,9 @@ public final class IntentReconciler {
     }
 
     /**
-     * Makes the next reconciliation resend all commands, including acknowledged commands. Call this method some time after a command has timed out. That command may still arrive late and overwrite newer desired state, which resending restores.
+     * Makes the next reconciliation resend all commands, including acknowledged commands. Call this
+     * method some time after a command has timed out. That command may still arrive late and
+     * overwrite newer desired state, which resending restores.
      */
     public void forceResend() {
         acked.clear();
@@ -194,7 +199,8 @@ public final class IntentReconciler {
     }
 
     /**
-     * Reads the directory of the fabric's nodes from the Fabric entity, page by page. If the first page shows that the directory has not changed, returns the cached copy instead.
+     * Reads the directory of the fabric's nodes from the Fabric entity, page by page. If the first
+     * page shows that the directory has not changed, returns the cached copy instead.
      */
     private NodeDirectory directory() throws NoReplyException, InterruptedException {
         var read = page(NodeDirectory.PageQuery.FIRST);
@@ -215,12 +221,13 @@ public final class IntentReconciler {
     }
 
     /**
-     * Returns the mapping from the given records to the entities that published them. For key revocations, this queries the Fabric entity for the node that owned each revoked key.
+     * Returns the mapping from the given records to the entities that published them. For key
+     * revocations, this queries the Fabric entity for the node that owned each revoked key.
      */
-    private SlotOwners slotOwners(Collection<SignedRecord> records)
+    private RecordOwnership slotOwners(Collection<SignedRecord> records)
             throws NoReplyException, InterruptedException {
         var revoked =
-                records.stream().flatMap(record -> SlotOwners.revoked(record.slot()).stream());
+                records.stream().flatMap(record -> RecordOwnership.revoked(record.slot()).stream());
         var holders = new TreeMap<RecordKey, String>();
         for (var keys :
                 MessageChunks.of(
@@ -228,9 +235,9 @@ public final class IntentReconciler {
                         key -> MessageChunks.size(key.hex()),
                         MessageChunks.MAX_BYTES)) {
             holders.putAll(
-                    await(entities.ask(cluster, new KeyHolders.Of(new TreeSet<>(keys)))).uids());
+                    await(entities.ask(cluster, new KeyOwnerIndex.Of(new TreeSet<>(keys)))).uids());
         }
-        return new SlotOwners(
+        return new RecordOwnership(
                 cluster.id(),
                 key ->
                         Optional.ofNullable(holders.get(key))
@@ -263,7 +270,9 @@ public final class IntentReconciler {
     }
 
     /**
-     * Sends a command to an entity. If the command makes a node request addresses and keys, also forwards that request to the Fabric entity. The returned outcome therefore includes the error if the request is rejected.
+     * Sends a command to an entity. If the command makes a node request addresses and keys, also
+     * forwards that request to the Fabric entity. The returned outcome therefore includes the error
+     * if the request is rejected.
      */
     private CompletionStage<Outcome> send(CommandEnvelope envelope) {
         return entities.send(envelope)

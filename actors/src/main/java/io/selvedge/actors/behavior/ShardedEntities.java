@@ -23,7 +23,7 @@ import io.selvedge.actors.entity.QueryResult;
 import io.selvedge.actors.persistence.Journal;
 import io.selvedge.actors.persistence.PersistenceIds;
 import io.selvedge.actors.sharding.AuthoritySharding;
-import io.selvedge.actors.sharding.ShardedKind;
+import io.selvedge.actors.sharding.EntityShardingConfig;
 import io.selvedge.replication.record.SignedRecord;
 import java.time.Duration;
 import java.util.EnumMap;
@@ -44,14 +44,17 @@ import java.util.function.Supplier;
  */
 public final class ShardedEntities implements EntityClient {
     /**
-     * The timeout for one attempt to reach an entity. A message is lost if the cloud node that runs the entity fails. The retry then reaches the entity on the cloud node that takes it over. Retries are safe, because a repeated command persists no duplicate events.
+     * The timeout for one attempt to reach an entity. A message is lost if the cloud node that runs
+     * the entity fails. The retry then reaches the entity on the cloud node that takes it over.
+     * Retries are safe, because a repeated command persists no duplicate events.
      */
     private static final Duration ASK_TIMEOUT = Duration.ofMillis(2_500);
 
     private static final int MAX_ATTEMPTS = 4;
 
     /**
-     * The time that is added to Akka's request timeout to get a fallback timeout. The fallback is needed because Akka's own timeout never fires after the actor system has terminated.
+     * The time that is added to Akka's request timeout to get a fallback timeout. The fallback is
+     * needed because Akka's own timeout never fires after the actor system has terminated.
      */
     private static final Duration TIMEOUT_MARGIN = Duration.ofMillis(500);
 
@@ -61,7 +64,7 @@ public final class ShardedEntities implements EntityClient {
      */
     private static final Duration TUNNEL_IDLE_TIMEOUT = Duration.ofMinutes(2);
 
-    private final Map<EntityKind, ShardedKind<EntityMessage>> kinds =
+    private final Map<EntityKind, EntityShardingConfig<EntityMessage>> kinds =
             new EnumMap<>(EntityKind.class);
     private final AuthoritySharding sharding;
 
@@ -76,11 +79,12 @@ public final class ShardedEntities implements EntityClient {
         for (var kind : EntityKind.values()) {
             kinds.put(
                     kind,
-                    new ShardedKind<>(
+                    new EntityShardingConfig<>(
                             key(kind),
                             kind == EntityKind.TUNNEL
-                                    ? new ShardedKind.Retention.UntilIdle(TUNNEL_IDLE_TIMEOUT)
-                                    : new ShardedKind.Retention.Remembered(),
+                                    ? new EntityShardingConfig.Retention.UntilIdle(
+                                            TUNNEL_IDLE_TIMEOUT)
+                                    : new EntityShardingConfig.Retention.Remembered(),
                             context -> behavior(kind, context, factory, recordSink)));
         }
         sharding = new AuthoritySharding(journal, List.copyOf(kinds.values()), factory.hmacKey());

@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.command;
 
-import io.selvedge.actors.allocation.AllocationClaim;
-import io.selvedge.actors.allocation.LostAllocation;
+import io.selvedge.actors.allocation.NodeAllocationRequest;
+import io.selvedge.actors.allocation.RecoveredNodeAllocation;
 import io.selvedge.actors.entity.EntityCommand;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
@@ -11,7 +11,7 @@ import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Intent.FabricIntent;
-import io.selvedge.model.Version;
+import io.selvedge.model.RecordVersion;
 import io.selvedge.replication.record.SignedRecord;
 import java.util.Collections;
 import java.util.List;
@@ -73,14 +73,18 @@ public sealed interface FabricCommand extends EntityCommand {
     }
 
     /**
-     * Requests a fabric address and pod CIDRs for a node, and reserves its keys. The Fabric entity also answers a repeated request, but ignores a superseded request.
-     * @param mandate the version of the desired state (intent) that declared the node; a request with a later version supersedes an earlier request
+     * Requests a fabric address and pod CIDRs for a node, and reserves its keys. The Fabric entity
+     * also answers a repeated request, but ignores a superseded request.
+     *
+     * @param mandate the version of the desired state (intent) that declared the node; a request
+     *     with a later version supersedes an earlier request
      */
-    record Allocate(String uid, IntentVersion mandate, AllocationClaim claim)
+    record Allocate(String uid, IntentVersion mandate, NodeAllocationRequest claim)
             implements FabricCommand {}
 
     /**
-     * Delivers records that the Fabric entity published earlier and that nodes still store, so that the entity can recover any that its journal has lost.
+     * Delivers records that the Fabric entity published earlier and that nodes still store, so that
+     * the entity can recover any that its journal has lost.
      */
     record Found(List<SignedRecord> records) implements FabricCommand {
         public Found {
@@ -89,10 +93,14 @@ public sealed interface FabricCommand extends EntityCommand {
     }
 
     /**
-     * Reports that an entity has recovered records that its journal had lost. The Fabric entity then increases the epoch (the major part of record versions), so that new records supersede all lost records.
+     * Reports that an entity has recovered records that its journal had lost. The Fabric entity
+     * then increases the epoch (the major part of record versions), so that new records supersede
+     * all lost records.
+     *
      * @param version the highest version of the recovered records
      * @param lost the node's recovered allocation, or null if none was found
      */
-    record FallBehind(EntityId entity, Version version, @Nullable LostAllocation lost)
+    record FallBehind(
+            EntityId entity, RecordVersion version, @Nullable RecoveredNodeAllocation lost)
             implements FabricCommand {}
 }

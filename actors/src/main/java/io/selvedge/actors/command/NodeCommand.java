@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.command;
 
-import io.selvedge.actors.allocation.AllocationClaim;
 import io.selvedge.actors.allocation.NodeAllocation;
+import io.selvedge.actors.allocation.NodeAllocationRequest;
 import io.selvedge.actors.entity.EntityCommand;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.entity.IntentVersion;
@@ -34,17 +34,20 @@ public sealed interface NodeCommand extends EntityCommand {
     record Remove(IntentVersion mandate, @Nullable RemovalReason why) implements NodeCommand {}
 
     /**
-     * The Fabric entity's acceptance of a node's request for addresses and keys, with the allocated addresses.
+     * The Fabric entity's acceptance of a node's request for addresses and keys, with the allocated
+     * addresses.
      */
-    record Grant(AllocationClaim claim, NodeAllocation allocation) implements NodeCommand {}
+    record Grant(NodeAllocationRequest claim, NodeAllocation allocation) implements NodeCommand {}
 
     /**
-     * The Fabric entity's rejection of a node's request for addresses and keys. The node's previous allocation remains valid.
+     * The Fabric entity's rejection of a node's request for addresses and keys. The node's previous
+     * allocation remains valid.
      */
-    record Refuse(AllocationClaim claim, String problem) implements NodeCommand {}
+    record Refuse(NodeAllocationRequest claim, String problem) implements NodeCommand {}
 
     /**
-     * Delivers records that the Node entity published earlier and that nodes still store, so that the entity can recover any that its journal has lost.
+     * Delivers records that the Node entity published earlier and that nodes still store, so that
+     * the entity can recover any that its journal has lost.
      */
     record Found(List<SignedRecord> records) implements NodeCommand {
         public Found {
@@ -53,7 +56,8 @@ public sealed interface NodeCommand extends EntityCommand {
     }
 
     /**
-     * A node's request to start a new numbering sequence (epoch) for the reports that it sends to the authority.
+     * A node's request to start a new numbering sequence (epoch) for the reports that it sends to
+     * the authority.
      */
     record Open(Hello hello, Instant receivedAt) implements NodeCommand {}
 

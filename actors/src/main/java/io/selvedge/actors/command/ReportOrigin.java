@@ -3,9 +3,9 @@
 package io.selvedge.actors.command;
 
 import io.selvedge.actors.entity.ReportId;
-import io.selvedge.model.Cause;
-import io.selvedge.model.Hlc;
+import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.Report.Way;
+import io.selvedge.model.ReportCause;
 import io.selvedge.model.Subject;
 import java.time.Instant;
 
@@ -21,7 +21,7 @@ public record ReportOrigin(
         Subject reporter,
         ReportId report,
         Way way,
-        Cause cause,
+        ReportCause cause,
         Instant at,
-        Hlc hlc,
+        HybridTimestamp hlc,
         Instant receivedAt) {}

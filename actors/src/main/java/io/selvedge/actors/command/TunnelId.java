@@ -4,12 +4,11 @@ package io.selvedge.actors.command;
 
 import io.selvedge.model.Subject;
 
-/**
- * Identifies a tunnel by the ids ({@code cluster/uid}) of its two nodes, in ascending order.
- */
+/** Identifies a tunnel by the ids ({@code cluster/uid}) of its two nodes, in ascending order. */
 public record TunnelId(Subject low, Subject high) {
     /**
-     * The separator between the two node ids in a tunnel id. A node id must not contain this character.
+     * The separator between the two node ids in a tunnel id. A node id must not contain this
+     * character.
      */
     public static final char SEPARATOR = '|';
 

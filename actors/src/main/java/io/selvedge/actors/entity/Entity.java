@@ -3,7 +3,7 @@
 package io.selvedge.actors.entity;
 
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.report.Receipt;
+import io.selvedge.report.ReportAck;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -39,9 +39,10 @@ public interface Entity<C extends EntityCommand, E, S> {
     }
 
     /**
-     * Returns the acknowledgement to send to a node once the reports in its command are persisted. Returns null for commands that are not acknowledged to a node.
+     * Returns the acknowledgement to send to a node once the reports in its command are persisted.
+     * Returns null for commands that are not acknowledged to a node.
      */
-    default @Nullable Receipt receipt(S state, C command) {
+    default @Nullable ReportAck receipt(S state, C command) {
         return null;
     }
 

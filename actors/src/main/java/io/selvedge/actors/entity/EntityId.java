@@ -5,7 +5,9 @@ package io.selvedge.actors.entity;
 import java.util.Comparator;
 
 /**
- * Identifies one of the authority's entities. The id is the cluster name for the Fabric entity, {@code cluster/uid} for a node, the ids of both nodes for a tunnel, and the name for a Community or service.
+ * Identifies one of the authority's entities. The id is the cluster name for the Fabric entity,
+ * {@code cluster/uid} for a node, the ids of both nodes for a tunnel, and the name for a Community
+ * or service.
  */
 public record EntityId(EntityKind kind, String id) implements Comparable<EntityId> {
     private static final Comparator<EntityId> ORDER =

@@ -6,8 +6,11 @@ import java.util.Comparator;
 
 /**
  * Identifies a report among all reports of one node. Ids increase and are never reused.
- * @param epoch the number of the numbering sequence, which increases each time the node restarts its report numbers at 1
- * @param number the report's sequence number within the epoch, or the first number if the report covers a range
+ *
+ * @param epoch the number of the numbering sequence, which increases each time the node restarts
+ *     its report numbers at 1
+ * @param number the report's sequence number within the epoch, or the first number if the report
+ *     covers a range
  */
 public record ReportId(long epoch, long number) implements Comparable<ReportId> {
     private static final Comparator<ReportId> ORDER =

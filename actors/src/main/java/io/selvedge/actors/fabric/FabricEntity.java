@@ -3,7 +3,7 @@
 package io.selvedge.actors.fabric;
 
 import io.selvedge.actors.allocation.AllocationTable;
-import io.selvedge.actors.allocation.LostAllocation;
+import io.selvedge.actors.allocation.RecoveredNodeAllocation;
 import io.selvedge.actors.command.FabricCommand;
 import io.selvedge.actors.command.FabricCommand.Allocate;
 import io.selvedge.actors.command.FabricCommand.FallBehind;
@@ -47,7 +47,9 @@ import java.util.TreeMap;
 import org.pcollections.PSortedMap;
 
 /**
- * The event-sourced entity that manages the fabric's membership and allocates addresses, pod CIDRs and keys to nodes. It is the only allocator and runs as a single sharded instance, so two nodes never receive the same resource, even if they request it concurrently.
+ * The event-sourced entity that manages the fabric's membership and allocates addresses, pod CIDRs
+ * and keys to nodes. It is the only allocator and runs as a single sharded instance, so two nodes
+ * never receive the same resource, even if they request it concurrently.
  */
 public final class FabricEntity implements Entity<FabricCommand, FabricEvent, FabricState> {
     private final Signer signer;
@@ -113,10 +115,10 @@ public final class FabricEntity implements Entity<FabricCommand, FabricEvent, Fa
                     state instanceof Founded founded
                             ? page.of(founded, MessageChunks.MAX_BYTES)
                             : NodeDirectory.EMPTY;
-            case KeyHolders.Of of ->
+            case KeyOwnerIndex.Of of ->
                     state instanceof Founded founded
                             ? of.in(founded)
-                            : new KeyHolders(new TreeMap<>());
+                            : new KeyOwnerIndex(new TreeMap<>());
             default -> Entity.super.query(state, query);
         };
     }
@@ -230,7 +232,7 @@ public final class FabricEntity implements Entity<FabricCommand, FabricEvent, Fa
     private static void restoreAllocation(
             DecisionBuilder<FabricEvent, FabricState> builder,
             Founded founded,
-            LostAllocation lost) {
+            RecoveredNodeAllocation lost) {
         var allocations = founded.holdings();
         String uid = lost.uid();
         if (!founded.members().containsKey(lost.name()) && !hasUid(founded.members(), uid)) {

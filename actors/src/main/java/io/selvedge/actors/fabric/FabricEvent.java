@@ -42,12 +42,15 @@ public sealed interface FabricEvent {
     record Created(String cluster, long epoch, Cidr fabricCidr) implements FabricEvent {}
 
     /**
-     * The Fabric entity accepted a complete new version of the desired state (intent), which is now the current version.
+     * The Fabric entity accepted a complete new version of the desired state (intent), which is now
+     * the current version.
      */
     record Intended(long revision, String digest, FabricIntent fabric) implements FabricEvent {}
 
     /**
-     * The Fabric entity accepted one chunk of a membership change that is too large for one message. The new desired state (intent) becomes current only when the final chunk is accepted.
+     * The Fabric entity accepted one chunk of a membership change that is too large for one
+     * message. The new desired state (intent) becomes current only when the final chunk is
+     * accepted.
      */
     record IntendedInPart(long revision) implements FabricEvent {}
 
@@ -78,7 +81,9 @@ public sealed interface FabricEvent {
     record PodsGiven(String uid, Cidr podCidr) implements FabricEvent {}
 
     /**
-     * The pod CIDRs in a node's manifest were allocated to the node. They replace the pod CIDRs from its previous manifest.
+     * The pod CIDRs in a node's manifest were allocated to the node. They replace the pod CIDRs
+     * from its previous manifest.
+     *
      * @param mandate the version of the desired state (intent) that contains the manifest
      */
     record PodsClaimed(String uid, IntentVersion mandate, SortedSet<Cidr> podCidrs)
@@ -95,7 +100,8 @@ public sealed interface FabricEvent {
     record KeySpent(RecordKey key) implements FabricEvent {}
 
     /**
-     * The authority increased its epoch, the major part of record versions. Records published from now on therefore supersede all earlier records.
+     * The authority increased its epoch, the major part of record versions. Records published from
+     * now on therefore supersede all earlier records.
      */
     record EpochBegun(long epoch) implements FabricEvent {}
 

@@ -32,7 +32,8 @@ final class FabricPublisher {
     private FabricPublisher() {}
 
     /**
-     * Republishes the fabric settings, but only if they have been published before. Settings are published for the first time only once the complete desired state (intent) has been accepted.
+     * Republishes the fabric settings, but only if they have been published before. Settings are
+     * published for the first time only once the complete desired state (intent) has been accepted.
      */
     static DecisionBuilder<FabricEvent, FabricState> republishSettings(
             Signer signer, DecisionBuilder<FabricEvent, FabricState> builder) {
@@ -42,7 +43,9 @@ final class FabricPublisher {
     }
 
     /**
-     * Publishes the fabric settings and the roster (list of live records) if they have changed, or if the authority has increased its epoch (the major part of record versions) since they were signed.
+     * Publishes the fabric settings and the roster (list of live records) if they have changed, or
+     * if the authority has increased its epoch (the major part of record versions) since they were
+     * signed.
      */
     static DecisionBuilder<FabricEvent, FabricState> settings(
             Signer signer, DecisionBuilder<FabricEvent, FabricState> builder) {
@@ -60,7 +63,8 @@ final class FabricPublisher {
     }
 
     /**
-     * Returns the fabric settings to publish. While a large change of the desired state is still arriving in chunks, returns the previously published settings.
+     * Returns the fabric settings to publish. While a large change of the desired state is still
+     * arriving in chunks, returns the previously published settings.
      */
     private static FabricSettings settings(Founded state, FabricIntent intent) {
         var known = publishedSettings(state);

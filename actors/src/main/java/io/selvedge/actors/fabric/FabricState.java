@@ -24,7 +24,8 @@ import org.pcollections.TreePMap;
 })
 public sealed interface FabricState {
     /**
-     * The state of the Fabric entity before the fabric has been created, which happens when the first desired state arrives.
+     * The state of the Fabric entity before the fabric has been created, which happens when the
+     * first desired state arrives.
      */
     record Unborn() implements FabricState {}
 
@@ -87,7 +88,9 @@ public sealed interface FabricState {
 
     /**
      * The membership of one node in the fabric, stored under the node's name.
-     * @param wanted whether the current desired state (intent) declares the node; false for a removed node
+     *
+     * @param wanted whether the current desired state (intent) declares the node; false for a
+     *     removed node
      * @param revision the intent revision that added the node, or added it again after a removal
      */
     record Member(String uid, boolean wanted, long revision) {}

@@ -2,9 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.fabric;
 
-import io.selvedge.actors.allocation.AllocationClaim;
 import io.selvedge.actors.allocation.AllocationTable;
 import io.selvedge.actors.allocation.NodeAllocation;
+import io.selvedge.actors.allocation.NodeAllocationRequest;
 import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.actors.command.FabricCommand.Allocate;
 import io.selvedge.actors.command.NodeCommand;
@@ -29,7 +29,9 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Handles a node's request (claim) for a fabric address, pod CIDRs and keys on behalf of the Fabric entity. A request is either granted completely or rejected with a reason. A request that is repeated after a crash or a lost reply gets the same allocation.
+ * Handles a node's request (claim) for a fabric address, pod CIDRs and keys on behalf of the Fabric
+ * entity. A request is either granted completely or rejected with a reason. A request that is
+ * repeated after a crash or a lost reply gets the same allocation.
  */
 final class NodeAllocator {
     /**
@@ -42,7 +44,7 @@ final class NodeAllocator {
     private final AllocationTable allocations;
     private final String uid;
     private final IntentVersion version;
-    private final AllocationClaim claim;
+    private final NodeAllocationRequest claim;
     private final List<FabricEvent> events = new ArrayList<>();
 
     NodeAllocator(Founded state, Allocate allocate) {
@@ -82,7 +84,10 @@ final class NodeAllocator {
     }
 
     /**
-     * Returns whether this allocation request is outdated and must be ignored. It is outdated if the node has since made a newer request, or if it was made before the journal was restored from a backup. After a restore, each node sends a new request once the allocations made since the backup have been recovered.
+     * Returns whether this allocation request is outdated and must be ignored. It is outdated if
+     * the node has since made a newer request, or if it was made before the journal was restored
+     * from a backup. After a restore, each node sends a new request once the allocations made since
+     * the backup have been recovered.
      */
     private boolean isSuperseded() {
         return version.epoch() < state.published().epoch()

@@ -59,7 +59,7 @@ final class GrantPublisher {
             PublicationBuilder publication,
             DecisionBuilder<NodeEvent, NodeState> builder) {
         String name = declared.spec().node().name();
-        var registered = NodeClaims.keys(declared);
+        var registered = NodeEntityRequests.keys(declared);
         if (registered == null) {
             builder.warn(
                     ("node %s has no registered keys yet; run 'selvedge invite %s'"
@@ -67,7 +67,7 @@ final class GrantPublisher {
                             .formatted(name, name));
             return;
         }
-        if (NodeClaims.isRevoked(declared, registered)) {
+        if (NodeEntityRequests.isRevoked(declared, registered)) {
             builder.warn(
                     ("node %s is registered with a revoked record key; register new"
                                     + " keys for it")
@@ -87,7 +87,7 @@ final class GrantPublisher {
         var claim = declared.past().claim();
         var allocation = declared.past().allocation();
         var keys = claim == null ? null : claim.keys();
-        if (allocation == null || keys == null || NodeClaims.isPending(declared)) {
+        if (allocation == null || keys == null || NodeEntityRequests.isPending(declared)) {
             retainGrant(declared, publication);
         } else {
             publication.publish(
@@ -106,13 +106,16 @@ final class GrantPublisher {
         if (record != null
                 && published.isLive(record)
                 && published.payload(RecordType.NODE_GRANT, node) instanceof NodeGrant last
-                && !NodeClaims.isRevoked(declared, new NodeKeys(last.recordKey(), last.ikeKey()))) {
+                && !NodeEntityRequests.isRevoked(
+                        declared, new NodeKeys(last.recordKey(), last.ikeKey()))) {
             publication.publish(node, last);
         }
     }
 
     /**
-     * Returns the node's proof that it has its private keys, for inclusion in its grant. Returns empty bytes if the proof was made for a different authority, because other nodes would reject a grant with such a proof.
+     * Returns the node's proof that it has its private keys, for inclusion in its grant. Returns
+     * empty bytes if the proof was made for a different authority, because other nodes would reject
+     * a grant with such a proof.
      */
     private Bytes possession(
             Wanted declared, NodeKeys keys, DecisionBuilder<NodeEvent, NodeState> builder) {

@@ -17,14 +17,17 @@ import io.selvedge.actors.publication.RecordRecovery;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.Signer;
-import io.selvedge.report.Receipt;
+import io.selvedge.report.ReportAck;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The event-sourced entity that manages one node. When the node is declared, the entity requests its addresses and keys from the Fabric entity. It then publishes the node's grant (its signed membership record) until the node is removed. The entity also journals each of the node's reports exactly once and forwards tunnel reports to the Tunnel entities.
+ * The event-sourced entity that manages one node. When the node is declared, the entity requests
+ * its addresses and keys from the Fabric entity. It then publishes the node's grant (its signed
+ * membership record) until the node is removed. The entity also journals each of the node's reports
+ * exactly once and forwards tunnel reports to the Tunnel entities.
  */
 public final class NodeEntity implements Entity<NodeCommand, NodeEvent, NodeState> {
     private final Subject node;
@@ -55,12 +58,14 @@ public final class NodeEntity implements Entity<NodeCommand, NodeEvent, NodeStat
                 }
             }
             case NodeCommand.Grant(var claim, var allocation) -> {
-                if (claim.equals(NodeClaims.claim(state)) && NodeClaims.isPending(state)) {
+                if (claim.equals(NodeEntityRequests.claim(state))
+                        && NodeEntityRequests.isPending(state)) {
                     builder.emit(new NodeEvent.Granted(claim, allocation));
                 }
             }
             case NodeCommand.Refuse(var claim, var problem) -> {
-                if (claim.equals(NodeClaims.claim(state)) && NodeClaims.isUnanswered(state)) {
+                if (claim.equals(NodeEntityRequests.claim(state))
+                        && NodeEntityRequests.isUnanswered(state)) {
                     builder.emit(new NodeEvent.Refused(claim, problem));
                 }
                 builder.warn(problem);
@@ -88,7 +93,11 @@ public final class NodeEntity implements Entity<NodeCommand, NodeEvent, NodeStat
 
     /**
      * Journals a node's new desired state.
-     * <p>If the desired state shows that the node was removed and added again, but the removal command never arrived, this method first journals the removal, which revokes the node's old keys. That step is skipped if records were recovered after a journal restore. The recovered grant may already contain the node's new keys, which must not be revoked.
+     *
+     * <p>If the desired state shows that the node was removed and added again, but the removal
+     * command never arrived, this method first journals the removal, which revokes the node's old
+     * keys. That step is skipped if records were recovered after a journal restore. The recovered
+     * grant may already contain the node's new keys, which must not be revoked.
      */
     private void declare(
             DecisionBuilder<NodeEvent, NodeState> builder, IntentVersion version, NodeSpec spec) {
@@ -130,19 +139,21 @@ public final class NodeEntity implements Entity<NodeCommand, NodeEvent, NodeStat
     }
 
     /**
-     * Returns the unanswered commands to resend: the node's request for addresses until it is granted, tunnel reports until they are journaled, and the notification that the journal lost records until the Fabric entity has reacted to it.
+     * Returns the unanswered commands to resend: the node's request for addresses until it is
+     * granted, tunnel reports until they are journaled, and the notification that the journal lost
+     * records until the Fabric entity has reacted to it.
      */
     @Override
     public List<CommandEnvelope> outstanding(NodeState state) {
         var outgoing = new ArrayList<CommandEnvelope>();
-        NodeClaims.request(node, state).ifPresent(outgoing::add);
-        NodeClaims.recoveryCommand(node, state).ifPresent(outgoing::add);
+        NodeEntityRequests.request(node, state).ifPresent(outgoing::add);
+        NodeEntityRequests.recoveryCommand(node, state).ifPresent(outgoing::add);
         outgoing.addAll(NodeReports.outgoing(node, state));
         return outgoing;
     }
 
     @Override
-    public @Nullable Receipt receipt(NodeState state, NodeCommand command) {
+    public @Nullable ReportAck receipt(NodeState state, NodeCommand command) {
         return switch (command) {
             case NodeCommand.Open(var hello, _) -> state.past().inbox().receipt(hello);
             case NodeCommand.Take(var batch, _) -> state.past().inbox().receipt(batch);

@@ -5,13 +5,13 @@ package io.selvedge.actors.node;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
-import io.selvedge.actors.allocation.AllocationClaim;
 import io.selvedge.actors.allocation.NodeAllocation;
+import io.selvedge.actors.allocation.NodeAllocationRequest;
 import io.selvedge.actors.command.NodeSpec;
 import io.selvedge.actors.command.RemovalReason;
 import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.actors.entity.ReportId;
-import io.selvedge.model.Hlc;
+import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.Report;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.record.SignedRecord;
@@ -51,15 +51,11 @@ public sealed interface NodeEvent {
             @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable RemovalReason why)
             implements NodeEvent {}
 
-    /**
-     * The Fabric entity granted the node's request for addresses and keys.
-     */
-    record Granted(AllocationClaim claim, NodeAllocation allocation) implements NodeEvent {}
+    /** The Fabric entity granted the node's request for addresses and keys. */
+    record Granted(NodeAllocationRequest claim, NodeAllocation allocation) implements NodeEvent {}
 
-    /**
-     * The Fabric entity rejected the node's request for addresses and keys.
-     */
-    record Refused(AllocationClaim claim, String problem) implements NodeEvent {}
+    /** The Fabric entity rejected the node's request for addresses and keys. */
+    record Refused(NodeAllocationRequest claim, String problem) implements NodeEvent {}
 
     /** A record that was missing from a restored journal was recovered from the fabric. */
     record Recovered(SignedRecord record) implements NodeEvent {}
@@ -68,7 +64,8 @@ public sealed interface NodeEvent {
     record Published(SignedRecord record) implements NodeEvent {}
 
     /**
-     * The node started a new numbering sequence (epoch) for its reports, starting at 1. Reports from earlier sequences are no longer accepted.
+     * The node started a new numbering sequence (epoch) for its reports, starting at 1. Reports
+     * from earlier sequences are no longer accepted.
      */
     record EpochOpened(long epoch, long nonce, Instant receivedAt) implements NodeEvent {}
 
@@ -80,14 +77,16 @@ public sealed interface NodeEvent {
      * @param at the time of the first report after the gap, on the node's clock
      * @param hlc the time of the first report after the gap, on the fabric's hybrid logical clock
      */
-    record Missed(ReportId first, long last, Instant at, Hlc hlc, Instant receivedAt)
+    record Missed(ReportId first, long last, Instant at, HybridTimestamp hlc, Instant receivedAt)
             implements NodeEvent {}
 
     /** The authority received a new report from the node. */
     record Reported(ReportId id, io.selvedge.model.TimestampedReport what, Instant receivedAt)
             implements NodeEvent {
         /**
-         * Creates the journal event for a node's report. Peer inventory reports are stored as raw bytes, because the previous release does not know that report type. The journal thus remains readable after a rollback to that release.
+         * Creates the journal event for a node's report. Peer inventory reports are stored as raw
+         * bytes, because the previous release does not know that report type. The journal thus
+         * remains readable after a rollback to that release.
          */
         static Reported of(
                 ReportId id, io.selvedge.model.TimestampedReport what, Instant receivedAt) {

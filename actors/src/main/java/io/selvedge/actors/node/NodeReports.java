@@ -14,9 +14,9 @@ import io.selvedge.actors.node.NodeEvent.EpochOpened;
 import io.selvedge.actors.node.NodeEvent.Missed;
 import io.selvedge.actors.node.NodeEvent.Reported;
 import io.selvedge.actors.node.NodeState.Past;
-import io.selvedge.model.Cause;
 import io.selvedge.model.Report;
 import io.selvedge.model.Report.Way;
+import io.selvedge.model.ReportCause;
 import io.selvedge.model.Role;
 import io.selvedge.model.Subject;
 import io.selvedge.wire.ReportMessage.Batch;
@@ -42,13 +42,16 @@ final class NodeReports {
     static final int MAX_UNACKED = 128;
 
     /**
-     * The maximum number of tunnel removals per node that are sent to Tunnel entities concurrently. The limit applies to removals that are inferred because a peer is missing from the node's reported list of peers.
+     * The maximum number of tunnel removals per node that are sent to Tunnel entities concurrently.
+     * The limit applies to removals that are inferred because a peer is missing from the node's
+     * reported list of peers.
      */
     static final int MAX_CONCURRENT_REMOVALS = 8;
 
     private static final int MAX_EDGE_PEERS = 2_000;
     private static final int MAX_PEERS = 20_000;
-    private static final Cause NOT_IN_INVENTORY = Cause.of(Cause.found("no longer planned"));
+    private static final ReportCause NOT_IN_INVENTORY =
+            ReportCause.of(ReportCause.found("no longer planned"));
 
     /**
      * The maximum length of a tunnel id, so that the id and the entity kind fit in a persistence
@@ -119,7 +122,8 @@ final class NodeReports {
                 : MAX_PEERS;
     }
 
-    private static ReportOrigin origin(Subject node, Reported reported, Way path, Cause cause) {
+    private static ReportOrigin origin(
+            Subject node, Reported reported, Way path, ReportCause cause) {
         var what = reported.what();
         return new ReportOrigin(
                 node, reported.id(), path, cause, what.at(), what.hlc(), reported.receivedAt());

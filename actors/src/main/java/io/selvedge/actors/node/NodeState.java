@@ -5,13 +5,13 @@ package io.selvedge.actors.node;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
-import io.selvedge.actors.allocation.AllocationClaim;
 import io.selvedge.actors.allocation.NodeAllocation;
+import io.selvedge.actors.allocation.NodeAllocationRequest;
 import io.selvedge.actors.command.NodeSpec;
 import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.actors.entity.ReportId;
 import io.selvedge.actors.publication.PublicationState;
-import io.selvedge.report.Inbox;
+import io.selvedge.report.ReceivedReportTracker;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.pcollections.PSortedMap;
@@ -28,7 +28,8 @@ public sealed interface NodeState {
     Past past();
 
     /**
-     * Returns a copy of this state in which the node's published records, allocation and report tracking are replaced by the given data.
+     * Returns a copy of this state in which the node's published records, allocation and report
+     * tracking are replaced by the given data.
      */
     NodeState with(Past past);
 
@@ -60,18 +61,21 @@ public sealed interface NodeState {
     }
 
     /**
-     * The data that a Node entity retains whether or not the node is declared: its published records, its allocation and its report tracking.
+     * The data that a Node entity retains whether or not the node is declared: its published
+     * records, its allocation and its report tracking.
+     *
      * @param claim the last request for addresses and keys that the Fabric entity granted
-     * @param refused the last such request that the Fabric entity rejected; cleared when a request is granted
+     * @param refused the last such request that the Fabric entity rejected; cleared when a request
+     *     is granted
      * @param inbox the position up to which the node's reports have been accepted
      * @param untold the tunnel reports that their Tunnel entities have not acknowledged yet
      */
     record Past(
             @JsonProperty("stand") PublicationState published,
-            @Nullable AllocationClaim claim,
+            @Nullable NodeAllocationRequest claim,
             @Nullable NodeAllocation allocation,
-            @Nullable AllocationClaim refused,
-            Inbox inbox,
+            @Nullable NodeAllocationRequest refused,
+            ReceivedReportTracker inbox,
             PSortedMap<ReportId, NodeEvent.Reported> untold,
             ReportedPeers peers) {
         static final Past NONE =
@@ -80,7 +84,7 @@ public sealed interface NodeState {
                         null,
                         null,
                         null,
-                        Inbox.EMPTY,
+                        ReceivedReportTracker.EMPTY,
                         TreePMap.empty(),
                         ReportedPeers.NONE);
 
@@ -95,22 +99,23 @@ public sealed interface NodeState {
             return new Past(next, claim, allocation, refused, inbox, untold, peers);
         }
 
-        Past granted(AllocationClaim answered, NodeAllocation given) {
+        Past granted(NodeAllocationRequest answered, NodeAllocation given) {
             return new Past(published, answered, given, null, inbox, untold, peers);
         }
 
         /**
-         * Returns a copy for a node that has been removed. The node's requests for addresses and keys are cleared, but the addresses that were allocated to it are retained.
+         * Returns a copy for a node that has been removed. The node's requests for addresses and
+         * keys are cleared, but the addresses that were allocated to it are retained.
          */
         Past afterRemoval() {
             return new Past(published, null, allocation, null, inbox, untold, peers);
         }
 
-        Past refused(AllocationClaim answered) {
+        Past refused(NodeAllocationRequest answered) {
             return new Past(published, claim, allocation, answered, inbox, untold, peers);
         }
 
-        Past with(Inbox taken, PSortedMap<ReportId, NodeEvent.Reported> waiting) {
+        Past with(ReceivedReportTracker taken, PSortedMap<ReportId, NodeEvent.Reported> waiting) {
             return new Past(published, claim, allocation, refused, taken, waiting, peers);
         }
 

@@ -18,7 +18,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class H2Driver extends org.h2.Driver {
     /**
-     * Matches the Akka Persistence JDBC query that polls for new events, so that this driver can rewrite it. The original query limits the range of event numbers only on the event table, which makes H2 scan the whole joined tag table. The rewritten query applies the range to the tag table.
+     * Matches the Akka Persistence JDBC query that polls for new events, so that this driver can
+     * rewrite it. The original query limits the range of event numbers only on the event table,
+     * which makes H2 scan the whole joined tag table. The rewritten query applies the range to the
+     * tag table.
      */
     private static final Pattern POLL_QUERY =
             Pattern.compile(

@@ -31,7 +31,7 @@ public final class Journal implements AutoCloseable {
     private final JournalDataSource dataSource;
     private final JournalLock lock;
     private final HikariDataSource reads;
-    private final JournalMembers membership;
+    private final JdbcMemberHeartbeats membership;
     private final @Nullable LineServer exports;
     private volatile boolean isClosed;
 
@@ -39,7 +39,7 @@ public final class Journal implements AutoCloseable {
         this.dataSource = dataSource;
         this.lock = lock;
         this.reads = pool(dataSource);
-        this.membership = new JournalMembers(reads, mode);
+        this.membership = new JdbcMemberHeartbeats(reads, mode);
         this.exports =
                 dataSource.settings() instanceof JournalSettings.H2 file
                         ? BackupExportSocket.open(file, reads)
@@ -112,7 +112,7 @@ public final class Journal implements AutoCloseable {
     /**
      * Returns the Akka cluster membership that the cloud nodes record in this journal's database.
      */
-    public JournalMembers membership() {
+    public JdbcMemberHeartbeats membership() {
         return membership;
     }
 
@@ -130,8 +130,11 @@ public final class Journal implements AutoCloseable {
     }
 
     /**
-     * Checks whether H2 has closed the journal file, as it does permanently after a failed write. Not thread-safe.
-     * @return the directory of the closed file; null if the file is open, and always null for PostgreSQL, which recovers by itself
+     * Checks whether H2 has closed the journal file, as it does permanently after a failed write.
+     * Not thread-safe.
+     *
+     * @return the directory of the closed file; null if the file is open, and always null for
+     *     PostgreSQL, which recovers by itself
      */
     public @Nullable Path closedFile() {
         if (!(dataSource.settings() instanceof JournalSettings.H2 file)) {

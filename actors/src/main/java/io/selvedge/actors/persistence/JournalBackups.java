@@ -20,7 +20,8 @@ import java.util.List;
  */
 public final class JournalBackups {
     /**
-     * The tables that must be empty before a backup is imported. For example, leftover projection offsets would make the audit projections treat the imported events as already processed.
+     * The tables that must be empty before a backup is imported. For example, leftover projection
+     * offsets would make the audit projections treat the imported events as already processed.
      */
     private static final List<String> TABLES =
             List.of(

@@ -25,7 +25,9 @@ import org.h2.engine.Constants;
 record JournalDataSource(
         JournalSettings settings, Dialect dialect, String url, String user, String password) {
     /**
-     * The PostgreSQL option that aborts a transaction after it has been idle for five seconds. A cloud node that freezes during a transaction retains its lock on an entity's next journal row. Without the timeout, the cloud node that takes over the entity could not write events.
+     * The PostgreSQL option that aborts a transaction after it has been idle for five seconds. A
+     * cloud node that freezes during a transaction retains its lock on an entity's next journal
+     * row. Without the timeout, the cloud node that takes over the entity could not write events.
      */
     private static final String IDLE_TRANSACTION_OPTION =
             "-c idle_in_transaction_session_timeout=5s";
@@ -114,7 +116,7 @@ record JournalDataSource(
     }
 
     private static JournalDataSource ofFile(H2 file) throws JournalException {
-        FsyncFilePath.register();
+        H2FsyncFileSystem.register();
         try {
             Files.createDirectories(
                     file.directory(),
@@ -133,7 +135,7 @@ record JournalDataSource(
         // DATABASE_TO_UPPER=FALSE is needed because the Akka plugin quotes some lower-case names.
         var url =
                 "jdbc:h2:%s:async:%s;WRITE_DELAY=0;DATABASE_TO_UPPER=FALSE;DB_CLOSE_ON_EXIT=FALSE"
-                        .formatted(FsyncFilePath.SCHEME, file.directory().resolve("journal"));
+                        .formatted(H2FsyncFileSystem.SCHEME, file.directory().resolve("journal"));
         return new JournalDataSource(file, Dialect.H2, url, "", "");
     }
 

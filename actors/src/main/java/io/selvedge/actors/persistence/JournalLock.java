@@ -60,7 +60,8 @@ final class JournalLock implements AutoCloseable {
     }
 
     /**
-     * Checks that the database is readable. The query includes a random value, so that the database cannot answer it from its result cache.
+     * Checks that the database is readable. The query includes a random value, so that the database
+     * cannot answer it from its result cache.
      */
     void checkReadable() throws SQLException {
         try (var statement = connection.createStatement()) {

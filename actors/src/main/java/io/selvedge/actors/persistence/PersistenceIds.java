@@ -53,7 +53,8 @@ public final class PersistenceIds {
     }
 
     /**
-     * Returns the Akka Persistence tag for an entity's events, such as {@code Node-3}. The tag determines which of the parallel audit projections reads the events.
+     * Returns the Akka Persistence tag for an entity's events, such as {@code Node-3}. The tag
+     * determines which of the parallel audit projections reads the events.
      */
     public static String tag(EntityId entity) {
         return ProjectionSlice.of(of(entity)).tag(kind(entity.kind()));

@@ -14,7 +14,9 @@ import java.util.stream.IntStream;
  */
 public record ProjectionSlice(int number) {
     /**
-     * The number of partitions (slices) into which the events of each entity kind are divided. It must never change. Each journaled event is tagged with its partition, so a different number would spread one entity's old and new events over different partitions.
+     * The number of partitions (slices) into which the events of each entity kind are divided. It
+     * must never change. Each journaled event is tagged with its partition, so a different number
+     * would spread one entity's old and new events over different partitions.
      */
     public static final int COUNT = 4;
 

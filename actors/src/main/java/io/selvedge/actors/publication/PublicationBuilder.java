@@ -3,14 +3,14 @@
 package io.selvedge.actors.publication;
 
 import io.selvedge.model.Bytes;
-import io.selvedge.model.Header;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.Revocation;
 import io.selvedge.model.Payload.Roster;
+import io.selvedge.model.RecordHeader;
 import io.selvedge.model.RecordType;
+import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
-import io.selvedge.model.Version;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.Signer;
 import io.selvedge.replication.trust.Rosters;
@@ -21,9 +21,15 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds one batch of signed records for an entity, skipping records that are already published and up to date.
- * <p>Each entity has its own scope (unit of replication). The batch's records in that scope share one batch number, the publication number. They are followed by a roster, which lists all live records of the scope. Nodes treat an earlier record that the roster omits as deleted.
- * <p>Signing is deterministic (RFC 8032), so the same published state and desired state always produce the same bytes.
+ * Builds one batch of signed records for an entity, skipping records that are already published and
+ * up to date.
+ *
+ * <p>Each entity has its own scope (unit of replication). The batch's records in that scope share
+ * one batch number, the publication number. They are followed by a roster, which lists all live
+ * records of the scope. Nodes treat an earlier record that the roster omits as deleted.
+ *
+ * <p>Signing is deterministic (RFC 8032), so the same published state and desired state always
+ * produce the same bytes.
  */
 public final class PublicationBuilder {
     static final String KEY_PREFIX = "key:";
@@ -47,7 +53,8 @@ public final class PublicationBuilder {
     }
 
     /**
-     * Publishes a record in the entity's own replication scope, and adds it to the scope's list of live records (the roster).
+     * Publishes a record in the entity's own replication scope, and adds it to the scope's list of
+     * live records (the roster).
      */
     public void publish(Subject subject, Payload payload) {
         publishUnlisted(subject, payload);
@@ -57,7 +64,9 @@ public final class PublicationBuilder {
     }
 
     /**
-     * Publishes a record but omits it from the list of live records (the roster), so that nodes treat it as deleted. This is used to send a final, empty version of a deleted record to nodes that do not read rosters.
+     * Publishes a record but omits it from the list of live records (the roster), so that nodes
+     * treat it as deleted. This is used to send a final, empty version of a deleted record to nodes
+     * that do not read rosters.
      */
     public void publishUnlisted(Subject subject, Payload payload) {
         if (!isPublished(subject, payload)) {
@@ -69,7 +78,9 @@ public final class PublicationBuilder {
     }
 
     /**
-     * Publishes a record in the given replication scope, which may be shared with other entities. The record is added to the list of live records (the roster) only if the scope is the entity's own.
+     * Publishes a record in the given replication scope, which may be shared with other entities.
+     * The record is added to the list of live records (the roster) only if the scope is the
+     * entity's own.
      */
     public void publish(Scope target, Subject subject, Payload payload) {
         if (target.equals(scope)) {
@@ -80,7 +91,9 @@ public final class PublicationBuilder {
     }
 
     /**
-     * Publishes a record in the given replication scope without adding it to a list of live records (a roster). A scope that several entities share has no such list, so the record remains there until a newer version replaces it.
+     * Publishes a record in the given replication scope without adding it to a list of live records
+     * (a roster). A scope that several entities share has no such list, so the record remains there
+     * until a newer version replaces it.
      */
     public void publishUnlisted(Scope target, Subject subject, Payload payload) {
         var existing = published.record(payload.type(), subject);
@@ -94,7 +107,8 @@ public final class PublicationBuilder {
     }
 
     /**
-     * Publishes the revocation of a key, unless it is already published. Revocations are never deleted, so they are not tracked in a list of live records (a roster).
+     * Publishes the revocation of a key, unless it is already published. Revocations are never
+     * deleted, so they are not tracked in a list of live records (a roster).
      */
     public void revoke(Revocation revocation) {
         if (!published.isRevoked(revocation.revoked())) {
@@ -104,7 +118,9 @@ public final class PublicationBuilder {
     }
 
     /**
-     * Returns the newly signed records, followed by the updated list of live records (the roster). Returns an empty list while publishing is suspended because nodes may have newer records than a restored journal.
+     * Returns the newly signed records, followed by the updated list of live records (the roster).
+     * Returns an empty list while publishing is suspended because nodes may have newer records than
+     * a restored journal.
      */
     public List<SignedRecord> records() {
         if (published.isStale()) {
@@ -137,7 +153,8 @@ public final class PublicationBuilder {
     }
 
     /**
-     * Returns the currently published list of live records (the roster). A long list is split into several records, called slices.
+     * Returns the currently published list of live records (the roster). A long list is split into
+     * several records, called slices.
      */
     private List<Roster> currentRoster() {
         var slices = new ArrayList<Roster>();
@@ -189,9 +206,10 @@ public final class PublicationBuilder {
         if (published.isStale()) {
             return;
         }
-        var version = new Version(published.epoch(), published.sequence() + 1);
+        var version = new RecordVersion(published.epoch(), published.sequence() + 1);
         var header =
-                new Header(payload.type(), subject, signer.key(), target, version, publication);
+                new RecordHeader(
+                        payload.type(), subject, signer.key(), target, version, publication);
         try {
             var record = signer.sign(header, payload);
             records.add(record);

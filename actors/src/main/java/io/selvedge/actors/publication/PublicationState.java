@@ -20,10 +20,14 @@ import org.pcollections.PSortedMap;
 import org.pcollections.TreePMap;
 
 /**
- * The latest version of each record that one entity has published. A record version consists of an epoch, which increases when the journal is restored, and a sequence number. Immutable. The component names are stored in journal snapshots.
+ * The latest version of each record that one entity has published. A record version consists of an
+ * epoch, which increases when the journal is restored, and a sequence number. Immutable. The
+ * component names are stored in journal snapshots.
+ *
  * @param epoch the epoch of the next record to publish
  * @param sequence the highest sequence number of any record of the entity
- * @param found the highest epoch of any record that was recovered from nodes after a journal restore; nothing is published until {@code epoch} is higher
+ * @param found the highest epoch of any record that was recovered from nodes after a journal
+ *     restore; nothing is published until {@code epoch} is higher
  * @param records the latest records, keyed by type and subject
  */
 public record PublicationState(
@@ -31,7 +35,9 @@ public record PublicationState(
     public static final PublicationState EMPTY = new PublicationState(0, 0, 0, TreePMap.empty());
 
     /**
-     * Returns whether nodes may have versions of this entity's records that the journal has lost. If so, a new record could reuse a version number. The entity must therefore not publish until the authority has increased its epoch, the major part of record versions.
+     * Returns whether nodes may have versions of this entity's records that the journal has lost.
+     * If so, a new record could reuse a version number. The entity must therefore not publish until
+     * the authority has increased its epoch, the major part of record versions.
      */
     @JsonIgnore
     public boolean isStale() {
@@ -39,7 +45,9 @@ public record PublicationState(
     }
 
     /**
-     * Returns whether a command for the given version of the desired state is recent enough to be accepted. The version's epoch (its major part) must be at least the entity's current epoch, and higher than the epoch of any record that was recovered after a journal restore.
+     * Returns whether a command for the given version of the desired state is recent enough to be
+     * accepted. The version's epoch (its major part) must be at least the entity's current epoch,
+     * and higher than the epoch of any record that was recovered after a journal restore.
      */
     public boolean accepts(IntentVersion intent) {
         return intent.epoch() > found && intent.epoch() >= epoch;
@@ -51,7 +59,9 @@ public record PublicationState(
 
     /**
      * Returns the state after publishing a record.
-     * @throws IllegalArgumentException if the record's version is not in the current epoch or is not higher than the last version, which indicates a corrupt journal
+     *
+     * @throws IllegalArgumentException if the record's version is not in the current epoch or is
+     *     not higher than the last version, which indicates a corrupt journal
      */
     public PublicationState with(SignedRecord record) {
         var version = record.version();
@@ -89,7 +99,8 @@ public record PublicationState(
     }
 
     /**
-     * Returns the payload of the latest published record with the given type and subject, or null if there is no such record. The record may date from before a journal restore.
+     * Returns the payload of the latest published record with the given type and subject, or null
+     * if there is no such record. The record may date from before a journal restore.
      */
     public @Nullable Payload payload(RecordType type, Subject subject) {
         return Optional.ofNullable(record(type, subject))
@@ -99,7 +110,9 @@ public record PublicationState(
     }
 
     /**
-     * Returns whether a record in the entity's own scope has not been deleted. A record is deleted once the scope's current list of live records (the roster) omits it. This method supports only a roster that fits in a single record.
+     * Returns whether a record in the entity's own scope has not been deleted. A record is deleted
+     * once the scope's current list of live records (the roster) omits it. This method supports
+     * only a roster that fits in a single record.
      */
     public boolean isLive(SignedRecord record) {
         var roster = new Subject(record.header().subject().cluster(), PublicationBuilder.ROSTER);
@@ -121,7 +134,8 @@ public record PublicationState(
     }
 
     /**
-     * Returns the number of the latest batch of records that this entity published in a replication scope, or 0 if it has published nothing there.
+     * Returns the number of the latest batch of records that this entity published in a replication
+     * scope, or 0 if it has published nothing there.
      */
     long publication(Scope scope) {
         long highest = 0;

@@ -6,7 +6,7 @@ import io.selvedge.actors.command.FabricCommand.FallBehind;
 import io.selvedge.actors.entity.CommandEnvelope;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.model.RecordKey;
-import io.selvedge.model.Version;
+import io.selvedge.model.RecordVersion;
 import io.selvedge.replication.record.SignedRecord;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -14,13 +14,17 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Recovers records that an entity published but that are missing from a journal that was restored from a backup. The entity journals the copies that nodes still store and notifies the Fabric entity. It then publishes nothing until the authority has increased its epoch (the major part of record versions), so that no version number is reused.
+ * Recovers records that an entity published but that are missing from a journal that was restored
+ * from a backup. The entity journals the copies that nodes still store and notifies the Fabric
+ * entity. It then publishes nothing until the authority has increased its epoch (the major part of
+ * record versions), so that no version number is reused.
  */
 public final class RecordRecovery {
     private RecordRecovery() {}
 
     /**
-     * Returns those records collected from nodes that were signed by the authority and are missing from the journal. Several versions of the same record are returned in ascending order.
+     * Returns those records collected from nodes that were signed by the authority and are missing
+     * from the journal. Several versions of the same record are returned in ascending order.
      */
     public static List<SignedRecord> missingRecords(
             RecordKey authority, PublicationState published, Collection<SignedRecord> found) {
@@ -36,7 +40,9 @@ public final class RecordRecovery {
     }
 
     /**
-     * Returns the command that notifies the Fabric entity that an entity's journal had lost records. Returns empty if no records were recovered, or once the entity's epoch (the major part of record versions) exceeds the epoch of the recovered records.
+     * Returns the command that notifies the Fabric entity that an entity's journal had lost
+     * records. Returns empty if no records were recovered, or once the entity's epoch (the major
+     * part of record versions) exceeds the epoch of the recovered records.
      */
     public static Optional<CommandEnvelope> recoveryCommand(
             String cluster, EntityId entity, PublicationState published) {
@@ -48,7 +54,7 @@ public final class RecordRecovery {
     }
 
     /** Returns an upper bound for the versions of the recovered records. */
-    public static Version version(PublicationState published) {
-        return new Version(published.found(), published.sequence());
+    public static RecordVersion version(PublicationState published) {
+        return new RecordVersion(published.found(), published.sequence());
     }
 }

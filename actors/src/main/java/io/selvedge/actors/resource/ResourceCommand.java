@@ -30,7 +30,8 @@ public sealed interface ResourceCommand extends EntityCommand {
     record Remove(EntityKind kind, IntentVersion mandate) implements ResourceCommand {}
 
     /**
-     * Delivers records that the entity published earlier and that nodes still store, so that the entity can recover any that its journal has lost.
+     * Delivers records that the entity published earlier and that nodes still store, so that the
+     * entity can recover any that its journal has lost.
      */
     record Found(EntityKind kind, List<SignedRecord> records) implements ResourceCommand {
         public Found {

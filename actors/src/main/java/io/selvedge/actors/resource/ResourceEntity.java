@@ -48,17 +48,22 @@ public abstract sealed class ResourceEntity
     }
 
     /**
-     * Returns the replication scope, which determines the nodes that store the record of the named Community or Service.
+     * Returns the replication scope, which determines the nodes that store the record of the named
+     * Community or Service.
      */
     abstract Scope recordScope(String name);
 
     /**
-     * Returns the replication scope that belongs only to the named Community or Service. The scope's name is also used as the subject of the resource's record. Services published in this scope only in earlier releases, and now use a shared scope.
+     * Returns the replication scope that belongs only to the named Community or Service. The
+     * scope's name is also used as the subject of the resource's record. Services published in this
+     * scope only in earlier releases, and now use a shared scope.
      */
     abstract Scope exclusiveScope(String name);
 
     /**
-     * Returns the empty payload to publish when the resource is removed, or null if nothing was ever published. It signals the removal to nodes that do not detect deletions from the list of live records (the roster).
+     * Returns the empty payload to publish when the resource is removed, or null if nothing was
+     * ever published. It signals the removal to nodes that do not detect deletions from the list of
+     * live records (the roster).
      */
     abstract @Nullable Payload tombstone(@Nullable Payload last);
 
@@ -109,7 +114,9 @@ public abstract sealed class ResourceEntity
     }
 
     /**
-     * Returns the command to resend after a journal restore, which notifies the Fabric entity that this entity's journal lost records. The list is empty if nothing was lost or the notification has taken effect.
+     * Returns the command to resend after a journal restore, which notifies the Fabric entity that
+     * this entity's journal lost records. The list is empty if nothing was lost or the notification
+     * has taken effect.
      */
     @Override
     public List<CommandEnvelope> outstanding(ResourceState state) {
@@ -134,7 +141,8 @@ public abstract sealed class ResourceEntity
         return state.published().accepts(version) && !version.isBefore(state.mandate());
     }
 
-    private static boolean isUnchanged(ResourceState state, IntentVersion version, Payload desired) {
+    private static boolean isUnchanged(
+            ResourceState state, IntentVersion version, Payload desired) {
         return state instanceof Wanted(var since, var current, _)
                 && current.equals(desired)
                 && since.epoch() == version.epoch();
@@ -161,7 +169,8 @@ public abstract sealed class ResourceEntity
             case Unknown _ -> {
                 return;
             }
-            case Wanted desired -> publication.publish(recordScope(name), subject, desired.wanted());
+            case Wanted desired ->
+                    publication.publish(recordScope(name), subject, desired.wanted());
             case Removed _ -> {
                 var last = tombstone(published.payload(type, subject));
                 if (last != null) {

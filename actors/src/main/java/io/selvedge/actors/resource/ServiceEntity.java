@@ -11,8 +11,12 @@ import io.selvedge.replication.record.Signer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The entity of one Kubernetes Service, identified by {@code namespace/name}. It publishes the addresses, ports and pods of the Service.
- * <p>The records of many Services are replicated together in one service shard. A shard has no list of live records, so its records cannot be deleted. A removed Service is instead represented by an empty record, which remains in the shard.
+ * The entity of one Kubernetes Service, identified by {@code namespace/name}. It publishes the
+ * addresses, ports and pods of the Service.
+ *
+ * <p>The records of many Services are replicated together in one service shard. A shard has no list
+ * of live records, so its records cannot be deleted. A removed Service is instead represented by an
+ * empty record, which remains in the shard.
  */
 public final class ServiceEntity extends ResourceEntity {
     public ServiceEntity(String cluster, String name, Signer signer) {

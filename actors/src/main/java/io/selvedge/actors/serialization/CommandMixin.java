@@ -10,7 +10,10 @@ import io.selvedge.actors.command.TunnelCommand;
 import io.selvedge.actors.resource.ResourceCommand;
 
 /**
- * Defines the JSON type names of entity commands. When the meaning of a command changes, it must get a new name, because older releases would still apply the old meaning. For example, {@code cluster.intend} listed all nodes, so the command that lists only changes is named {@code cluster.intend-changes}.
+ * Defines the JSON type names of entity commands. When the meaning of a command changes, it must
+ * get a new name, because older releases would still apply the old meaning. For example, {@code
+ * cluster.intend} listed all nodes, so the command that lists only changes is named {@code
+ * cluster.intend-changes}.
  */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "command")
 @JsonSubTypes({

@@ -8,7 +8,7 @@ import akka.serialization.SerializationExtension;
 import akka.serialization.Serializers;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import io.selvedge.actors.authority.MemoryAuthority.JournaledEvent;
+import io.selvedge.actors.authority.InMemoryAuthority.JournaledEvent;
 import io.selvedge.actors.backup.BackupRow;
 import io.selvedge.actors.backup.BackupRow.Content;
 import io.selvedge.actors.entity.EntityId;

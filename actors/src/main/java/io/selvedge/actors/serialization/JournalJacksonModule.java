@@ -21,21 +21,21 @@ import io.selvedge.actors.resource.ResourceEvent;
 import io.selvedge.actors.resource.ResourceState;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.Hlc;
+import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.Intent.FabricIntent;
 import io.selvedge.model.Intent.NodeIntent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
 import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Report;
 import io.selvedge.model.Role;
 import io.selvedge.model.Scope;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.Subject;
-import io.selvedge.model.Version;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.report.Receipt;
+import io.selvedge.report.ReportAck;
 import java.io.IOException;
 import java.util.Locale;
 import java.util.function.Function;
@@ -56,10 +56,10 @@ public final class JournalJacksonModule extends SimpleModule {
         text(IkeKey.class, IkeKey::ofHex);
         text(Scope.class, Scope::parse);
         text(Subject.class, Subject::parse);
-        text(Version.class, JournalJacksonModule::version);
+        text(RecordVersion.class, JournalJacksonModule::version);
         text(Role.class, name -> Role.valueOf(name.toUpperCase(Locale.ROOT)));
         text(ReportId.class, ReportId::parse);
-        text(Hlc.class, Hlc::parse);
+        text(HybridTimestamp.class, HybridTimestamp::parse);
         addSerializer(new RecordSerializer());
         addDeserializer(SignedRecord.class, new RecordDeserializer());
         addDeserializer(Payload.class, new PayloadMixin.Reader());
@@ -71,7 +71,7 @@ public final class JournalJacksonModule extends SimpleModule {
      */
     public static Config settings() {
         return ConfigFactory.parseResources("entities.conf")
-                .withFallback(ManifestMigration.settings())
+                .withFallback(SerializerManifestMigration.settings())
                 .resolveWith(ConfigFactory.defaultReference());
     }
 
@@ -92,7 +92,7 @@ public final class JournalJacksonModule extends SimpleModule {
         context.setMixInAnnotations(ServiceSpec.Pod.class, ServiceMixin.class);
         context.setMixInAnnotations(ServiceSpec.Traits.class, ServiceMixin.OfTraits.class);
         context.setMixInAnnotations(Report.class, ReportMixin.class);
-        context.setMixInAnnotations(Receipt.class, ReceiptMixin.class);
+        context.setMixInAnnotations(ReportAck.class, ReportAckMixin.class);
     }
 
     private <T> void text(Class<T> type, Function<String, T> parse) {
@@ -109,9 +109,9 @@ public final class JournalJacksonModule extends SimpleModule {
                 });
     }
 
-    private static Version version(String text) {
+    private static RecordVersion version(String text) {
         int dot = text.indexOf('.');
-        return new Version(
+        return new RecordVersion(
                 Long.parseLong(text.substring(0, dot)), Long.parseLong(text.substring(dot + 1)));
     }
 

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.serialization;
 
-import io.selvedge.actors.authority.MemoryAuthority.JournaledEvent;
+import io.selvedge.actors.authority.InMemoryAuthority.JournaledEvent;
 import io.selvedge.actors.backup.BackupRow;
 import io.selvedge.actors.backup.BackupRowSource;
 import io.selvedge.actors.entity.EntityKind;
@@ -15,11 +15,16 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Passes through the rows of a backup that is being restored, and appends an event that increases the authority's epoch (the major part of its versions). The higher epoch invalidates commands that were in progress when the backup was taken. Otherwise they would run a second time, before the results of their first run have been recovered from the nodes.
+ * Passes through the rows of a backup that is being restored, and appends an event that increases
+ * the authority's epoch (the major part of its versions). The higher epoch invalidates commands
+ * that were in progress when the backup was taken. Otherwise they would run a second time, before
+ * the results of their first run have been recovered from the nodes.
  */
 public final class NewEpochAppender implements BackupRowSource {
     /**
-     * The class name suffixes that identify the journal events that set the authority's epoch (the major part of its versions). Only suffixes are compared, because older journals use a different name for the enclosing event interface.
+     * The class name suffixes that identify the journal events that set the authority's epoch (the
+     * major part of its versions). Only suffixes are compared, because older journals use a
+     * different name for the enclosing event interface.
      */
     private static final List<String> EPOCH_EVENT_SUFFIXES =
             Stream.of(FabricEvent.Created.class, FabricEvent.EpochBegun.class)

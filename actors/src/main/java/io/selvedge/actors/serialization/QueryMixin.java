@@ -5,7 +5,7 @@ package io.selvedge.actors.serialization;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.selvedge.actors.entity.PublishedRecords;
-import io.selvedge.actors.fabric.KeyHolders;
+import io.selvedge.actors.fabric.KeyOwnerIndex;
 import io.selvedge.actors.fabric.NodeDirectory;
 
 /** Defines the JSON type names of the entity queries that cloud nodes exchange. */
@@ -13,6 +13,6 @@ import io.selvedge.actors.fabric.NodeDirectory;
 @JsonSubTypes({
     @JsonSubTypes.Type(name = "standing", value = PublishedRecords.From.class),
     @JsonSubTypes.Type(name = "directory", value = NodeDirectory.PageQuery.class),
-    @JsonSubTypes.Type(name = "key-holders", value = KeyHolders.Of.class)
+    @JsonSubTypes.Type(name = "key-holders", value = KeyOwnerIndex.Of.class)
 })
 interface QueryMixin {}

@@ -12,8 +12,8 @@ import akka.cluster.sharding.typed.javadsl.EntityRef;
 import akka.cluster.typed.Cluster;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import io.selvedge.actors.persistence.JdbcMemberHeartbeats;
 import io.selvedge.actors.persistence.Journal;
-import io.selvedge.actors.persistence.JournalMembers;
 import io.selvedge.actors.serialization.JournalJacksonModule;
 import io.selvedge.membership.ClusterComponent;
 import io.selvedge.model.Bytes;
@@ -36,7 +36,7 @@ public final class AuthoritySharding implements ClusterComponent {
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(10);
 
     private final Journal journal;
-    private final List<ShardedKind<?>> kinds;
+    private final List<EntityShardingConfig<?>> kinds;
     private final Duration stopTimeout;
     private final Bytes hmacKey;
     private volatile @Nullable ClusterSharding running;
@@ -47,12 +47,15 @@ public final class AuthoritySharding implements ClusterComponent {
      * @param hmacKey the secret HMAC key for messages between entities, which must be the same on
      *     all cloud nodes
      */
-    public AuthoritySharding(Journal journal, List<ShardedKind<?>> kinds, Bytes hmacKey) {
+    public AuthoritySharding(Journal journal, List<EntityShardingConfig<?>> kinds, Bytes hmacKey) {
         this(journal, kinds, hmacKey, STOP_TIMEOUT);
     }
 
     AuthoritySharding(
-            Journal journal, List<ShardedKind<?>> kinds, Bytes hmacKey, Duration stopTimeout) {
+            Journal journal,
+            List<EntityShardingConfig<?>> kinds,
+            Bytes hmacKey,
+            Duration stopTimeout) {
         this.journal = journal;
         this.hmacKey = hmacKey;
         this.kinds = List.copyOf(kinds);
@@ -78,7 +81,7 @@ public final class AuthoritySharding implements ClusterComponent {
         kinds.forEach(kind -> init(sharding, settings, kind));
         running = sharding;
         var self = Cluster.get(system);
-        var interval = JournalMembers.HEARTBEAT_INTERVAL;
+        var interval = JdbcMemberHeartbeats.HEARTBEAT_INTERVAL;
         var _ =
                 system.scheduler()
                         .scheduleWithFixedDelay(
@@ -103,13 +106,15 @@ public final class AuthoritySharding implements ClusterComponent {
      * Returns a reference to an entity on any cloud node, or empty if the Akka cluster has not
      * started. The reference becomes invalid when the actor system restarts, so do not cache it.
      */
-    public <M> Optional<EntityRef<M>> entity(ShardedKind<M> kind, String id) {
+    public <M> Optional<EntityRef<M>> entity(EntityShardingConfig<M> kind, String id) {
         return Optional.ofNullable(running).map(sharding -> sharding.entityRefFor(kind.key(), id));
     }
 
     private <M> void init(
-            ClusterSharding sharding, ClusterShardingSettings settings, ShardedKind<M> kind) {
-        boolean remembered = kind.retention() instanceof ShardedKind.Retention.Remembered;
+            ClusterSharding sharding,
+            ClusterShardingSettings settings,
+            EntityShardingConfig<M> kind) {
+        boolean remembered = kind.retention() instanceof EntityShardingConfig.Retention.Remembered;
         sharding.init(
                 Entity.of(
                                 kind.key(),

@@ -11,11 +11,14 @@ import akka.actor.typed.internal.PoisonPill;
 import akka.actor.typed.javadsl.Behaviors;
 import akka.cluster.sharding.typed.javadsl.ClusterSharding.Passivate;
 import akka.cluster.sharding.typed.javadsl.ClusterSharding.ShardCommand;
-import io.selvedge.actors.sharding.ShardedKind.Retention;
+import io.selvedge.actors.sharding.EntityShardingConfig.Retention;
 import java.time.Duration;
 
 /**
- * Passivates an idle entity, and stops an entity by force if it does not stop in time. Without the forced stop, Akka 2.8.5 would wait for the entity indefinitely and buffer its messages. If the entity's shard were moving to another node, all entities of that shard would be blocked for a minute.
+ * Passivates an idle entity, and stops an entity by force if it does not stop in time. Without the
+ * forced stop, Akka 2.8.5 would wait for the entity indefinitely and buffer its messages. If the
+ * entity's shard were moving to another node, all entities of that shard would be blocked for a
+ * minute.
  */
 final class PassivationInterceptor<M> extends BehaviorInterceptor<Object, M> {
     private enum Notice {

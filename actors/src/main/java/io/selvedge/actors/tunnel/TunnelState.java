@@ -4,7 +4,7 @@ package io.selvedge.actors.tunnel;
 
 import io.selvedge.actors.command.ReportOrigin;
 import io.selvedge.actors.command.TunnelReport;
-import io.selvedge.model.Hlc;
+import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.Report.Stage;
 import io.selvedge.model.Subject;
 import java.util.Set;
@@ -38,7 +38,10 @@ public record TunnelState(PSortedMap<Subject, TunnelReport> ends) {
     }
 
     /**
-     * Returns the tunnel stage to journal for a report, which is normally the reported stage. The exception is a restarted node that finds no working path. It reports the tunnel as planned, because it does not know the earlier state. If the tunnel had worked before, this method returns {@code LOST} instead.
+     * Returns the tunnel stage to journal for a report, which is normally the reported stage. The
+     * exception is a restarted node that finds no working path. It reports the tunnel as planned,
+     * because it does not know the earlier state. If the tunnel had worked before, this method
+     * returns {@code LOST} instead.
      */
     Stage effectiveStage(TunnelReport report) {
         var last = ends.get(report.account().reporter());
@@ -49,14 +52,16 @@ public record TunnelState(PSortedMap<Subject, TunnelReport> ends) {
     }
 
     /**
-     * Corrects the timestamp of a report that is dated earlier than the same node's previous report, by using the report's arrival time instead. A node's timestamps can go backwards if it loses its disk, which stores the state of its logical clock.
+     * Corrects the timestamp of a report that is dated earlier than the same node's previous
+     * report, by using the report's arrival time instead. A node's timestamps can go backwards if
+     * it loses its disk, which stores the state of its logical clock.
      */
     ReportOrigin withCorrectedTime(ReportOrigin origin) {
         var last = ends.get(origin.reporter());
         if (last == null || last.account().hlc().compareTo(origin.hlc()) <= 0) {
             return origin;
         }
-        var received = new Hlc(Math.max(0, origin.receivedAt().toEpochMilli()), 0);
+        var received = new HybridTimestamp(Math.max(0, origin.receivedAt().toEpochMilli()), 0);
         return new ReportOrigin(
                 origin.reporter(),
                 origin.report(),

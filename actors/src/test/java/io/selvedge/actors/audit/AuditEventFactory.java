@@ -12,12 +12,12 @@ import io.selvedge.actors.entity.ReportId;
 import io.selvedge.actors.node.NodeEvent;
 import io.selvedge.actors.resource.ResourceEvent;
 import io.selvedge.actors.tunnel.TunnelEvent;
-import io.selvedge.model.Cause;
-import io.selvedge.model.Hlc;
+import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.Intent.NodeIntent;
 import io.selvedge.model.Payload.Community;
 import io.selvedge.model.Report.Stage;
 import io.selvedge.model.Report.Way;
+import io.selvedge.model.ReportCause;
 import io.selvedge.model.Role;
 import io.selvedge.model.Subject;
 import java.time.Instant;
@@ -94,7 +94,7 @@ final class AuditEventFactory {
 
     /** Returns a report of a tunnel state that the node agent found at startup. */
     AuditEvent foundAtStartup(int reporter, int peer, Stage stage, double minute) {
-        return reported(reporter, peer, stage, Cause.found("a rule"), minute);
+        return reported(reporter, peer, stage, ReportCause.found("a rule"), minute);
     }
 
     AuditEvent reported(int reporter, int peer, Stage stage, String rule, double minute) {
@@ -103,9 +103,9 @@ final class AuditEventFactory {
                         node(reporter),
                         new ReportId(1, ++reports),
                         stage == Stage.RELAYED ? Way.RELAY : Way.DIRECT,
-                        new Cause(rule, List.of("Community beijing/community:line@1.3")),
+                        new ReportCause(rule, List.of("Community beijing/community:line@1.3")),
                         minute(minute + 1),
-                        new Hlc(minute(minute).toEpochMilli(), 2),
+                        new HybridTimestamp(minute(minute).toEpochMilli(), 2),
                         minute(minute + 60));
         var event =
                 switch (stage) {

@@ -5,7 +5,7 @@ package io.selvedge.actors.audit;
 import static io.selvedge.actors.audit.AuditEventFactory.minute;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.model.Hlc;
+import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.Report.Stage;
 import org.junit.jupiter.api.Test;
 
@@ -53,7 +53,7 @@ class AuditEventTest {
                                 late.entry().sequence(), ahead.entry().happened()));
     }
 
-    private static Hlc hlc(double minute) {
-        return new Hlc(minute(minute).toEpochMilli(), 0);
+    private static HybridTimestamp hlc(double minute) {
+        return new HybridTimestamp(minute(minute).toEpochMilli(), 0);
     }
 }

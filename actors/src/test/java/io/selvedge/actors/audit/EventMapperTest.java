@@ -13,9 +13,9 @@ import io.selvedge.actors.fabric.FabricEvent;
 import io.selvedge.actors.node.NodeEvent;
 import io.selvedge.actors.serialization.EventExamples;
 import io.selvedge.actors.tunnel.TunnelEvent;
-import io.selvedge.model.Cause;
-import io.selvedge.model.Hlc;
+import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.Report;
+import io.selvedge.model.ReportCause;
 import io.selvedge.model.TimestampedReport;
 import java.time.Instant;
 import java.util.stream.Stream;
@@ -43,7 +43,7 @@ class EventMapperTest {
     void summarizesEveryKindOfReport() {
         assertThat(EventExamples.reports())
                 .extracting(report -> {
-                    var timestamped = new TimestampedReport(WRITTEN, Hlc.ZERO, report);
+                    var timestamped = new TimestampedReport(WRITTEN, HybridTimestamp.ZERO, report);
                     var event = new NodeEvent.Reported(new ReportId(1, 1), timestamped, WRITTEN);
                     return read(event).entry().message();
                 })
@@ -61,11 +61,11 @@ class EventMapperTest {
 
     @Test
     void replacesControlCharactersInReports() {
-        var refused = new Report.RecordRefused("\u001b[2J\u0000", 1, Cause.of("a\nb"));
-        var timestamped = new TimestampedReport(WRITTEN, Hlc.ZERO, refused);
+        var refused = new Report.RecordRefused("\u001b[2J\u0000", 1, ReportCause.of("a\nb"));
+        var timestamped = new TimestampedReport(WRITTEN, HybridTimestamp.ZERO, refused);
         var entry = read(new NodeEvent.Reported(new ReportId(1, 1), timestamped, WRITTEN)).entry();
         assertThat(entry.message()).isEqualTo("rejected a record from \uFFFD[2J\uFFFD");
-        assertThat(entry.cause()).isEqualTo(Cause.of("a\uFFFDb"));
+        assertThat(entry.cause()).isEqualTo(ReportCause.of("a\uFFFDb"));
     }
 
     @ParameterizedTest
@@ -92,7 +92,7 @@ class EventMapperTest {
         var facts =
                 EventExamples.events()
                         .flatMap(event -> read(event).changes().stream())
-                        .map(FactChange::fact)
+                        .map(AuditFactChange::fact)
                         .filter(fact -> fact != null)
                         .toList();
         assertThat(facts)

@@ -71,9 +71,9 @@ public final class MemoryAuditTrail implements AuditTrail, EntityNameResolver {
         var limited =
                 query.after() > 0
                         ? all.limit(query.limit())
-                        : all.sorted(HistoryOrder.BY_TIME)
+                        : all.sorted(AuditHistorySorter.BY_TIME)
                                 .skip(Math.max(0, matches.size() - query.limit()));
-        return HistoryOrder.of(limited.toList());
+        return AuditHistorySorter.of(limited.toList());
     }
 
     private static boolean isWithin(long millis, Query query) {
@@ -86,7 +86,7 @@ public final class MemoryAuditTrail implements AuditTrail, EntityNameResolver {
     @Override
     public synchronized FabricStatus statusAt(Instant moment) {
         var last = new LinkedHashMap<Part, AuditEvent>();
-        var current = new HashMap<Part, FactChange>();
+        var current = new HashMap<Part, AuditFactChange>();
         for (var event : eventsByEntity.values().stream().flatMap(List::stream).toList()) {
             for (var change : event.changes()) {
                 var part = new Part(event.entity(), change.part());
@@ -97,7 +97,8 @@ public final class MemoryAuditTrail implements AuditTrail, EntityNameResolver {
                     last.put(part, event);
                     current.put(
                             part,
-                            new FactChange(change.part(), change.after(factOf(current.get(part)))));
+                            new AuditFactChange(
+                                    change.part(), change.after(factOf(current.get(part)))));
                 }
             }
         }
@@ -112,7 +113,7 @@ public final class MemoryAuditTrail implements AuditTrail, EntityNameResolver {
         return builder.at(moment);
     }
 
-    private static @Nullable AuditFact factOf(@Nullable FactChange change) {
+    private static @Nullable AuditFact factOf(@Nullable AuditFactChange change) {
         return change == null ? null : change.fact();
     }
 

@@ -5,9 +5,9 @@ package io.selvedge.actors.authority;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
+import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
-import io.selvedge.model.Version;
 
 /**
  * A final decision of the reference authority. Event types and fields may be added, but never
@@ -33,9 +33,9 @@ public sealed interface AuthorityEvent {
      *     list the record
      */
     record Published(
-            Scope scope, Subject subject, Version version, long publication, Payload payload)
+            Scope scope, Subject subject, RecordVersion version, long publication, Payload payload)
             implements AuthorityEvent {
-        public Published(Scope scope, Subject subject, Version version, Payload payload) {
+        public Published(Scope scope, Subject subject, RecordVersion version, Payload payload) {
             this(scope, subject, version, 0, payload);
         }
     }

@@ -3,8 +3,8 @@
 package io.selvedge.actors.authority;
 
 import io.selvedge.actors.allocation.NodeKeys;
-import io.selvedge.actors.authority.MemoryAuthority.Faults;
-import io.selvedge.actors.authority.MemoryAuthority.JournaledEvent;
+import io.selvedge.actors.authority.InMemoryAuthority.Faults;
+import io.selvedge.actors.authority.InMemoryAuthority.JournaledEvent;
 import io.selvedge.actors.authority.ReferenceAuthority.DesiredState;
 import io.selvedge.actors.entity.CommandEnvelope;
 import io.selvedge.actors.entity.EntityId;
@@ -12,7 +12,7 @@ import io.selvedge.actors.entity.MessageChunks;
 import io.selvedge.actors.fabric.FabricEvent;
 import io.selvedge.actors.fabric.NodeDirectory;
 import io.selvedge.actors.node.NodeEvent;
-import io.selvedge.actors.publication.SlotOwners;
+import io.selvedge.actors.publication.RecordOwnership;
 import io.selvedge.actors.resource.ResourceEvent;
 import io.selvedge.model.Bytes;
 import io.selvedge.replication.record.DecodedRecord;
@@ -34,7 +34,7 @@ import java.util.TreeSet;
 final class AuthorityHarness {
     private static final int MAX_PASSES = 20;
 
-    final MemoryAuthority authority;
+    final InMemoryAuthority authority;
     private final Random random;
     private final List<CommandEnvelope> sent = new ArrayList<>();
 
@@ -44,7 +44,7 @@ final class AuthorityHarness {
 
     AuthorityHarness(Random random, Signer signer) {
         this.random = random;
-        this.authority = new MemoryAuthority("beijing", signer, random);
+        this.authority = new InMemoryAuthority("beijing", signer, random);
     }
 
     /**
@@ -93,7 +93,7 @@ final class AuthorityHarness {
      * Feeds the records stored on the nodes back to the entities that own them, first with faults
      * and then without. Call this method before applying a desired state.
      */
-    void recoverRecords(SlotOwners owners, Collection<SignedRecord> stored, Faults faults) {
+    void recoverRecords(RecordOwnership owners, Collection<SignedRecord> stored, Faults faults) {
         for (var now : List.of(faults, Faults.NONE, Faults.NONE)) {
             authority.injectFaults(now);
             IntentRouter.recoveryCommands(owners, stored).forEach(authority::send);

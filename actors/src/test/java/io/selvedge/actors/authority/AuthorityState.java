@@ -8,9 +8,9 @@ import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.Revocation;
 import io.selvedge.model.RecordKey;
 import io.selvedge.model.RecordType;
+import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
-import io.selvedge.model.Version;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
@@ -37,7 +37,7 @@ public sealed interface AuthorityState {
     record Created(
             String cluster,
             Cidr fabricCidr,
-            Version last,
+            RecordVersion last,
             SortedMap<String, String> uids,
             SortedMap<String, IpAddress> addresses,
             SortedMap<SlotKey, Payload> published,

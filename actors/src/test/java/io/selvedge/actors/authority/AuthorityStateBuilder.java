@@ -15,9 +15,9 @@ import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Payload.Revocation;
 import io.selvedge.model.RecordKey;
 import io.selvedge.model.RecordType;
+import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
-import io.selvedge.model.Version;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -37,7 +37,7 @@ public final class AuthorityStateBuilder {
     private final Set<IpAddress> knownAddresses = new HashSet<>();
     private final Set<RecordKey> revoked = new HashSet<>();
     private @Nullable FabricCreated creation;
-    private Version last = new Version(0, 0);
+    private RecordVersion last = new RecordVersion(0, 0);
 
     private AuthorityStateBuilder() {}
 
@@ -71,7 +71,7 @@ public final class AuthorityStateBuilder {
                         "event precedes the creation of the fabric: " + event);
             }
             creation = created;
-            last = new Version(created.epoch(), 0);
+            last = new RecordVersion(created.epoch(), 0);
         } else if (!tryApply(event)) {
             throw new IllegalArgumentException("event contradicts an earlier decision: " + event);
         }
@@ -90,7 +90,7 @@ public final class AuthorityStateBuilder {
                         publications);
     }
 
-    Version last() {
+    RecordVersion last() {
         return last;
     }
 

@@ -8,23 +8,23 @@ import static io.selvedge.actors.authority.RecordAssertions.liveGrants;
 import static io.selvedge.actors.authority.RecordAssertions.newest;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.actors.authority.MemoryAuthority.Faults;
-import io.selvedge.actors.authority.MemoryAuthority.JournaledEvent;
+import io.selvedge.actors.authority.InMemoryAuthority.Faults;
+import io.selvedge.actors.authority.InMemoryAuthority.JournaledEvent;
 import io.selvedge.actors.authority.ReferenceAuthority.DesiredState;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.fabric.FabricEvent;
 import io.selvedge.model.AuthorityConstraints;
 import io.selvedge.model.CloudNetwork;
-import io.selvedge.model.Header;
 import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Payload.Revocation;
 import io.selvedge.model.Payload.TrustBundle;
+import io.selvedge.model.RecordHeader;
 import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
-import io.selvedge.model.Version;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.View;
@@ -338,8 +338,12 @@ class BackupProperties {
     private static DecodedRecord root(long number, io.selvedge.model.Payload payload) {
         var subject = new Subject("beijing", "root");
         return new DecodedRecord(
-                new Header(
-                        payload.type(), subject, ROOT, new Scope.Fabric(), new Version(1, number)),
+                new RecordHeader(
+                        payload.type(),
+                        subject,
+                        ROOT,
+                        new Scope.Fabric(),
+                        new RecordVersion(1, number)),
                 payload);
     }
 }

@@ -9,17 +9,17 @@ import static io.selvedge.actors.authority.RecordAssertions.liveGrants;
 import static io.selvedge.actors.authority.RecordAssertions.newest;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.actors.authority.MemoryAuthority.Faults;
+import io.selvedge.actors.authority.InMemoryAuthority.Faults;
 import io.selvedge.actors.authority.ReferenceAuthority.DesiredState;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.fabric.FabricEvent;
-import io.selvedge.actors.publication.SlotOwners;
+import io.selvedge.actors.publication.RecordOwnership;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.Header;
 import io.selvedge.model.Payload.NodeGrant;
+import io.selvedge.model.RecordHeader;
 import io.selvedge.model.RecordKey;
-import io.selvedge.model.Slot;
-import io.selvedge.model.Version;
+import io.selvedge.model.RecordSlot;
+import io.selvedge.model.RecordVersion;
 import io.selvedge.replication.record.DecodedRecord;
 import java.util.ArrayList;
 import java.util.List;
@@ -63,7 +63,7 @@ class EntitiesProperties {
         }
         var journals = harness.authority.journals();
         var owners = harness.authority.slotOwners();
-        var last = new TreeMap<Slot, Version>();
+        var last = new TreeMap<RecordSlot, RecordVersion>();
         AuthorityHarness.published(journals)
                 .forEach((entity, records) -> {
                     for (var record : records) {
@@ -152,7 +152,7 @@ class EntitiesProperties {
         var before = ViewSummary.of(AuthorityHarness.decode(stored), AUTHORITY);
 
         harness.restore(Map.of());
-        harness.recoverRecords(new SlotOwners("beijing"), newest(stored), faults(random));
+        harness.recoverRecords(new RecordOwnership("beijing"), newest(stored), faults(random));
         harness.reconcile(desired, faults(random));
 
         var all = new ArrayList<>(stored);
@@ -179,7 +179,7 @@ class EntitiesProperties {
         var stored = AuthorityHarness.records(harness.authority.journals());
 
         harness.restore(Map.of());
-        harness.recoverRecords(new SlotOwners("beijing"), newest(stored), faults(random));
+        harness.recoverRecords(new RecordOwnership("beijing"), newest(stored), faults(random));
         harness.reconcile(desired, faults(random));
 
         var all = new ArrayList<>(stored);
@@ -225,7 +225,7 @@ class EntitiesProperties {
                 state = state.evolve(event);
                 if (event instanceof AuthorityEvent.Published published) {
                     var header =
-                            new Header(
+                            new RecordHeader(
                                     published.payload().type(),
                                     published.subject(),
                                     AUTHORITY,

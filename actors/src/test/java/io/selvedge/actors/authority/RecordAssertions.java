@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Payload.Roster;
+import io.selvedge.model.RecordSlot;
+import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
-import io.selvedge.model.Slot;
-import io.selvedge.model.Version;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.SignedRecord;
 import java.util.ArrayList;
@@ -24,7 +24,7 @@ public final class RecordAssertions {
     private RecordAssertions() {}
 
     static Collection<SignedRecord> newest(Collection<SignedRecord> records) {
-        var newest = new TreeMap<Slot, SignedRecord>();
+        var newest = new TreeMap<RecordSlot, SignedRecord>();
         records.forEach(record ->
                 newest.merge(
                         record.slot(),
@@ -87,8 +87,8 @@ public final class RecordAssertions {
     }
 
     /** Returns the highest version of each slot. */
-    static SortedMap<Slot, Version> versions(Collection<SignedRecord> records) {
-        var versions = new TreeMap<Slot, Version>();
+    static SortedMap<RecordSlot, RecordVersion> versions(Collection<SignedRecord> records) {
+        var versions = new TreeMap<RecordSlot, RecordVersion>();
         newest(records).forEach(record -> versions.put(record.slot(), record.version()));
         return versions;
     }

@@ -8,12 +8,12 @@ import io.selvedge.actors.authority.AuthorityEvent.AddressAllocated;
 import io.selvedge.actors.authority.AuthorityEvent.NodeNamed;
 import io.selvedge.actors.authority.AuthorityEvent.Published;
 import io.selvedge.actors.authority.AuthorityState.Created;
-import io.selvedge.model.Header;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Payload.Revocation;
+import io.selvedge.model.RecordHeader;
 import io.selvedge.model.RecordKey;
-import io.selvedge.model.Slot;
-import io.selvedge.model.Version;
+import io.selvedge.model.RecordSlot;
+import io.selvedge.model.RecordVersion;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.trust.View;
 import java.util.ArrayList;
@@ -48,7 +48,7 @@ class ReferenceAuthorityProperties {
         var addresses = new ArrayList<>();
         var names = new ArrayList<>();
         var uids = new ArrayList<>();
-        var versions = new ArrayList<Version>();
+        var versions = new ArrayList<RecordVersion>();
         for (var event : history(new Random(seed))) {
             switch (event) {
                 case AuthorityEvent.FabricCreated _ -> assertThat(names).isEmpty();
@@ -111,7 +111,7 @@ class ReferenceAuthorityProperties {
         var events = new ArrayList<>(history(random));
         var state = applyAll(new AuthorityState.Empty(), events);
         events.addAll(ReferenceAuthority.decide(state, desired, random).events());
-        var latest = new TreeMap<Slot, DecodedRecord>();
+        var latest = new TreeMap<RecordSlot, DecodedRecord>();
         for (var event : events) {
             if (event instanceof Published recordEvent
                     && !(recordEvent.payload() instanceof Revocation)) {
@@ -133,7 +133,7 @@ class ReferenceAuthorityProperties {
 
     private static DecodedRecord decoded(Published recordEvent) {
         return new DecodedRecord(
-                new Header(
+                new RecordHeader(
                         recordEvent.payload().type(),
                         recordEvent.subject(),
                         AUTHORITY,

@@ -4,8 +4,8 @@ package io.selvedge.actors.authority;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.actors.authority.MemoryAuthority.Faults;
-import io.selvedge.actors.authority.MemoryAuthority.JournaledEvent;
+import io.selvedge.actors.authority.InMemoryAuthority.Faults;
+import io.selvedge.actors.authority.InMemoryAuthority.JournaledEvent;
 import io.selvedge.actors.authority.ReferenceAuthority.DesiredState;
 import io.selvedge.actors.fabric.NodeDirectory;
 import io.selvedge.replication.record.SignedRecord;

@@ -2,18 +2,18 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.authority;
 
-import io.selvedge.actors.authority.MemoryAuthority.Faults;
+import io.selvedge.actors.authority.InMemoryAuthority.Faults;
 import io.selvedge.actors.authority.ReferenceAuthority.DesiredState;
 import io.selvedge.actors.command.NodeCommand;
 import io.selvedge.actors.entity.CommandEnvelope;
-import io.selvedge.model.Cause;
-import io.selvedge.model.Hlc;
+import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Intent.ServiceIntent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Report;
 import io.selvedge.model.Report.Stage;
 import io.selvedge.model.Report.Way;
+import io.selvedge.model.ReportCause;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.Subject;
 import io.selvedge.model.TimestampedReport;
@@ -37,7 +37,7 @@ public final class SampleJournals {
      * Returns an authority whose history has three active nodes, a removed node, a Community, a
      * service and a tunnel.
      */
-    public static MemoryAuthority populatedAuthority() {
+    public static InMemoryAuthority populatedAuthority() {
         var harness = new AuthorityHarness(new Random(1));
         harness.reconcile(
                 withService(FabricFixture.of(0, 1, 2, 3).community("line", 1, 3).desiredState()),
@@ -66,12 +66,12 @@ public final class SampleJournals {
             reports.add(
                     new TimestampedReport(
                             Instant.parse("2026-11-22T10:15:30Z"),
-                            new Hlc(number, 0),
+                            new HybridTimestamp(number, 0),
                             new Report.Tunnel(
                                     Subject.parse("beijing/uid-3"),
                                     Stage.RELAYED,
                                     Way.RELAY,
-                                    Cause.of("relay at once"))));
+                                    ReportCause.of("relay at once"))));
         }
         return new Batch(1, 1, first, reports);
     }

@@ -5,7 +5,7 @@ package io.selvedge.actors.authority;
 import static io.selvedge.actors.authority.SampleJournals.RECEIVED;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.actors.authority.MemoryAuthority.Faults;
+import io.selvedge.actors.authority.InMemoryAuthority.Faults;
 import io.selvedge.actors.command.NodeCommand;
 import io.selvedge.actors.entity.CommandEnvelope;
 import io.selvedge.actors.entity.EntityId;
@@ -37,7 +37,7 @@ class TunnelReportsProperties {
     void journalsEachReportOnceAndInOrder(@ForAll long seed) {
         var random = new Random(seed);
         var authority =
-                new MemoryAuthority(
+                new InMemoryAuthority(
                         "beijing", new CheapSigner(FabricFixture.keys(99, 0).recordKey()), random);
         authority.send(open(1));
         authority.settle();

@@ -5,7 +5,7 @@ package io.selvedge.actors.authority;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Payload.Revocation;
 import io.selvedge.model.RecordKey;
-import io.selvedge.model.Slot;
+import io.selvedge.model.RecordSlot;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.trust.View;
@@ -24,7 +24,7 @@ record ViewSummary(
         SortedMap<String, String> communities,
         TreeSet<RecordKey> revoked) {
     static ViewSummary of(Collection<DecodedRecord> all, RecordKey authority) {
-        var latest = new TreeMap<Slot, DecodedRecord>();
+        var latest = new TreeMap<RecordSlot, DecodedRecord>();
         var revoked = new TreeSet<RecordKey>();
         for (var decoded : all) {
             latest.merge(decoded.header().slot(), decoded, ViewSummary::newer);

@@ -8,7 +8,7 @@ import io.selvedge.actors.authority.FabricFixture;
 import io.selvedge.model.Payload.Community;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Payload.Revocation;
-import io.selvedge.model.Version;
+import io.selvedge.model.RecordVersion;
 import io.selvedge.replication.record.RecordSigner;
 import io.selvedge.replication.record.SignedRecord;
 import java.util.Collection;
@@ -83,11 +83,11 @@ abstract class EntityClientContract {
                         ReconcilerFixtures.payloads(before.published(), NodeGrant.class));
         assertThat(after.published())
                 .extracting(SignedRecord::version)
-                .extracting(Version::epoch)
+                .extracting(RecordVersion::epoch)
                 .containsOnly(2L);
         assertThat(before.published())
                 .extracting(SignedRecord::version)
-                .extracting(Version::epoch)
+                .extracting(RecordVersion::epoch)
                 .containsOnly(1L);
     }
 }

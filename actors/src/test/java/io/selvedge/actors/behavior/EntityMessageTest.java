@@ -19,13 +19,13 @@ import io.selvedge.actors.entity.ReportId;
 import io.selvedge.actors.serialization.EventExamples;
 import io.selvedge.actors.serialization.JournalJacksonModule;
 import io.selvedge.actors.sharding.AuthoritySharding;
-import io.selvedge.model.Cause;
-import io.selvedge.model.Hlc;
+import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.Report.Stage;
 import io.selvedge.model.Report.Way;
+import io.selvedge.model.ReportCause;
 import io.selvedge.model.Subject;
 import io.selvedge.model.TimestampedReport;
-import io.selvedge.report.Receipt;
+import io.selvedge.report.ReportAck;
 import io.selvedge.wire.ReportMessage.Batch;
 import io.selvedge.wire.ReportMessage.Hello;
 import java.time.Instant;
@@ -61,26 +61,27 @@ class EntityMessageTest {
     static Stream<EntityCommand> commands() {
         var reports =
                 EventExamples.reports().stream()
-                        .map(report -> new TimestampedReport(AT, new Hlc(7, 1), report))
+                        .map(report -> new TimestampedReport(AT, new HybridTimestamp(7, 1), report))
                         .toList();
         var origin =
                 new ReportOrigin(
                         EDGE,
                         new ReportId(1, 2),
                         Way.LAN,
-                        Cause.of("a rule"),
+                        ReportCause.of("a rule"),
                         AT,
-                        new Hlc(7, 1),
+                        new HybridTimestamp(7, 1),
                         AT);
         return Stream.of(
                 new NodeCommand.Open(new Hello(Long.MIN_VALUE, 3), AT),
                 new NodeCommand.Take(new Batch(1, 2, 3, reports), AT),
                 new NodeCommand.AckTunnelReports(EDGE, new ReportId(1, 2)),
-                new TunnelCommand.DeliverReports(EDGE, List.of(new TunnelReport(Stage.MOVED, origin))));
+                new TunnelCommand.DeliverReports(
+                        EDGE, List.of(new TunnelReport(Stage.MOVED, origin))));
     }
 
-    static Stream<Receipt> receipts() {
-        return Stream.of(new Receipt.Opened(2, 7, true), new Receipt.Journaled(2, 7));
+    static Stream<ReportAck> receipts() {
+        return Stream.of(new ReportAck.Opened(2, 7, true), new ReportAck.Journaled(2, 7));
     }
 
     @ParameterizedTest
@@ -115,7 +116,7 @@ class EntityMessageTest {
 
     @ParameterizedTest
     @MethodSource("receipts")
-    void roundTripsReceipts(Receipt receipt) {
+    void roundTripsReceipts(ReportAck receipt) {
         var sent = new Outcome(3, List.of("a problem"), List.of(), receipt);
         assertThat(KIT.serializationTestKit().verifySerialization(sent, true)).isEqualTo(sent);
     }

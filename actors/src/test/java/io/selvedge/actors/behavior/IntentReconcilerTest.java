@@ -5,7 +5,7 @@ package io.selvedge.actors.behavior;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.actors.authority.FabricFixture;
-import io.selvedge.actors.authority.MemoryAuthority;
+import io.selvedge.actors.authority.InMemoryAuthority;
 import io.selvedge.actors.behavior.EntityMessage.Outcome;
 import io.selvedge.actors.command.RemovalReason;
 import io.selvedge.actors.entity.CommandEnvelope;
@@ -37,9 +37,10 @@ import org.junit.jupiter.params.provider.EnumSource;
 class IntentReconcilerTest {
     private static final FabricFixture FABRIC = FabricFixture.of(0, 1, 2, 3).community("red", 1, 2);
 
-    private final MemoryAuthority authority =
-            new MemoryAuthority("beijing", EntityClientContract.SIGNER, new Random(1));
-    private final RecordingClient entities = new RecordingClient(new MemoryEntities(authority));
+    private final InMemoryAuthority authority =
+            new InMemoryAuthority("beijing", EntityClientContract.SIGNER, new Random(1));
+    private final RecordingClient entities =
+            new RecordingClient(new InMemoryEntityClient(authority));
     private final IntentReconciler reconciler =
             new IntentReconciler(entities, "beijing", new Random(2));
 
@@ -177,7 +178,8 @@ class IntentReconcilerTest {
     @Test
     void revertsChangesByAnotherReconciler() throws Exception {
         reconciler.reconcile(ReconcilerFixtures.desiredState(FABRIC));
-        var other = new IntentReconciler(new MemoryEntities(authority), "beijing", new Random(3));
+        var other =
+                new IntentReconciler(new InMemoryEntityClient(authority), "beijing", new Random(3));
         other.reconcile(ReconcilerFixtures.desiredState(FABRIC.key(3, 1)));
 
         reconciler.reconcile(ReconcilerFixtures.desiredState(FABRIC));

@@ -7,8 +7,8 @@ import static org.awaitility.Awaitility.await;
 import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.actors.authority.CheapSigner;
 import io.selvedge.actors.authority.EntityFactory;
+import io.selvedge.actors.authority.InMemoryAuthority;
 import io.selvedge.actors.authority.IntentRouter;
-import io.selvedge.actors.authority.MemoryAuthority;
 import io.selvedge.actors.backup.BackupRow;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
@@ -158,7 +158,7 @@ class RecoveryScaleTest {
      * events.
      */
     private long fill(JournalSettings settings) throws Exception {
-        var authority = new MemoryAuthority("beijing", SIGNER, new Random(1));
+        var authority = new InMemoryAuthority("beijing", SIGNER, new Random(1));
         var keys = new TreeMap<String, NodeKeys>();
         for (int node = 0; node < NODES; node++) {
             keys.put("n" + node, keys(node));

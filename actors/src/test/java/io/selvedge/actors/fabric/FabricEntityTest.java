@@ -4,8 +4,8 @@ package io.selvedge.actors.fabric;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.actors.allocation.AllocationClaim;
 import io.selvedge.actors.allocation.NodeAllocation;
+import io.selvedge.actors.allocation.NodeAllocationRequest;
 import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.actors.authority.CheapSigner;
 import io.selvedge.actors.authority.FabricFixture;
@@ -79,7 +79,7 @@ class FabricEntityTest {
     void rejectsKeyOfAnotherNode() {
         decide(intend(2));
         decide(allocate(0, claim(0)));
-        var stolen = new AllocationClaim("n1", 1, true, new TreeSet<>(), keys(0));
+        var stolen = new NodeAllocationRequest("n1", 1, true, new TreeSet<>(), keys(0));
 
         assertThat(rejection(1, stolen)).contains("a key that belongs to a different host");
     }
@@ -92,7 +92,10 @@ class FabricEntityTest {
         var decision = decide(stale);
 
         assertThat(decision.events()).isEmpty();
-        assertThat(decision.problems()).singleElement().asString().contains("read the intent again");
+        assertThat(decision.problems())
+                .singleElement()
+                .asString()
+                .contains("read the intent again");
     }
 
     /** Measures allocation for 10,000 nodes. The time limit is far above the measured time. */
@@ -113,17 +116,17 @@ class FabricEntityTest {
         return allocated(node, claim(node));
     }
 
-    private NodeAllocation allocated(int node, AllocationClaim claim) {
+    private NodeAllocation allocated(int node, NodeAllocationRequest claim) {
         var answer = (NodeCommand.Grant) answer(node, claim);
         assertThat(answer.claim()).isEqualTo(claim);
         return answer.allocation();
     }
 
-    private String rejection(int node, AllocationClaim claim) {
+    private String rejection(int node, NodeAllocationRequest claim) {
         return ((NodeCommand.Refuse) answer(node, claim)).problem();
     }
 
-    private Object answer(int node, AllocationClaim claim) {
+    private Object answer(int node, NodeAllocationRequest claim) {
         return decide(allocate(node, claim)).outgoing().getFirst().command();
     }
 
@@ -135,16 +138,16 @@ class FabricEntityTest {
         return decision;
     }
 
-    private static Allocate allocate(int node, AllocationClaim claim) {
+    private static Allocate allocate(int node, NodeAllocationRequest claim) {
         return new Allocate("uid-" + node, INTENT_VERSION, claim);
     }
 
-    private static AllocationClaim claim(int node) {
+    private static NodeAllocationRequest claim(int node) {
         return claim(node, new TreeSet<>());
     }
 
-    private static AllocationClaim claim(int node, SortedSet<Cidr> pods) {
-        return new AllocationClaim("n" + node, 1, true, pods, keys(node));
+    private static NodeAllocationRequest claim(int node, SortedSet<Cidr> pods) {
+        return new NodeAllocationRequest("n" + node, 1, true, pods, keys(node));
     }
 
     private static NodeKeys keys(int node) {

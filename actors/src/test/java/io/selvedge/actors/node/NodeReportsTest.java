@@ -14,14 +14,14 @@ import io.selvedge.actors.entity.ReportId;
 import io.selvedge.actors.node.NodeEvent.EpochOpened;
 import io.selvedge.actors.node.NodeEvent.Missed;
 import io.selvedge.actors.node.NodeEvent.Reported;
-import io.selvedge.model.Cause;
-import io.selvedge.model.Hlc;
+import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.Report;
 import io.selvedge.model.Report.Gap;
 import io.selvedge.model.Report.Stage;
 import io.selvedge.model.Report.Way;
+import io.selvedge.model.ReportCause;
 import io.selvedge.model.Subject;
-import io.selvedge.report.Receipt;
+import io.selvedge.report.ReportAck;
 import io.selvedge.wire.ReportMessage.Batch;
 import io.selvedge.wire.ReportMessage.Hello;
 import java.time.Instant;
@@ -43,7 +43,7 @@ class NodeReportsTest {
     private static final Instant AT = Instant.parse("2026-11-22T10:15:30Z");
     private static final Instant RECEIVED = AT.plusSeconds(1);
     private static final Report EMPTY_INVENTORY = new Report.Inventory(null, new TreeSet<>(), true);
-    private static final Report STARTED = new Report.Started(Cause.of("a rule"));
+    private static final Report STARTED = new Report.Started(ReportCause.of("a rule"));
 
     private final NodeEntity entity =
             new NodeEntity(NODE, new CheapSigner(FabricFixture.keys(99, 0).recordKey()));
@@ -58,11 +58,11 @@ class NodeReportsTest {
     void opensOneEpochPerHello() {
         var hello = new NodeCommand.Open(new Hello(7, 0), RECEIVED);
         assertThat(decide(hello).events()).isEmpty();
-        assertThat(entity.receipt(state, hello)).isEqualTo(new Receipt.Opened(1, 0, true));
+        assertThat(entity.receipt(state, hello)).isEqualTo(new ReportAck.Opened(1, 0, true));
         submit(1, 1, STARTED);
         var next = new NodeCommand.Open(new Hello(8, 1), RECEIVED);
         assertThat(decide(next).events()).containsExactly(new EpochOpened(2, 8, RECEIVED));
-        assertThat(entity.receipt(state, next)).isEqualTo(new Receipt.Opened(2, 1, false));
+        assertThat(entity.receipt(state, next)).isEqualTo(new ReportAck.Opened(2, 1, false));
     }
 
     @Test
@@ -71,7 +71,7 @@ class NodeReportsTest {
         var command = new NodeCommand.Take(batch, RECEIVED);
         assertThat(decide(command).events()).hasSize(2);
         var receipt = entity.receipt(state, command);
-        assertThat(receipt).isEqualTo(new Receipt.Journaled(1, 2));
+        assertThat(receipt).isEqualTo(new ReportAck.Journaled(1, 2));
         var again = new NodeCommand.Take(batch, RECEIVED.plusSeconds(9));
         assertThat(decide(again).events()).isEmpty();
         assertThat(entity.receipt(state, again)).isEqualTo(receipt);
@@ -81,16 +81,16 @@ class NodeReportsTest {
     void journalsMissedEventForLostReports() {
         assertThat(submit(5, 5, STARTED))
                 .containsExactly(
-                        new Missed(new ReportId(1, 1), 4, AT, new Hlc(5, 0), RECEIVED),
+                        new Missed(new ReportId(1, 1), 4, AT, new HybridTimestamp(5, 0), RECEIVED),
                         new Reported(new ReportId(1, 5), reported(5, STARTED), RECEIVED));
     }
 
     @Test
     void advancesReportNumberPastGap() {
-        submit(1, 1, new Gap(Gap.Why.NO_ROOM, 3, Hlc.ZERO));
+        submit(1, 1, new Gap(Gap.Why.NO_ROOM, 3, HybridTimestamp.ZERO));
         assertThat(submit(1, 4, STARTED)).hasSize(1);
         assertThat(entity.receipt(state, new NodeCommand.Take(batch(1, 4, STARTED), RECEIVED)))
-                .isEqualTo(new Receipt.Journaled(1, 4));
+                .isEqualTo(new ReportAck.Journaled(1, 4));
     }
 
     /**
@@ -152,7 +152,10 @@ class NodeReportsTest {
                 EMPTY_INVENTORY,
                 tunnel(PEER));
 
-        assertThat(((TunnelCommand.DeliverReports) entity.outstanding(state).getFirst().command()).reports())
+        assertThat(
+                        ((TunnelCommand.DeliverReports)
+                                        entity.outstanding(state).getFirst().command())
+                                .reports())
                 .extracting(report -> report.stage() + " " + report.account().report())
                 .containsExactly("REKEYED 1.1", "REMOVED 1.3", "REKEYED 1.5");
     }
@@ -221,10 +224,10 @@ class NodeReportsTest {
     }
 
     private static io.selvedge.model.TimestampedReport reported(long number, Report report) {
-        return new io.selvedge.model.TimestampedReport(AT, new Hlc(number, 0), report);
+        return new io.selvedge.model.TimestampedReport(AT, new HybridTimestamp(number, 0), report);
     }
 
     private static Report tunnel(Subject peer) {
-        return new Report.Tunnel(peer, Stage.REKEYED, Way.DIRECT, Cause.of("new keys"));
+        return new Report.Tunnel(peer, Stage.REKEYED, Way.DIRECT, ReportCause.of("new keys"));
     }
 }

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import akka.actor.ActorSystem;
 import io.selvedge.actors.authority.FabricFixture;
-import io.selvedge.actors.authority.MemoryAuthority.JournaledEvent;
+import io.selvedge.actors.authority.InMemoryAuthority.JournaledEvent;
 import io.selvedge.actors.authority.RestoreScenario;
 import io.selvedge.actors.authority.SampleJournals;
 import io.selvedge.actors.backup.BackupHeader;
@@ -102,7 +102,8 @@ abstract class BackupContract {
         fill(to, sampleHistory().subList(0, 3));
         assertThatThrownBy(() -> fill(to, sampleHistory()))
                 .isInstanceOf(JournalException.class)
-                .hasMessageContaining("is not empty (3 rows in table event_journal): specify an empty database");
+                .hasMessageContaining(
+                        "is not empty (3 rows in table event_journal): specify an empty database");
         assertThat(rows(export(to))).hasSize(3);
     }
 

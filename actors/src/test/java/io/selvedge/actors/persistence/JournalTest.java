@@ -76,7 +76,10 @@ class JournalTest {
         }
         try (var _ = Journal.open(settings, singleNode("c9"))) {
             assertRejected(
-                    settings, singleNode("c8"), "in use by", "but c8 is configured as the only cloud node");
+                    settings,
+                    singleNode("c8"),
+                    "in use by",
+                    "but c8 is configured as the only cloud node");
             assertRejected(
                     settings,
                     TestJournals.of("c1", THREE_NODES),

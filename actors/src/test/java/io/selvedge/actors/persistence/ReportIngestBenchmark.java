@@ -4,17 +4,17 @@ package io.selvedge.actors.persistence;
 
 import io.selvedge.actors.authority.EntityFactory;
 import io.selvedge.actors.authority.FabricFixture;
-import io.selvedge.actors.behavior.LocalEntities;
+import io.selvedge.actors.behavior.LocalEntityClient;
 import io.selvedge.actors.command.NodeCommand;
 import io.selvedge.actors.entity.CommandEnvelope;
-import io.selvedge.model.Cause;
-import io.selvedge.model.Hlc;
+import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.Report;
 import io.selvedge.model.Report.Stage;
 import io.selvedge.model.Report.Way;
+import io.selvedge.model.ReportCause;
 import io.selvedge.model.Subject;
 import io.selvedge.model.TimestampedReport;
-import io.selvedge.report.Receipt;
+import io.selvedge.report.ReportAck;
 import io.selvedge.wire.ReportMessage.Batch;
 import io.selvedge.wire.ReportMessage.Hello;
 import java.time.Instant;
@@ -48,7 +48,7 @@ final class ReportIngestBenchmark {
     private static void measure(String database, JournalSettings settings) throws Exception {
         try (var journal = Journal.open(settings, TestJournals.singleNode("c1"));
                 var entities =
-                        new LocalEntities(
+                        new LocalEntityClient(
                                 journal, new EntityFactory("beijing", FabricFixture.signer()))) {
             report(entities, "warm", 2);
             double own =
@@ -66,7 +66,7 @@ final class ReportIngestBenchmark {
         }
     }
 
-    private static void report(LocalEntities entities, String prefix, int tunnelEvery) {
+    private static void report(LocalEntityClient entities, String prefix, int tunnelEvery) {
         var done = new ArrayList<CompletableFuture<Void>>();
         for (int n = 0; n < NODES; n++) {
             var node = new Subject("beijing", prefix + n);
@@ -81,7 +81,7 @@ final class ReportIngestBenchmark {
                     last.thenAccept(
                                     receipt -> {
                                         if (!receipt.equals(
-                                                new Receipt.Journaled(1, BATCHES * BATCH_SIZE))) {
+                                                new ReportAck.Journaled(1, BATCHES * BATCH_SIZE))) {
                                             throw new IllegalStateException(
                                                     node
                                                             + " received an unexpected receipt: "
@@ -93,8 +93,8 @@ final class ReportIngestBenchmark {
         CompletableFuture.allOf(done.toArray(CompletableFuture[]::new)).join();
     }
 
-    private static CompletionStage<Receipt> send(
-            LocalEntities entities, Subject node, NodeCommand command) {
+    private static CompletionStage<ReportAck> send(
+            LocalEntityClient entities, Subject node, NodeCommand command) {
         return entities.send(new CommandEnvelope(node.toString(), command))
                 .thenApply(outcome -> {
                     var receipt = outcome.receipt();
@@ -106,14 +106,15 @@ final class ReportIngestBenchmark {
     }
 
     private static Batch batch(Subject node, long first, int tunnelEvery) {
-        var cause = Cause.of("relay at once", List.of("Community beijing/community:line@1.3"));
+        var cause =
+                ReportCause.of("relay at once", List.of("Community beijing/community:line@1.3"));
         var reports = new ArrayList<TimestampedReport>();
         for (int i = 0; i < BATCH_SIZE; i++) {
             var peer = new Subject(node.cluster(), node.uid() + "-peer" + i % PEERS);
             reports.add(
                     new TimestampedReport(
                             Instant.now(),
-                            new Hlc(first + i, 0),
+                            new HybridTimestamp(first + i, 0),
                             i % tunnelEvery == 1
                                     ? new Report.Tunnel(peer, Stage.RELAYED, Way.RELAY, cause)
                                     : new Report.PlanChanged(3, 1, cause)));

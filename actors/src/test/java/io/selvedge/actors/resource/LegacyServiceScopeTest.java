@@ -12,7 +12,7 @@ import io.selvedge.actors.publication.PublicationBuilder;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Scope;
-import io.selvedge.model.ServiceParts;
+import io.selvedge.model.ServiceRecordSplitter;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.replication.record.Signer;
 import java.util.List;
@@ -39,7 +39,7 @@ class LegacyServiceScopeTest {
         var legacy =
                 new PublicationBuilder(
                         state.published(), signer, "beijing", entity.exclusiveScope(TILL));
-        legacy.publish(ServiceParts.subject("beijing", TILL), SPEC);
+        legacy.publish(ServiceRecordSplitter.subject("beijing", TILL), SPEC);
         for (var record : legacy.records()) {
             state = entity.evolve(state, new ResourceEvent.Published(record));
         }

@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.serialization;
 
-import io.selvedge.actors.allocation.AllocationClaim;
 import io.selvedge.actors.allocation.NodeAllocation;
+import io.selvedge.actors.allocation.NodeAllocationRequest;
 import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.actors.authority.CheapSigner;
 import io.selvedge.actors.authority.FabricFixture;
@@ -18,24 +18,24 @@ import io.selvedge.actors.node.NodeEvent;
 import io.selvedge.actors.resource.ResourceEvent;
 import io.selvedge.actors.tunnel.TunnelEvent;
 import io.selvedge.model.Bytes;
-import io.selvedge.model.Cause;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.Hlc;
+import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.Intent.FabricIntent;
 import io.selvedge.model.Intent.NodeIntent;
 import io.selvedge.model.Intent.PodPool;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.Community;
+import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Report;
 import io.selvedge.model.Report.Stage;
 import io.selvedge.model.Report.Way;
+import io.selvedge.model.ReportCause;
 import io.selvedge.model.Role;
 import io.selvedge.model.Scope;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.Subject;
 import io.selvedge.model.TimestampedReport;
-import io.selvedge.model.Version;
 import io.selvedge.replication.record.SignedRecord;
 import java.time.Instant;
 import java.util.List;
@@ -55,14 +55,14 @@ public final class EventExamples {
     private static final IntentVersion INTENT_VERSION = new IntentVersion(1, 7);
     private static final NodeKeys KEYS =
             new NodeKeys(FabricFixture.keys(1, 0).recordKey(), FabricFixture.keys(1, 0).ikeKey());
-    private static final AllocationClaim CLAIM =
-            new AllocationClaim("edge1", 6, true, cidrs(), KEYS);
+    private static final NodeAllocationRequest CLAIM =
+            new NodeAllocationRequest("edge1", 6, true, cidrs(), KEYS);
 
     private static final Instant AT = Instant.parse("2026-11-22T10:15:30.125Z");
-    private static final Hlc HLC = new Hlc(AT.toEpochMilli(), 3);
+    private static final HybridTimestamp HLC = new HybridTimestamp(AT.toEpochMilli(), 3);
     private static final Instant RECEIVED = Instant.parse("2026-11-22T10:15:31Z");
-    private static final Cause CAUSE =
-            new Cause("relay at once", List.of("Community beijing/community:line@1.3"));
+    private static final ReportCause CAUSE =
+            new ReportCause("relay at once", List.of("Community beijing/community:line@1.3"));
 
     private EventExamples() {}
 
@@ -217,6 +217,6 @@ public final class EventExamples {
 
     private static SignedRecord record(Subject subject, Scope scope, Payload payload) {
         return new CheapSigner(FabricFixture.keys(99, 0).recordKey())
-                .sign(subject, scope, new Version(1, 42), payload);
+                .sign(subject, scope, new RecordVersion(1, 42), payload);
     }
 }

@@ -28,7 +28,8 @@ final class CloudNodes implements AutoCloseable {
     }
 
     /** Starts all nodes with the given journal, and waits until they form one cluster. */
-    List<CloudNode> start(JournalSettings settings, List<ShardedKind<?>> kinds) throws Exception {
+    List<CloudNode> start(JournalSettings settings, List<EntityShardingConfig<?>> kinds)
+            throws Exception {
         for (var location : locations) {
             var journal = Journal.open(settings, location.modeCheck());
             nodes.add(

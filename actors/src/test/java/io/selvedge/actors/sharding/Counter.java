@@ -49,12 +49,12 @@ public final class Counter
         return PersistenceId.of(KEY.name(), id);
     }
 
-    static ShardedKind<Command> remembered() {
-        return kind(new ShardedKind.Retention.Remembered());
+    static EntityShardingConfig<Command> remembered() {
+        return kind(new EntityShardingConfig.Retention.Remembered());
     }
 
-    static ShardedKind<Command> kind(ShardedKind.Retention retention) {
-        return new ShardedKind<>(KEY, retention, context -> create(context.getEntityId()));
+    static EntityShardingConfig<Command> kind(EntityShardingConfig.Retention retention) {
+        return new EntityShardingConfig<>(KEY, retention, context -> create(context.getEntityId()));
     }
 
     @Override

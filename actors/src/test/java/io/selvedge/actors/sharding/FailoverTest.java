@@ -30,7 +30,7 @@ class FailoverTest {
     private static final int TARGET_SECONDS = 25;
     private static final Duration ASK_TIMEOUT = Duration.ofSeconds(2);
     private static final List<String> IDS = List.of("a", "b", "c", "d", "e", "f");
-    private static final ShardedKind<Counter.Command> COUNTERS = Counter.remembered();
+    private static final EntityShardingConfig<Counter.Command> COUNTERS = Counter.remembered();
 
     @RegisterExtension static final PostgresExtension POSTGRES = new PostgresExtension();
 

@@ -45,8 +45,8 @@ class PassivationInterceptorTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final Duration ASK_TIMEOUT = Duration.ofSeconds(3);
     private static final Duration IDLE_TIMEOUT = Duration.ofMillis(300);
-    private static final ShardedKind.Retention SHORT_RETENTION =
-            new ShardedKind.Retention.UntilIdle(IDLE_TIMEOUT);
+    private static final EntityShardingConfig.Retention SHORT_RETENTION =
+            new EntityShardingConfig.Retention.UntilIdle(IDLE_TIMEOUT);
 
     @TempDir private Path directory;
     private final AtomicInteger starts = new AtomicInteger();
@@ -91,7 +91,7 @@ class PassivationInterceptorTest {
 
     @Test
     void startsRememberedEntityAfterRestartWithoutRequest() {
-        var kind = kind(new ShardedKind.Retention.Remembered(), Counter::create);
+        var kind = kind(new EntityShardingConfig.Retention.Remembered(), Counter::create);
         count(start(kind), kind, "1");
         system.terminate();
         system.getWhenTerminated().toCompletableFuture().join();
@@ -100,7 +100,7 @@ class PassivationInterceptorTest {
         await().atMost(TIMEOUT).until(() -> starts.get() == 2);
     }
 
-    private AuthoritySharding start(ShardedKind<Counter.Command> kind) {
+    private AuthoritySharding start(EntityShardingConfig<Counter.Command> kind) {
         var sharding =
                 new AuthoritySharding(
                         journal, List.of(kind), CloudNodes.HMAC_KEY, Duration.ofMillis(500));
@@ -122,9 +122,10 @@ class PassivationInterceptorTest {
         return sharding;
     }
 
-    private ShardedKind<Counter.Command> kind(
-            ShardedKind.Retention retention, Function<String, Behavior<Counter.Command>> entity) {
-        return new ShardedKind<>(
+    private EntityShardingConfig<Counter.Command> kind(
+            EntityShardingConfig.Retention retention,
+            Function<String, Behavior<Counter.Command>> entity) {
+        return new EntityShardingConfig<>(
                 Counter.KEY,
                 retention,
                 context -> {
@@ -165,7 +166,7 @@ class PassivationInterceptorTest {
     }
 
     /** Returns the number of entities in memory. */
-    private int inMemory(ShardedKind<Counter.Command> kind) {
+    private int inMemory(EntityShardingConfig<Counter.Command> kind) {
         var state =
                 AskPattern.<ClusterShardingQuery, CurrentShardRegionState>ask(
                         ClusterSharding.get(system).shardState(),
@@ -178,7 +179,7 @@ class PassivationInterceptorTest {
     }
 
     private static State count(
-            AuthoritySharding sharding, ShardedKind<Counter.Command> kind, String cause) {
+            AuthoritySharding sharding, EntityShardingConfig<Counter.Command> kind, String cause) {
         return await().atMost(TIMEOUT)
                 .until(
                         () ->

@@ -8,10 +8,10 @@ import io.selvedge.actors.command.ReportOrigin;
 import io.selvedge.actors.command.TunnelCommand;
 import io.selvedge.actors.command.TunnelReport;
 import io.selvedge.actors.entity.ReportId;
-import io.selvedge.model.Cause;
-import io.selvedge.model.Hlc;
+import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.Report.Stage;
 import io.selvedge.model.Report.Way;
+import io.selvedge.model.ReportCause;
 import io.selvedge.model.Subject;
 import java.time.Instant;
 import java.util.List;
@@ -26,7 +26,7 @@ class TunnelEntityTest {
     private final TunnelEntity entity = new TunnelEntity();
     private TunnelState state = entity.empty();
     private long reports;
-    private Hlc clock = new Hlc(500, 0);
+    private HybridTimestamp clock = new HybridTimestamp(500, 0);
     private String rule = "a rule";
 
     @Test
@@ -48,7 +48,7 @@ class TunnelEntityTest {
 
     @Test
     void journalsLossWhenEstablishedTunnelIsFoundDown() {
-        rule = Cause.found("no healthy path");
+        rule = ReportCause.found("no healthy path");
 
         assertThat(submit(ONE, Stage.PLANNED, Stage.PLANNED))
                 .hasOnlyElementsOfType(TunnelEvent.Planned.class);
@@ -61,16 +61,18 @@ class TunnelEntityTest {
     @Test
     void usesReceiveTimeWhenReportPredatesPreviousReport() {
         assertThat(submit(ONE, Stage.ESTABLISHED).getFirst().account().hlc()).isEqualTo(clock);
-        clock = Hlc.ZERO;
+        clock = HybridTimestamp.ZERO;
 
         assertThat(submit(ONE, Stage.REMOVED).getFirst().account().hlc())
-                .isEqualTo(new Hlc(900, 0));
+                .isEqualTo(new HybridTimestamp(900, 0));
     }
 
     private List<TunnelEvent> submit(Subject reporter, Stage... stages) {
         var tunnelReports = Stream.of(stages).map(stage -> report(reporter, stage)).toList();
         var peer = reporter.equals(ONE) ? OTHER : ONE;
-        var events = entity.decide(state, new TunnelCommand.DeliverReports(peer, tunnelReports)).events();
+        var events =
+                entity.decide(state, new TunnelCommand.DeliverReports(peer, tunnelReports))
+                        .events();
         events.forEach(event -> state = entity.evolve(state, event));
         return events;
     }
@@ -81,7 +83,7 @@ class TunnelEntityTest {
                         reporter,
                         new ReportId(1, ++reports),
                         Way.NONE,
-                        Cause.of(rule),
+                        ReportCause.of(rule),
                         Instant.EPOCH,
                         clock,
                         Instant.ofEpochMilli(900));

@@ -6,11 +6,11 @@ import io.selvedge.model.Backoff;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
+import io.selvedge.model.RecordSlot;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.Report;
-import io.selvedge.model.Slot;
 import io.selvedge.model.Subject;
-import io.selvedge.paths.Health;
+import io.selvedge.paths.PathHealth;
 import io.selvedge.paths.PeerReachability;
 import io.selvedge.plan.HostNetwork;
 import io.selvedge.plan.Plan;
@@ -19,7 +19,7 @@ import io.selvedge.plan.UplinkChoice;
 import io.selvedge.plan.WorkerBypassPlan;
 import io.selvedge.plan.service.FlapDamping;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.service.Services;
+import io.selvedge.replication.service.TrustedServices;
 import io.selvedge.replication.trust.View;
 import io.selvedge.report.ChangeReporter;
 import java.time.Duration;
@@ -62,11 +62,11 @@ public final class NodeCore {
     private final Function<View, Plan> planner;
     private final ReconcileScheduler scheduler;
     private final ChangeReporter reporter = new ChangeReporter();
-    private final Map<Slot, SignedRecord> published = new LinkedHashMap<>();
+    private final Map<RecordSlot, SignedRecord> published = new LinkedHashMap<>();
     private final List<NodeEffect> effects = new ArrayList<>();
     private final Map<RecordType, Payload> localRecords = new TreeMap<>();
     private @Nullable View view;
-    private @Nullable Services services;
+    private @Nullable TrustedServices services;
     private Map<Subject, FlapDamping.ProbeResult> probed = Map.of();
     private NodeInput.@Nullable PathsObserved lastPaths;
     private @Nullable IpAddress boundAddress;
@@ -183,7 +183,7 @@ public final class NodeCore {
     private void updateView(View newView) {
         if (newView.settings() == null) {
             return; // The fabric settings have not arrived yet, so leave the host's configuration
-                    // unchanged.
+            // unchanged.
         }
         view = newView;
         report(reporter.onEpoch(newView.epoch()));
@@ -194,7 +194,9 @@ public final class NodeCore {
     }
 
     /**
-     * Requests an update of the Service load-balancing rules, but only once the services have been loaded. An earlier update would delete the working rules that the previous process left in the kernel.
+     * Requests an update of the Service load-balancing rules, but only once the services have been
+     * loaded. An earlier update would delete the working rules that the previous process left in
+     * the kernel.
      */
     private void updateServices() {
         var plan = scheduler.applied();
@@ -290,7 +292,7 @@ public final class NodeCore {
 
     private boolean isDown(Subject peer) {
         return probed.get(peer) instanceof FlapDamping.ProbeResult(var health, _)
-                && health == Health.DOWN;
+                && health == PathHealth.DOWN;
     }
 
     private void report(List<Report> reports) {

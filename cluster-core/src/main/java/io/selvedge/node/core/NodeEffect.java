@@ -10,7 +10,7 @@ import io.selvedge.model.Subject;
 import io.selvedge.plan.Plan;
 import io.selvedge.plan.service.FlapDamping;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.service.Services;
+import io.selvedge.replication.service.TrustedServices;
 import io.selvedge.replication.trust.ObservedEndpoint;
 import io.selvedge.replication.trust.View;
 import java.time.Duration;
@@ -45,7 +45,9 @@ public sealed interface NodeEffect {
          */
         DRIFT,
         /**
-         * Adopts a new plan that needs the same host resources as the applied plan and differs only in details, such as the explanation of each resource. The host is not inspected or changed.
+         * Adopts a new plan that needs the same host resources as the applied plan and differs only
+         * in details, such as the explanation of each resource. The host is not inspected or
+         * changed.
          */
         REASONS_ONLY
     }
@@ -74,14 +76,18 @@ public sealed interface NodeEffect {
      *     place before the service rules
      */
     record UpdateServices(
-            Services services, View view, Plan plan, Map<Subject, FlapDamping.ProbeResult> peers)
+            TrustedServices services,
+            View view,
+            Plan plan,
+            Map<Subject, FlapDamping.ProbeResult> peers)
             implements NodeEffect {}
 
     /** Publishes a record about the local node through gossip. */
     record PublishLocalRecord(Payload payload) implements NodeEffect {}
 
     /**
-     * Warns the operator about address overlaps. The map contains each prefix of the host's network that overlaps the fabric, with the fabric prefix that it overlaps.
+     * Warns the operator about address overlaps. The map contains each prefix of the host's network
+     * that overlaps the fabric, with the fabric prefix that it overlaps.
      */
     record WarnOverlaps(SortedMap<Cidr, Cidr> prefixes) implements NodeEffect {
         public WarnOverlaps {
@@ -113,7 +119,8 @@ public sealed interface NodeEffect {
     record RecordForwardingProbe(IpAddress connector, boolean answered) implements NodeEffect {}
 
     /**
-     * Notifies the gossip and reporting components that the host has its fabric address, so that they can bind their sockets to it.
+     * Notifies the gossip and reporting components that the host has its fabric address, so that
+     * they can bind their sockets to it.
      */
     record Bind(IpAddress address) implements NodeEffect {}
 
@@ -125,7 +132,8 @@ public sealed interface NodeEffect {
     }
 
     /**
-     * Gives a connector's gossip component the source address and port from which each peer connects, so that they can be published.
+     * Gives a connector's gossip component the source address and port from which each peer
+     * connects, so that they can be published.
      */
     record SetObservedEndpoints(SortedMap<Subject, ObservedEndpoint> peers) implements NodeEffect {
         public SetObservedEndpoints {
@@ -141,7 +149,8 @@ public sealed interface NodeEffect {
     }
 
     /**
-     * Gives the reporting component the node's current trusted state, which determines the nodes that may receive reports.
+     * Gives the reporting component the node's current trusted state, which determines the nodes
+     * that may receive reports.
      */
     record UpdateView(View view) implements NodeEffect {}
 

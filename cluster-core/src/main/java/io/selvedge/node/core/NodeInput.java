@@ -12,7 +12,7 @@ import io.selvedge.plan.Plan;
 import io.selvedge.plan.UplinkChoice;
 import io.selvedge.plan.service.FlapDamping;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.service.Services;
+import io.selvedge.replication.service.TrustedServices;
 import io.selvedge.replication.trust.View;
 import java.util.Collection;
 import java.util.List;
@@ -26,7 +26,7 @@ public sealed interface NodeInput {
     record ViewUpdated(View view) implements NodeInput {}
 
     /** The set of services in the node's records has changed. */
-    record ServicesUpdated(Services services) implements NodeInput {}
+    record ServicesUpdated(TrustedServices services) implements NodeInput {}
 
     /**
      * The health or latency of a peer has changed. The map contains the probe results of all peers.
@@ -92,7 +92,9 @@ public sealed interface NodeInput {
     record ForwardingProbed(IpAddress connector, boolean answered) implements NodeInput {}
 
     /**
-     * Reports a change in which connector addresses have stopped answering probes. Applies to nodes that reach the connectors through another CNI plugin (see {@link io.selvedge.plan.CloudPlan#connectorAddresses}).
+     * Reports a change in which connector addresses have stopped answering probes. Applies to nodes
+     * that reach the connectors through another CNI plugin (see {@link
+     * io.selvedge.plan.CloudPlan#connectorAddresses}).
      */
     record ConnectorUnresponsive(Set<IpAddress> addresses) implements NodeInput {
         public ConnectorUnresponsive {
@@ -108,7 +110,8 @@ public sealed interface NodeInput {
     }
 
     /**
-     * Reports a change in which connectors have an unreachable IKE worker. On these connectors the main IKE daemon responds, but the worker daemon assigned to this node does not.
+     * Reports a change in which connectors have an unreachable IKE worker. On these connectors the
+     * main IKE daemon responds, but the worker daemon assigned to this node does not.
      */
     record WorkersUnreachable(Set<Subject> connectors) implements NodeInput {
         public WorkersUnreachable {
@@ -124,12 +127,14 @@ public sealed interface NodeInput {
             implements NodeInput {}
 
     /**
-     * Reports that this node now sends a peer's traffic through the relay instead of the direct tunnel.
+     * Reports that this node now sends a peer's traffic through the relay instead of the direct
+     * tunnel.
      */
     record FellBackToRelay(Subject peer) implements NodeInput {}
 
     /**
-     * Reports that a peer now sends its traffic for this node through the relay instead of the direct tunnel.
+     * Reports that a peer now sends its traffic for this node through the relay instead of the
+     * direct tunnel.
      */
     record PeerFellBackToRelay(Subject peer) implements NodeInput {}
 

@@ -75,7 +75,8 @@ final class ReconcileScheduler {
     }
 
     /**
-     * Records that a reconcile pass applied the plan completely. Returns true if the plan differs from the previously applied plan.
+     * Records that a reconcile pass applied the plan completely. Returns true if the plan differs
+     * from the previously applied plan.
      */
     boolean onApplied(Plan plan) {
         boolean changed = !plan.equals(applied);
@@ -87,7 +88,8 @@ final class ReconcileScheduler {
     }
 
     /**
-     * Records that a reconcile pass applied the plan only in part, and schedules a retry with backoff. Returns true if the plan differs from the previously applied plan.
+     * Records that a reconcile pass applied the plan only in part, and schedules a retry with
+     * backoff. Returns true if the plan differs from the previously applied plan.
      */
     boolean onPartlyApplied(Plan plan) {
         boolean changed = !plan.equals(applied);

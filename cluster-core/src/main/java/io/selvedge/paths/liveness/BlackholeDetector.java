@@ -16,7 +16,9 @@ import java.util.Set;
  */
 public final class BlackholeDetector {
     /**
-     * The number of consecutive lost forwarding probes after which a connector is considered faulty. It is twice the number of probes that can be lost normally while a tunnel is being established.
+     * The number of consecutive lost forwarding probes after which a connector is considered
+     * faulty. It is twice the number of probes that can be lost normally while a tunnel is being
+     * established.
      */
     static final int FAILURE_THRESHOLD = 12;
 
@@ -36,7 +38,9 @@ public final class BlackholeDetector {
     private final Map<IpAddress, Integer> streaks = new HashMap<>();
 
     /**
-     * The connectors that have lost a probe since the last reply through any connector. Their further losses are not counted until the next reply, because a failure of all connectors at once points to a problem on this host.
+     * The connectors that have lost a probe since the last reply through any connector. Their
+     * further losses are not counted until the next reply, because a failure of all connectors at
+     * once points to a problem on this host.
      */
     private final Set<IpAddress> lostSinceAnyReply = new HashSet<>();
 

@@ -45,7 +45,8 @@ public final class ConnectorMonitor {
     private static final int MISS_TOLERANCE = 2;
 
     /**
-     * The minimum gap between two probe replies that are counted separately. Replies that arrive closer together were probably queued during a stall, and are counted as one.
+     * The minimum gap between two probe replies that are counted separately. Replies that arrive
+     * closer together were probably queued during a stall, and are counted as one.
      */
     private static final long MIN_REPLY_GAP_MILLIS = 20;
 
@@ -77,7 +78,9 @@ public final class ConnectorMonitor {
         }
 
         /**
-         * Returns whether this connector loses clearly more probes than a reference connector. Each loss of the reference connector raises the threshold by three, because it suggests that this node's own uplink is losing packets.
+         * Returns whether this connector loses clearly more probes than a reference connector. Each
+         * loss of the reference connector raises the threshold by three, because it suggests that
+         * this node's own uplink is losing packets.
          */
         boolean losesMore(int minLosses, ProbeStats reference) {
             return reference.healthySince != NEVER && lost() >= minLosses + 3 * reference.lost();
@@ -113,8 +116,8 @@ public final class ConnectorMonitor {
             statsByConnector
                     .values()
                     .forEach(entry -> entry.losses = 0); // Reset all loss histories, so that the
-                                                         // connectors are compared over the same
-                                                         // period.
+            // connectors are compared over the same
+            // period.
         }
         stats.addResult(false);
         if (stats.healthySince == NEVER) {

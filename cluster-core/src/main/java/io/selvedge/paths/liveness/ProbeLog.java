@@ -7,11 +7,15 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Records which fabric addresses replied to path probes, and when. A peer is considered unresponsive only if its probes timed out while a reference peer, such as the relay, replied several times. This avoids false alarms when the local host stalls or when one prober starts later than another. Times are milliseconds on a monotonic clock.
+ * Records which fabric addresses replied to path probes, and when. A peer is considered
+ * unresponsive only if its probes timed out while a reference peer, such as the relay, replied
+ * several times. This avoids false alarms when the local host stalls or when one prober starts
+ * later than another. Times are milliseconds on a monotonic clock.
  */
 public final class ProbeLog {
     /**
-     * The number of probe replies that a reference peer, such as the relay, must send while another peer sends none before that other peer is considered unresponsive.
+     * The number of probe replies that a reference peer, such as the relay, must send while another
+     * peer sends none before that other peer is considered unresponsive.
      */
     public static final int MISS_THRESHOLD = 5;
 
@@ -22,7 +26,9 @@ public final class ProbeLog {
     static final int TIMEOUT_THRESHOLD = 2;
 
     /**
-     * The threshold that replaces {@link #MISS_THRESHOLD} if no probe to the peer has timed out: the peer is unresponsive after this many replies from a reference peer. It is needed because a probe that cannot be sent, or whose prober is replaced, reports no timeout.
+     * The threshold that replaces {@link #MISS_THRESHOLD} if no probe to the peer has timed out:
+     * the peer is unresponsive after this many replies from a reference peer. It is needed because
+     * a probe that cannot be sent, or whose prober is replaced, reports no timeout.
      */
     public static final int MISS_THRESHOLD_NO_TIMEOUT = 20;
 
@@ -32,7 +38,9 @@ public final class ProbeLog {
     private final Map<IpAddress, Replies> answers = new HashMap<>();
 
     /**
-     * The starting points for counting missed replies. For each probed address and each reference peer that it is compared with, the map stores the reference peer's reply count at the start of the comparison.
+     * The starting points for counting missed replies. For each probed address and each reference
+     * peer that it is compared with, the map stores the reference peer's reply count at the start
+     * of the comparison.
      */
     private final Map<IpAddress, Map<IpAddress, Long>> baselines = new HashMap<>();
 

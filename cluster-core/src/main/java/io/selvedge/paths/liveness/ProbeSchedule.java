@@ -25,7 +25,8 @@ import java.util.TreeSet;
  */
 public final class ProbeSchedule {
     /**
-     * The time without inbound packets after which a tunnel is suspected of having failed. It is longer than the interval between the probes that the tunnel's initiator sends.
+     * The time without inbound packets after which a tunnel is suspected of having failed. It is
+     * longer than the interval between the probes that the tunnel's initiator sends.
      */
     static final long IDLE_MILLIS = 3_500;
 
@@ -36,12 +37,14 @@ public final class ProbeSchedule {
     static final int UNANSWERED_THRESHOLD = 3;
 
     /**
-     * The time for which the responding end of a tunnel sends its own probes after it has started to suspect a failure.
+     * The time for which the responding end of a tunnel sends its own probes after it has started
+     * to suspect a failure.
      */
     static final long SUSPECT_PROBING_MILLIS = 300_000;
 
     /**
-     * The minimum time between two suspected failures of a tunnel on its initiator. It limits the false alarms that one-way traffic causes.
+     * The minimum time between two suspected failures of a tunnel on its initiator. It limits the
+     * false alarms that one-way traffic causes.
      */
     static final long COOLDOWN_MILLIS = 30_000;
 

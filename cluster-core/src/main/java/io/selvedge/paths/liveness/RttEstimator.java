@@ -32,7 +32,9 @@ public final class RttEstimator {
     private record Estimate(int distance, long holdUntil, int streak, int candidate) {}
 
     /**
-     * Records a round-trip time in milliseconds. Returns true if this is the first sample that falls outside the address's current latency class. The caller should then send more probes immediately to confirm the change.
+     * Records a round-trip time in milliseconds. Returns true if this is the first sample that
+     * falls outside the address's current latency class. The caller should then send more probes
+     * immediately to confirm the change.
      */
     public boolean answered(IpAddress address, double millis, long now) {
         var previous = estimates.getOrDefault(address, new Estimate(0, now, 0, 0));

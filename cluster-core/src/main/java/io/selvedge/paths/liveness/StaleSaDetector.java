@@ -35,7 +35,9 @@ public final class StaleSaDetector {
     static final long IDLE_MILLIS = 2_000;
 
     /**
-     * The number of packets that must go unanswered in a tunnel, after the peer's IKE daemon has first replied to a probe, before the SA is considered lost by the peer. {@link #REQUIRED_REPLIES} IKE probe replies are also required.
+     * The number of packets that must go unanswered in a tunnel, after the peer's IKE daemon has
+     * first replied to a probe, before the SA is considered lost by the peer. {@link
+     * #REQUIRED_REPLIES} IKE probe replies are also required.
      */
     static final int UNANSWERED_WHILE_PROBING = 4;
 
@@ -48,7 +50,9 @@ public final class StaleSaDetector {
     static final int REQUIRED_REPLIES_CONNECTING = 8;
 
     /**
-     * The time that an overloaded connector with IKE workers may need to install the route for a new SA. Until then the connector sends its replies through another daemon, so missing inbound packets do not show that the SA is stale.
+     * The time that an overloaded connector with IKE workers may need to install the route for a
+     * new SA. Until then the connector sends its replies through another daemon, so missing inbound
+     * packets do not show that the SA is stale.
      */
     public static final Duration WORKER_ROUTE_DELAY = Duration.ofSeconds(12);
 

@@ -17,28 +17,28 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Uses IKE probes to decide which connectors must be reached through a fallback endpoint, such as a TCP port. Probing starts only after a connector's tunnel has appeared to be down for a while. To prevent flapping, the node switches to the fallback or back only after an unbroken series of replies. Not thread-safe; times are milliseconds of a monotonic clock.
+ * Uses IKE probes to decide which connectors must be reached through a fallback endpoint, such as a
+ * TCP port. Probing starts only after a connector's tunnel has appeared to be down for a while. To
+ * prevent flapping, the node switches to the fallback or back only after an unbroken series of
+ * replies. Not thread-safe; times are milliseconds of a monotonic clock.
  */
 public abstract class FallbackDetector {
     /** The number of consecutive replies that confirm an endpoint: three seconds of probing. */
     public static final int REQUIRED_REPLIES = 6;
 
     /**
-     * The time for which a tunnel must appear to be down before IKE probes are sent. It is longer than a normal IKE handshake.
+     * The time for which a tunnel must appear to be down before IKE probes are sent. It is longer
+     * than a normal IKE handshake.
      */
     static final long PROBE_DELAY_MILLIS = 2_000;
 
-    /**
-     * The longest gap between two probe replies that are still counted as consecutive.
-     */
+    /** The longest gap between two probe replies that are still counted as consecutive. */
     private static final long MAX_GAP_MILLIS = 2_500;
 
     /** The endpoints to probe until the next step. */
     final SortedSet<IkeEndpoint> targets = new TreeSet<>();
 
-    /**
-     * The time since which each connector's tunnel has appeared to be down.
-     */
+    /** The time since which each connector's tunnel has appeared to be down. */
     final Map<Subject, Long> suspectSince = new HashMap<>();
 
     private final Set<Subject> suspects = new HashSet<>();
@@ -50,7 +50,8 @@ public abstract class FallbackDetector {
     abstract void startStep();
 
     /**
-     * Returns whether the connector must be reached through its fallback endpoint. Also adds the endpoints that should be probed next to {@link #targets}.
+     * Returns whether the connector must be reached through its fallback endpoint. Also adds the
+     * endpoints that should be probed next to {@link #targets}.
      */
     abstract boolean needsFallback(
             PeerPlan peer, ObservedPaths observed, Set<IpAddress> unresponsive, long now);
@@ -97,7 +98,8 @@ public abstract class FallbackDetector {
     }
 
     /**
-     * Records that a connector's tunnel appears to be down in this step, and returns the milliseconds since it first appeared to be down.
+     * Records that a connector's tunnel appears to be down in this step, and returns the
+     * milliseconds since it first appeared to be down.
      */
     long markSuspect(PeerPlan peer, long now) {
         suspects.add(peer.peer());

@@ -24,7 +24,9 @@ import java.util.Set;
  */
 public final class TcpFallback extends FallbackDetector {
     /**
-     * The minimum time between the first and last probe reply that together confirm an endpoint. Counting replies is not enough, because probes that were queued in a TCP connection during an outage are all answered at once.
+     * The minimum time between the first and last probe reply that together confirm an endpoint.
+     * Counting replies is not enough, because probes that were queued in a TCP connection during an
+     * outage are all answered at once.
      */
     private static final long MIN_SPAN_MILLIS = 1_900;
 

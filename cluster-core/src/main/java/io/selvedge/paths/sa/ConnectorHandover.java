@@ -15,13 +15,16 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Maintains the CHILD_SAs over which connectors relay traffic to each other. Also deletes the IKE SA of a node that has failed over to another connector, because packets sent into that SA would be lost instead of being forwarded to the other connector. Runs on connectors. Not thread-safe.
+ * Maintains the CHILD_SAs over which connectors relay traffic to each other. Also deletes the IKE
+ * SA of a node that has failed over to another connector, because packets sent into that SA would
+ * be lost instead of being forwarded to the other connector. Runs on connectors. Not thread-safe.
  */
 public final class ConnectorHandover {
     private final TransitSaManager transits = new TransitSaManager();
 
     /**
-     * The time allowed for a node's latest records to arrive after its tunnel is established. Until then, the connector's copy of the node's list of active connectors may be out of date.
+     * The time allowed for a node's latest records to arrive after its tunnel is established. Until
+     * then, the connector's copy of the node's list of active connectors may be out of date.
      */
     public static final long RECORD_DELAY_MILLIS = 8_000;
 
@@ -35,7 +38,9 @@ public final class ConnectorHandover {
 
     /**
      * The inbound packet activity of one IKE SA that relays traffic.
-     * @param confirmed whether the node listed this connector as active when the SA was at least {@link #RECORD_DELAY_MILLIS} old
+     *
+     * @param confirmed whether the node listed this connector as active when the SA was at least
+     *     {@link #RECORD_DELAY_MILLIS} old
      */
     private record SaActivity(long since, long packets, long lastPacketAt, boolean confirmed) {
         SaActivity next(long count, boolean active, long now) {
@@ -94,7 +99,9 @@ public final class ConnectorHandover {
     }
 
     /**
-     * Returns whether packets from the node arrive through an IKE SA that is newer than {@code oldSa}. This detects a reconnected node early, before the node has added a CHILD_SA for relayed traffic or its failover record has arrived.
+     * Returns whether packets from the node arrive through an IKE SA that is newer than {@code
+     * oldSa}. This detects a reconnected node early, before the node has added a CHILD_SA for
+     * relayed traffic or its failover record has arrived.
      */
     private static boolean isSuperseded(IkeSa oldSa, PeerPlan peer, ObservedPaths observed) {
         return PeerSas.with(peer, observed)

@@ -97,8 +97,13 @@ public final class OrphanSaCleaner {
     }
 
     /**
-     * Returns an action that rekeys the planned CHILD_SA if a newer, unplanned SA takes its traffic, or null if no rekey is needed.
-     * <p>This happens if this node initiated an SA just before the plan made the peer the initiator, and this node's SA was established last. The peer then sends through the unplanned SA. Rekeying makes the planned CHILD_SA the newest, so both ends switch to it before the unplanned SA is deleted. The action is returned once per SA.
+     * Returns an action that rekeys the planned CHILD_SA if a newer, unplanned SA takes its
+     * traffic, or null if no rekey is needed.
+     *
+     * <p>This happens if this node initiated an SA just before the plan made the peer the
+     * initiator, and this node's SA was established last. The peer then sends through the unplanned
+     * SA. Rekeying makes the planned CHILD_SA the newest, so both ends switch to it before the
+     * unplanned SA is deleted. The action is returned once per SA.
      */
     @Nullable PathAction rekeyIfShadowed(IkeSa orphan, String peerName, Context context) {
         var peer = context.plannedPeers().get(peerName);
@@ -131,7 +136,9 @@ public final class OrphanSaCleaner {
     }
 
     /**
-     * Returns the planned IKE SAs that neither end uses, because a newer SA from another plan takes their traffic. This happens when a plan change is reverted immediately. The planned SAs must be initiated again to become the newest, and only then can the unplanned SA be deleted.
+     * Returns the planned IKE SAs that neither end uses, because a newer SA from another plan takes
+     * their traffic. This happens when a plan change is reverted immediately. The planned SAs must
+     * be initiated again to become the newest, and only then can the unplanned SA be deleted.
      */
     static List<IkeSa> shadowed(PeerPlan peer, ObservedPaths observed) {
         var connection = Objects.requireNonNull(peer.connection());

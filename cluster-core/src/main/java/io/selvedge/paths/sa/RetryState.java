@@ -16,7 +16,9 @@ public record RetryState(long notBefore, long delay, int tries) {
     }
 
     /**
-     * Returns the retry state after an attempt, with a delay that grows by only one eighth instead of doubling. Slow growth suits tunnel setup, where a peer often rejects the first attempts only because it has not yet received the records for the tunnel.
+     * Returns the retry state after an attempt, with a delay that grows by only one eighth instead
+     * of doubling. Slow growth suits tunnel setup, where a peer often rejects the first attempts
+     * only because it has not yet received the records for the tunnel.
      */
     static RetryState afterWithSlowGrowth(@Nullable RetryState last, long now, long min, long max) {
         if (last == null) {

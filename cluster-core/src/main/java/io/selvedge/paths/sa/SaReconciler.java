@@ -60,7 +60,8 @@ public final class SaReconciler {
     static final long OTHER_FAMILY_MAX_MILLIS = 3_600_000;
 
     /**
-     * The number of consecutive failures to initiate a tunnel after which the node checks whether its IKE daemon has lost its configuration.
+     * The number of consecutive failures to initiate a tunnel after which the node checks whether
+     * its IKE daemon has lost its configuration.
      */
     static final int DRIFT_CHECK_ATTEMPTS = 4;
 

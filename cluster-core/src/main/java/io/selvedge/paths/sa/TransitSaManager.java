@@ -17,11 +17,15 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Maintains one transit CHILD_SA (a CHILD_SA for relayed traffic) to each of a node's relays, and directs traffic to the preferred relay. All transit CHILD_SAs have the same traffic selectors, so packets use the newest. If its IKE SA is deleted, the next newest takes over immediately. Not thread-safe. Times are milliseconds on a monotonic clock.
+ * Maintains one transit CHILD_SA (a CHILD_SA for relayed traffic) to each of a node's relays, and
+ * directs traffic to the preferred relay. All transit CHILD_SAs have the same traffic selectors, so
+ * packets use the newest. If its IKE SA is deleted, the next newest takes over immediately. Not
+ * thread-safe. Times are milliseconds on a monotonic clock.
  */
 public final class TransitSaManager {
     /**
-     * The time for which a CHILD_SA to a relay must exist before traffic is moved to that relay. The delay gives other nodes time to establish their own CHILD_SAs to the relay.
+     * The time for which a CHILD_SA to a relay must exist before traffic is moved to that relay.
+     * The delay gives other nodes time to establish their own CHILD_SAs to the relay.
      */
     static final long SETTLE_MILLIS = 3_000;
 
@@ -32,7 +36,9 @@ public final class TransitSaManager {
     private static final long REKEY_GAP_MILLIS = 1_000;
 
     /**
-     * The time allowed for one IKE exchange before the next is started. Exchanges must not overlap, because CHILD_SA ids are assigned at initiation, and the ids must show which CHILD_SA was established last.
+     * The time allowed for one IKE exchange before the next is started. Exchanges must not overlap,
+     * because CHILD_SA ids are assigned at initiation, and the ids must show which CHILD_SA was
+     * established last.
      */
     private static final long EXCHANGE_MILLIS = 1_000;
 
@@ -46,7 +52,9 @@ public final class TransitSaManager {
     private static final long RETRY_CONNECTOR_MILLIS = 4_000;
 
     /**
-     * The number of failed attempts to add a CHILD_SA for relayed traffic after which the whole IKE SA is recreated. The peer applies the configuration that it had when the IKE SA was created, so only a new IKE SA picks up a newer configuration.
+     * The number of failed attempts to add a CHILD_SA for relayed traffic after which the whole IKE
+     * SA is recreated. The peer applies the configuration that it had when the IKE SA was created,
+     * so only a new IKE SA picks up a newer configuration.
      */
     private static final int MAX_ATTEMPTS = 2;
 
@@ -59,9 +67,7 @@ public final class TransitSaManager {
 
     private record TransitSa(long since, long seenAt, long childId) {}
 
-    /**
-     * Records which of the peers currently have a CHILD_SA for relayed (transit) traffic.
-     */
+    /** Records which of the peers currently have a CHILD_SA for relayed (transit) traffic. */
     public void observe(List<PeerPlan> peers, Plan plan, ObservedPaths observed, long now) {
         long highest = 0;
         for (var peer : peers) {
@@ -92,9 +98,7 @@ public final class TransitSaManager {
         settled = true;
     }
 
-    /**
-     * Forgets the CHILD_SA for relayed traffic of a peer whose IKE SA is being deleted.
-     */
+    /** Forgets the CHILD_SA for relayed traffic of a peer whose IKE SA is being deleted. */
     public void drop(PeerPlan peer) {
         established.remove(peer.name());
     }
@@ -109,14 +113,16 @@ public final class TransitSaManager {
     }
 
     /**
-     * Returns whether all CHILD_SAs for relayed traffic are set up, or have failed repeatedly, and the preferred relay is in use.
+     * Returns whether all CHILD_SAs for relayed traffic are set up, or have failed repeatedly, and
+     * the preferred relay is in use.
      */
     public boolean isSettled() {
         return settled;
     }
 
     /**
-     * Adds an action that creates a missing CHILD_SA for relayed traffic, for the first peer that lacks one and is {@code eligible}.
+     * Adds an action that creates a missing CHILD_SA for relayed traffic, for the first peer that
+     * lacks one and is {@code eligible}.
      */
     public void createMissing(
             List<PeerPlan> peers,
@@ -159,7 +165,9 @@ public final class TransitSaManager {
     }
 
     /**
-     * Selects the relay: the first peer whose CHILD_SA for relayed traffic has existed for {@link #SETTLE_MILLIS}. Packets use the newest CHILD_SA, so the selected CHILD_SA is rekeyed if it is not the newest.
+     * Selects the relay: the first peer whose CHILD_SA for relayed traffic has existed for {@link
+     * #SETTLE_MILLIS}. Packets use the newest CHILD_SA, so the selected CHILD_SA is rekeyed if it
+     * is not the newest.
      */
     public void choose(List<PeerPlan> peers, long now, List<PathAction> actions) {
         var before = activeRelay == null ? null : activeRelay.name();

@@ -25,7 +25,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Selects the active connector for a node that has several connectors. The node maintains a CHILD_SA for relayed traffic to each connector. To fail over, it only deletes the faulty connector's IKE SA locally, which needs no IKE exchange. A recovered connector must pass a probation period, and nodes then return to it at staggered times. Not thread-safe. Times are milliseconds on a monotonic clock.
+ * Selects the active connector for a node that has several connectors. The node maintains a
+ * CHILD_SA for relayed traffic to each connector. To fail over, it only deletes the faulty
+ * connector's IKE SA locally, which needs no IKE exchange. A recovered connector must pass a
+ * probation period, and nodes then return to it at staggered times. Not thread-safe. Times are
+ * milliseconds on a monotonic clock.
  */
 final class ConnectorFailover {
     /**
@@ -46,7 +50,8 @@ final class ConnectorFailover {
     private static final int STAGGER_SLOTS = 2_048;
 
     /**
-     * The time to wait for a connector's first probe reply, or for its CHILD_SA for relayed traffic, before the connector is treated as unavailable.
+     * The time to wait for a connector's first probe reply, or for its CHILD_SA for relayed
+     * traffic, before the connector is treated as unavailable.
      */
     static final long STARTUP_GRACE_MILLIS = 3_000;
 
@@ -171,7 +176,9 @@ final class ConnectorFailover {
     }
 
     /**
-     * Returns whether a recovered connector has been healthy for long enough to be used again. Each node adds its own delay to the probation period, so that the nodes do not all return at once. The delay is derived from the low bits of the node's fabric address.
+     * Returns whether a recovered connector has been healthy for long enough to be used again. Each
+     * node adds its own delay to the probation period, so that the nodes do not all return at once.
+     * The delay is derived from the low bits of the node's fabric address.
      */
     private boolean passedProbation(PeerPlan connector, Plan plan, long now) {
         var own = Objects.requireNonNull(plan.ownAddress()).bytes().toArray();

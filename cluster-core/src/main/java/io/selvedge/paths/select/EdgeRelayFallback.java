@@ -20,7 +20,10 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Falls back to relaying through other edge nodes while no connector is reachable. The IKE daemon prefers a direct tunnel over a relay tunnel, because the direct tunnel has narrower traffic selectors. An unresponsive direct tunnel is therefore deleted, so that its traffic uses the relay. Not thread-safe. Times are milliseconds on a monotonic clock.
+ * Falls back to relaying through other edge nodes while no connector is reachable. The IKE daemon
+ * prefers a direct tunnel over a relay tunnel, because the direct tunnel has narrower traffic
+ * selectors. An unresponsive direct tunnel is therefore deleted, so that its traffic uses the
+ * relay. Not thread-safe. Times are milliseconds on a monotonic clock.
  */
 final class EdgeRelayFallback {
     /**
@@ -30,7 +33,9 @@ final class EdgeRelayFallback {
     static final Duration MIN_TUNNEL_AGE = Duration.ofSeconds(4);
 
     /**
-     * The initial backoff before a direct tunnel that was deleted as unresponsive is initiated again. On a network that passes IKE but drops ESP, each new tunnel takes the traffic from the relay and loses it.
+     * The initial backoff before a direct tunnel that was deleted as unresponsive is initiated
+     * again. On a network that passes IKE but drops ESP, each new tunnel takes the traffic from the
+     * relay and loses it.
      */
     static final long BACKOFF_MIN_MILLIS = 5_000;
 
@@ -46,7 +51,8 @@ final class EdgeRelayFallback {
     }
 
     /**
-     * Maintains CHILD_SAs for relayed traffic with the edges that offer to relay and whose direct paths are healthy.
+     * Maintains CHILD_SAs for relayed traffic with the edges that offer to relay and whose direct
+     * paths are healthy.
      */
     void step(
             Plan plan,

@@ -15,8 +15,8 @@ import io.selvedge.plan.TcpFallbackPlan;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds the {@link PeerPath} of a peer from its IKE SAs and from the path that {@link PathLogic}
- * has selected.
+ * Builds the {@link PeerPath} of a peer from its IKE SAs and from the path that {@link
+ * PathSelector} has selected.
  */
 final class PathClassifier {
     private PathClassifier() {}

@@ -12,12 +12,14 @@ final class PathStateMachine {
     static final int REQUIRED_REPLIES = 2;
 
     /**
-     * The number of probe replies needed to use a direct tunnel again soon after it has failed, during the hold-down time.
+     * The number of probe replies needed to use a direct tunnel again soon after it has failed,
+     * during the hold-down time.
      */
     static final int REQUIRED_REPLIES_IN_HOLD_DOWN = 10;
 
     /**
-     * The time after a failure of the direct path during which more probe replies are needed to use the path again.
+     * The time after a failure of the direct path during which more probe replies are needed to use
+     * the path again.
      */
     static final long HOLD_DOWN_MILLIS = 60_000;
 
@@ -32,11 +34,13 @@ final class PathStateMachine {
         /** The planned tunnel is confirmed. All direct routes are installed. */
         DIRECT,
         /**
-         * Probes have neither confirmed the direct path nor shown it to be down. Direct routes that are already installed remain, and no new routes are added.
+         * Probes have neither confirmed the direct path nor shown it to be down. Direct routes that
+         * are already installed remain, and no new routes are added.
          */
         RETAINED,
         /**
-         * The two ends have different plans and no relay is available. Direct routes are installed only for the traffic that the existing tunnel covers.
+         * The two ends have different plans and no relay is available. Direct routes are installed
+         * only for the traffic that the existing tunnel covers.
          */
         PARTIAL;
 

@@ -74,7 +74,9 @@ final class RelaySelector {
     }
 
     /**
-     * Updates whether the node is cut off from all connectors. The state is cleared only when a packet arrives from the connector. Absence from {@code unresponsive} is not enough, because a deleted tunnel is absent from that set too.
+     * Updates whether the node is cut off from all connectors. The state is cleared only when a
+     * packet arrives from the connector. Absence from {@code unresponsive} is not enough, because a
+     * deleted tunnel is absent from that set too.
      */
     private void updateIsolated(ObservedPaths observed, Set<IpAddress> unresponsive) {
         var before = packetsReceived;

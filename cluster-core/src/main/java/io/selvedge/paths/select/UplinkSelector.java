@@ -22,7 +22,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class UplinkSelector {
     /**
-     * The number of IKE probes sent to each endpoint per one-second round while the active uplink appears to be failing. A preferred uplink that is being tested for recovery gets only {@link #TRIAL_PROBES}.
+     * The number of IKE probes sent to each endpoint per one-second round while the active uplink
+     * appears to be failing. A preferred uplink that is being tested for recovery gets only {@link
+     * #TRIAL_PROBES}.
      */
     static final int BURST_PROBES = 6;
 

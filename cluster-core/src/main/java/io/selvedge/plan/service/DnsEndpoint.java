@@ -19,7 +19,8 @@ import java.util.List;
  */
 public record DnsEndpoint(EndpointCandidate candidate, Verdict verdict, Nearness nearness) {
     /**
-     * The endpoint selection results in the order in which DNS answers list them, best first. Results that exclude an endpoint from DNS answers come last.
+     * The endpoint selection results in the order in which DNS answers list them, best first.
+     * Results that exclude an endpoint from DNS answers come last.
      */
     private static final List<Verdict> RANKS =
             List.of(

@@ -213,7 +213,9 @@ public final class EndpointLocality {
     }
 
     /**
-     * Returns whether the address is in a cluster, service or fabric CIDR. Such an address cannot be a host-network endpoint. Accepting it as one would let a Service send pod traffic to Selvedge's control ports.
+     * Returns whether the address is in a cluster, service or fabric CIDR. Such an address cannot
+     * be a host-network endpoint. Accepting it as one would let a Service send pod traffic to
+     * Selvedge's control ports.
      */
     private boolean isOverlayAddress(IpAddress address) {
         var settings = view.settings();
@@ -256,7 +258,8 @@ public final class EndpointLocality {
     }
 
     /**
-     * Returns the nodes whose reachability, link state or topology differs from the previous snapshot. Returns null if the change cannot be narrowed down to specific nodes.
+     * Returns the nodes whose reachability, link state or topology differs from the previous
+     * snapshot. Returns null if the change cannot be narrowed down to specific nodes.
      */
     @Nullable Set<Subject> changedNodesSince(EndpointLocality before, Set<Subject> rewritten) {
         if (!selectionInputs().equals(before.selectionInputs())

@@ -21,7 +21,8 @@ import java.util.function.Predicate;
  */
 public final class EndpointSelector {
     /**
-     * The number of latency classes by which an endpoint must be slower than the nearest endpoint to be excluded. Each class doubles the round-trip time, so 2 means about four times as slow.
+     * The number of latency classes by which an endpoint must be slower than the nearest endpoint
+     * to be excluded. Each class doubles the round-trip time, so 2 means about four times as slow.
      */
     static final int FAR = 2;
 

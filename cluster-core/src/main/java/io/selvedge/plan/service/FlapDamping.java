@@ -4,7 +4,7 @@ package io.selvedge.plan.service;
 
 import io.selvedge.model.HoldDown;
 import io.selvedge.model.Subject;
-import io.selvedge.paths.Health;
+import io.selvedge.paths.PathHealth;
 import java.util.HashMap;
 import java.util.Map;
 
@@ -35,9 +35,10 @@ public final class FlapDamping {
     private final Map<Subject, PeerState> peerStates = new HashMap<>();
 
     /**
-     * The probe result for a peer: its health, and its latency class ({@code distance}) as defined in {@link io.selvedge.model.PeerLatencies}.
+     * The probe result for a peer: its health, and its latency class ({@code distance}) as defined
+     * in {@link io.selvedge.model.PeerLatencies}.
      */
-    public record ProbeResult(Health health, int distance) {}
+    public record ProbeResult(PathHealth health, int distance) {}
 
     /**
      * The damping state of one peer.
@@ -46,11 +47,11 @@ public final class FlapDamping {
      * @param probation the time for which the peer must be healthy before its link is stable again;
      *     0 if it has never failed
      */
-    private record PeerState(Health health, long since, long probation, PeerLink link) {
+    private record PeerState(PathHealth health, long since, long probation, PeerLink link) {
         PeerState updated(ProbeResult probed, long now) {
-            var next = probed.health() == Health.UNKNOWN ? health : probed.health();
+            var next = probed.health() == PathHealth.UNKNOWN ? health : probed.health();
             long wait = probation;
-            if (health == Health.HEALTHY && next != Health.HEALTHY) {
+            if (health == PathHealth.HEALTHY && next != PathHealth.HEALTHY) {
                 wait = HOLD_DOWN.afterFailure(probation, now - due());
             }
             var moved =
@@ -81,7 +82,7 @@ public final class FlapDamping {
         }
 
         long due() {
-            return since + (health == Health.DOWN ? DOWN_DELAY_MILLIS : probation);
+            return since + (health == PathHealth.DOWN ? DOWN_DELAY_MILLIS : probation);
         }
     }
 
@@ -96,7 +97,7 @@ public final class FlapDamping {
                         peerStates
                                 .getOrDefault(
                                         peer,
-                                        new PeerState(Health.UNKNOWN, now, 0, PeerLink.STABLE))
+                                        new PeerState(PathHealth.UNKNOWN, now, 0, PeerLink.STABLE))
                                 .updated(probed, now)));
     }
 

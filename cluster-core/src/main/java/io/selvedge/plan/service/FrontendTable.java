@@ -5,9 +5,9 @@ package io.selvedge.plan.service;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.LocalPods;
 import io.selvedge.model.Subject;
-import io.selvedge.plan.service.Frontend.Backend;
-import io.selvedge.plan.service.Frontend.Entry;
-import io.selvedge.replication.service.Services;
+import io.selvedge.plan.service.ServiceFrontend.Backend;
+import io.selvedge.plan.service.ServiceFrontend.Entry;
+import io.selvedge.replication.service.TrustedServices;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -25,7 +25,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Computes the Service frontends (address and port, with their backends) of one node, and their incremental changes. To save memory the frontends are not stored. Instead, each Service that may have changed is planned with both the old and the new inputs, and the results are compared. Not thread-safe.
+ * Computes the Service frontends (address and port, with their backends) of one node, and their
+ * incremental changes. To save memory the frontends are not stored. Instead, each Service that may
+ * have changed is planned with both the old and the new inputs, and the results are compared. Not
+ * thread-safe.
  */
 public final class FrontendTable {
     /**
@@ -44,17 +47,17 @@ public final class FrontendTable {
      */
     private final SortedMap<String, Map<Entry, Backend>> hostPorts = new TreeMap<>();
 
-    private Services services;
+    private TrustedServices services;
     private EndpointLocality locality;
 
     /** The old and new frontends of every Service in which at least one frontend changed. */
-    public record Change(List<Frontend> before, List<Frontend> after) {
+    public record Change(List<ServiceFrontend> before, List<ServiceFrontend> after) {
         public boolean isEmpty() {
             return before.isEmpty() && after.isEmpty();
         }
     }
 
-    public FrontendTable(Services services, EndpointLocality locality) {
+    public FrontendTable(TrustedServices services, EndpointLocality locality) {
         this.services = services;
         this.locality = locality;
         locality.view()
@@ -94,7 +97,7 @@ public final class FrontendTable {
     }
 
     /** Passes every frontend to the consumer. Must be called once before {@link #next}. */
-    public void forEach(Consumer<Frontend> consumer) {
+    public void forEach(Consumer<ServiceFrontend> consumer) {
         hostPorts.clear();
         services.names().forEach(service -> plan(service).forEach(consumer));
         hostPortFrontends().forEach(consumer);
@@ -104,10 +107,10 @@ public final class FrontendTable {
      * Switches to the new inputs and returns the changed frontends. Returns null if any frontend
      * may have changed; the caller must then read them all with {@link #forEach}.
      */
-    public @Nullable Change next(Services newServices, EndpointLocality newLocality) {
+    public @Nullable Change next(TrustedServices newServices, EndpointLocality newLocality) {
         var rewritten = newLocality.view().rewrittenSince(locality.view());
         var touched = touched(newServices, newLocality, rewritten);
-        var before = new HashMap<String, List<Frontend>>();
+        var before = new HashMap<String, List<ServiceFrontend>>();
         var hostsBefore = hostPortFrontends();
         if (touched != null) {
             touched.forEach(service -> before.put(service, plan(service)));
@@ -126,7 +129,8 @@ public final class FrontendTable {
         return change;
     }
 
-    private static void addIfChanged(List<Frontend> before, List<Frontend> after, Change change) {
+    private static void addIfChanged(
+            List<ServiceFrontend> before, List<ServiceFrontend> after, Change change) {
         if (!before.equals(after)) {
             change.before().addAll(before);
             change.after().addAll(after);
@@ -134,7 +138,7 @@ public final class FrontendTable {
     }
 
     private @Nullable SortedSet<String> touched(
-            Services newServices, EndpointLocality newLocality, Set<Subject> rewritten) {
+            TrustedServices newServices, EndpointLocality newLocality, Set<Subject> rewritten) {
         var moved = newLocality.changedNodesSince(locality, rewritten);
         if (moved == null) {
             return null;
@@ -170,7 +174,7 @@ public final class FrontendTable {
         }
     }
 
-    private List<Frontend> plan(String service) {
+    private List<ServiceFrontend> plan(String service) {
         var planner = planner(service);
         var ports = planner == null ? Map.<Entry, Backend>of() : planner.hostPorts();
         if (ports.isEmpty()) {
@@ -181,12 +185,12 @@ public final class FrontendTable {
         return planner == null ? List.of() : planner.frontends();
     }
 
-    private List<Frontend> hostPortFrontends() {
+    private List<ServiceFrontend> hostPortFrontends() {
         var all = new LinkedHashMap<Entry, Backend>();
         hostPorts.values().forEach(ports -> ports.forEach(all::putIfAbsent));
         return all.entrySet().stream()
                 .map(port ->
-                        new Frontend(
+                        new ServiceFrontend(
                                 HOST_NETWORK,
                                 port.getKey(),
                                 List.of(port.getValue()),

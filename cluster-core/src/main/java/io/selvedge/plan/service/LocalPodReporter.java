@@ -7,12 +7,12 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.LocalPods;
 import io.selvedge.model.LocalPods.Claim;
 import io.selvedge.model.LocalPods.Entry;
+import io.selvedge.model.RecordVersion;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.ServiceSpec.Condition;
 import io.selvedge.model.Subject;
-import io.selvedge.model.Version;
 import io.selvedge.plan.service.RunningPod.Readiness;
-import io.selvedge.replication.service.Services;
+import io.selvedge.replication.service.TrustedServices;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
@@ -25,7 +25,12 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Computes the record in which a node reports its own pods, so that Services keep working when the Kubernetes API is out of date. A pod that is gone or not ready is reported immediately. If the kubelet provides no readiness information, a running pod is reported as ready only if the API should have listed it by now but has not. The pod remains reported until the API lists it, so the endpoint does not disappear in between.
+ * Computes the record in which a node reports its own pods, so that Services keep working when the
+ * Kubernetes API is out of date. A pod that is gone or not ready is reported immediately. If the
+ * kubelet provides no readiness information, a running pod is reported as ready only if the API
+ * should have listed it by now but has not. The pod remains reported until the API lists it, so the
+ * endpoint does not disappear in between.
+ *
  * <p>Not thread-safe. Times are milliseconds on a monotonic clock.
  */
 public final class LocalPodReporter {
@@ -52,7 +57,7 @@ public final class LocalPodReporter {
     private final Subject self;
     private final Set<String> relevantServices = new TreeSet<>();
     private Map<Entry, Long> seenAt = Map.of();
-    private Services services = Services.NONE;
+    private TrustedServices services = TrustedServices.NONE;
     private Set<PodIdentity> knownPods = Set.of();
     private LocalPods reported;
     private boolean cutOff;
@@ -90,7 +95,7 @@ public final class LocalPodReporter {
      * @param seconds the wall-clock time in seconds, used only for display
      */
     public LocalPods next(
-            Services now,
+            TrustedServices now,
             List<RunningPod> running,
             Collection<Cidr> pods,
             boolean isolated,
@@ -114,7 +119,7 @@ public final class LocalPodReporter {
     }
 
     /** Adds every Service that may involve this node. The next round removes those that do not. */
-    private void findRelevantServices(Services now, List<RunningPod> running) {
+    private void findRelevantServices(TrustedServices now, List<RunningPod> running) {
         var changed = now.changedSince(services);
         var namespaces = running.stream().map(RunningPod::namespace).collect(Collectors.toSet());
         var here = changed.size() > 1 ? now.candidatesOn(List.of(self)) : changed;
@@ -145,7 +150,9 @@ public final class LocalPodReporter {
     }
 
     /**
-     * Returns the pod entries that fit into one record. If there are too many, entries that only report a pod as running are dropped first, followed by entries for pods that the Kubernetes API already lists as ready.
+     * Returns the pod entries that fit into one record. If there are too many, entries that only
+     * report a pod as running are dropped first, followed by entries for pods that the Kubernetes
+     * API already lists as ready.
      */
     private static SortedSet<Entry> fitting(SortedSet<Entry> all, Set<Entry> confirmed) {
         var fitting = new TreeSet<Entry>();
@@ -194,7 +201,7 @@ public final class LocalPodReporter {
          * Adds the entries for a Service, and returns false if the Service does not involve this
          * node.
          */
-        boolean evaluate(Services.@Nullable TrustedService service) {
+        boolean evaluate(TrustedServices.@Nullable TrustedService service) {
             if (service == null) {
                 return false;
             }
@@ -223,7 +230,7 @@ public final class LocalPodReporter {
         }
 
         private void evaluateRunningPod(
-                Services.TrustedService service,
+                TrustedServices.TrustedService service,
                 List<ServiceSpec.Pod> listed,
                 RunningPod pod,
                 IpAddress address) {
@@ -290,7 +297,7 @@ public final class LocalPodReporter {
             return millis >= first + API_LISTING_TIMEOUT_MILLIS;
         }
 
-        private void addEntry(Entry template, Claim claim, Version basis) {
+        private void addEntry(Entry template, Claim claim, RecordVersion basis) {
             var previous = previousEntries.get(template);
             if (previous == null || previous.claim() != claim) {
                 entries.add(
@@ -315,7 +322,7 @@ public final class LocalPodReporter {
             }
         }
 
-        private Entry entry(Services.TrustedService service, String pod, IpAddress address) {
+        private Entry entry(TrustedServices.TrustedService service, String pod, IpAddress address) {
             return new Entry(
                     service.spec().id(), pod, address, Claim.RUNNING, service.version(), seconds);
         }

@@ -7,10 +7,10 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.LocalPods;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.Subject;
-import io.selvedge.plan.service.Frontend.Backend;
-import io.selvedge.plan.service.Frontend.Entry;
-import io.selvedge.plan.service.Frontend.Kind;
-import io.selvedge.plan.service.Frontend.Protocol;
+import io.selvedge.plan.service.ServiceFrontend.Backend;
+import io.selvedge.plan.service.ServiceFrontend.Entry;
+import io.selvedge.plan.service.ServiceFrontend.Kind;
+import io.selvedge.plan.service.ServiceFrontend.Protocol;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -118,11 +118,11 @@ public final class ServicePlanner {
                 : List.of(Kind.NODE_PORT, Kind.NODE_PORT_FROM_TUNNEL);
     }
 
-    List<Frontend> frontends() {
+    List<ServiceFrontend> frontends() {
         return selections().stream().map(this::frontend).toList();
     }
 
-    private Frontend frontend(Selection selection) {
+    private ServiceFrontend frontend(Selection selection) {
         var backends = new TreeSet<Backend>();
         var lingering = new TreeSet<Backend>();
         var hairpins = new TreeSet<IpAddress>();
@@ -138,7 +138,7 @@ public final class ServicePlanner {
                 lingering.add(backend);
             }
         }
-        return new Frontend(
+        return new ServiceFrontend(
                 spec.id(),
                 selection.entry(),
                 List.copyOf(backends),

@@ -4,13 +4,13 @@ package io.selvedge.replication.gossip;
 
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Digests;
+import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
-import io.selvedge.model.Version;
-import io.selvedge.replication.index.Buckets;
+import io.selvedge.replication.index.HashBuckets;
 import io.selvedge.replication.index.RecordSet;
+import io.selvedge.replication.index.RecordVersionEntries;
 import io.selvedge.replication.index.ScopeHashes;
 import io.selvedge.replication.index.ScopeIndex;
-import io.selvedge.replication.index.SlotRecords;
 import io.selvedge.replication.record.Sha256;
 import io.selvedge.wire.GossipMessage;
 import io.selvedge.wire.GossipMessage.ListedRecord;
@@ -24,17 +24,24 @@ import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares records with a gossip neighbour to find those that either node lacks. The exchange starts with one digest of all shared records. If the digests differ, it narrows the difference down to groups of scopes, single scopes and single records, and then transfers those records.
- * <p>Each reply depends only on the received message and the current records. Any message may therefore be lost; the next tick restarts the exchange.
+ * Compares records with a gossip neighbour to find those that either node lacks. The exchange
+ * starts with one digest of all shared records. If the digests differ, it narrows the difference
+ * down to groups of scopes, single scopes and single records, and then transfers those records.
+ *
+ * <p>Each reply depends only on the received message and the current records. Any message may
+ * therefore be lost; the next tick restarts the exchange.
  */
 final class AntiEntropy {
     /**
-     * The maximum number of records in a scope that is compared by listing every record. A larger scope is first compared by bucket digests, and only the differing buckets are listed.
+     * The maximum number of records in a scope that is compared by listing every record. A larger
+     * scope is first compared by bucket digests, and only the differing buckets are listed.
      */
     private static final int MAX_LISTING_RECORDS = 64;
 
     /**
-     * The maximum number of scopes that a neighbour may add at once and still get their records pushed without a comparison. A neighbour that adds more is probably announcing its existing scopes in several datagrams, and already has most of the records.
+     * The maximum number of scopes that a neighbour may add at once and still get their records
+     * pushed without a comparison. A neighbour that adds more is probably announcing its existing
+     * scopes in several datagrams, and already has most of the records.
      */
     private static final int MAX_OFFERED_SCOPES = 16;
 
@@ -76,17 +83,18 @@ final class AntiEntropy {
     }
 
     /**
-     * Starts a record comparison by sending a summary to the neighbour. The CPU cost is not charged to the neighbour's request budget, because the neighbour did not request the comparison.
+     * Starts a record comparison by sending a summary to the neighbour. The CPU cost is not charged
+     * to the neighbour's request budget, because the neighbour did not request the comparison.
      */
-    void initiate(Neighbour to, GossipEffects effects) {
+    void initiate(GossipNeighbour to, GossipEffects effects) {
         sendSummary(to, digest(to, _ -> {}), effects);
     }
 
-    void sendSummary(Neighbour to, GossipEffects effects) {
+    void sendSummary(GossipNeighbour to, GossipEffects effects) {
         sendSummary(to, digest(to), effects);
     }
 
-    private void sendSummary(Neighbour to, Bytes digest, GossipEffects effects) {
+    private void sendSummary(GossipNeighbour to, Bytes digest, GossipEffects effects) {
         var summary = new GossipMessage.Summary(replicated.digest(), to.scopesDigest(), digest);
         if (neighbourhood.send(to, summary, effects)) {
             to.setOpenSummary(effects.tick);
@@ -94,7 +102,8 @@ final class AntiEntropy {
     }
 
     /** Announces the scopes that this node replicates within a range of scope hashes. */
-    void announce(Neighbour to, @Nullable Long after, @Nullable Long upTo, GossipEffects effects) {
+    void announce(
+            GossipNeighbour to, @Nullable Long after, @Nullable Long upTo, GossipEffects effects) {
         var messages =
                 replicated.all()
                         ? List.<GossipMessage>of(
@@ -104,7 +113,7 @@ final class AntiEntropy {
         messages.forEach(message -> reply(to, message, effects));
     }
 
-    void receive(Neighbour from, GossipMessage.Summary summary, GossipEffects effects) {
+    void receive(GossipNeighbour from, GossipMessage.Summary summary, GossipEffects effects) {
         boolean knowsUs = summary.known().equals(replicated.digest());
         if (!knowsUs && from.tryAnnounce(effects.tick)) {
             announce(from, null, null, effects);
@@ -125,14 +134,14 @@ final class AntiEntropy {
         }
     }
 
-    void receive(Neighbour from, GossipMessage.Agreed agreed) {
+    void receive(GossipNeighbour from, GossipMessage.Agreed agreed) {
         from.setOpenSummary(-1);
         if (agreed.digest().equals(digest(from))) {
             recordComparison(from, true);
         }
     }
 
-    void receive(Neighbour from, GossipMessage.Interests interests, GossipEffects effects) {
+    void receive(GossipNeighbour from, GossipMessage.Interests interests, GossipEffects effects) {
         var before = from.scopesDigest();
         var announcedBefore = from.announced();
         from.chargeWork(from.announced().size());
@@ -155,9 +164,9 @@ final class AntiEntropy {
      * Community subscribes in steps, first to the Community and then to its members, and comparing
      * would add several ticks to each step.
      */
-    private void offerNew(Neighbour to, ScopeHashes before, GossipEffects effects) {
+    private void offerNew(GossipNeighbour to, ScopeHashes before, GossipEffects effects) {
         var added =
-                Arrays.stream(to.announced().range(Buckets.Range.ALL))
+                Arrays.stream(to.announced().range(HashBuckets.Range.ALL))
                         .filter(hash -> !before.contains(hash))
                         .toArray();
         if (added.length > MAX_OFFERED_SCOPES) {
@@ -176,7 +185,7 @@ final class AntiEntropy {
         // same records.
     }
 
-    void receive(Neighbour from, GossipMessage.Buckets buckets, GossipEffects effects) {
+    void receive(GossipNeighbour from, GossipMessage.Buckets buckets, GossipEffects effects) {
         var scope = buckets.scope();
         if (!from.hasBudgetFor(scope == null ? SyncPhase.SCOPES : SyncPhase.SLOTS, effects.now)) {
             return;
@@ -206,12 +215,13 @@ final class AntiEntropy {
     }
 
     /**
-     * Compares at least one item, and more while the neighbour's request budget lasts. Starts at a random position, so that items that always differ cannot use up the budget in every exchange.
+     * Compares at least one item, and more while the neighbour's request budget lasts. Starts at a
+     * random position, so that items that always differ cannot use up the budget in every exchange.
      */
     private static <T> void compareSome(
             List<T> all,
             SyncPhase phase,
-            Neighbour peer,
+            GossipNeighbour peer,
             GossipEffects effects,
             Consumer<T> compare) {
         int first = all.size() > 1 ? effects.random.nextInt(all.size()) : 0;
@@ -220,10 +230,10 @@ final class AntiEntropy {
         }
     }
 
-    void receive(Neighbour from, GossipMessage.Digests digests, GossipEffects effects) {
+    void receive(GossipNeighbour from, GossipMessage.Digests digests, GossipEffects effects) {
         var remote = new java.util.HashMap<Scope, Bytes>();
         digests.scopes().forEach(each -> remote.put(each.scope(), each.digest()));
-        var range = new Buckets.Range(prefix(digests.after()), prefix(digests.upTo()));
+        var range = new HashBuckets.Range(prefix(digests.after()), prefix(digests.upTo()));
         boolean room = true;
         var small = new ArrayList<Scope>();
         var large = new ArrayList<ScopeIndex>();
@@ -266,13 +276,13 @@ final class AntiEntropy {
      * Queues all records of a scope for a neighbour. Returns false if the queue or the response
      * budget runs out; a later exchange finds the remaining records.
      */
-    private boolean offerAll(Neighbour to, ScopeIndex index, GossipEffects effects) {
+    private boolean offerAll(GossipNeighbour to, ScopeIndex index, GossipEffects effects) {
         to.chargeWork(index.size());
         return index.entries(null, null).stream()
                 .allMatch(entry -> neighbourhood.offerRequested(to, index, entry, effects));
     }
 
-    void receive(Neighbour from, GossipMessage.Listing listing, GossipEffects effects) {
+    void receive(GossipNeighbour from, GossipMessage.Listing listing, GossipEffects effects) {
         var scope = listing.scope();
         if (!mayCompare(from, scope, effects)) {
             return;
@@ -285,22 +295,22 @@ final class AntiEntropy {
         var index = records.index(scope);
         for (var entry : entries(from, scope, listing.after(), listing.upTo())) {
             var listed = remote.remove(entry.slotHash());
-            var difference = SlotDifference.between(entry, listed);
+            var difference = RecordComparison.between(entry, listed);
             if (difference.missingRemotely() && index != null && from.covers(index.hash())) {
                 neighbourhood.offerRequested(from, index, entry, effects);
             }
             if (difference.missingLocally() && listed != null) {
-                addMissing(from, entry.slotHash(), SlotDifference.highest(listed), missing);
+                addMissing(from, entry.slotHash(), RecordComparison.highest(listed), missing);
             }
         }
-        remote.forEach(
-                (slot, listed) -> addMissing(from, slot, SlotDifference.highest(listed), missing));
+        remote.forEach((slot, listed) ->
+                addMissing(from, slot, RecordComparison.highest(listed), missing));
         if (!missing.isEmpty()) {
             MessageSplitter.pulls(scope, missing).forEach(pull -> reply(from, pull, effects));
         }
     }
 
-    void receive(Neighbour from, GossipMessage.Pull pull, GossipEffects effects) {
+    void receive(GossipNeighbour from, GossipMessage.Pull pull, GossipEffects effects) {
         from.chargeWork(pull.slots().size());
         var index = records.index(pull.scope());
         if (mayCompare(from, pull.scope(), effects) && index != null && from.covers(index.hash())) {
@@ -317,7 +327,7 @@ final class AntiEntropy {
      * Returns whether this node replicates the scope and the neighbour is authorized to read it.
      * Otherwise records a rejection.
      */
-    private boolean mayCompare(Neighbour peer, Scope scope, GossipEffects effects) {
+    private boolean mayCompare(GossipNeighbour peer, Scope scope, GossipEffects effects) {
         boolean granted = neighbourhood.acl(peer).covers(scope);
         if (!granted || !replicated.covers(scope)) {
             effects.reject(
@@ -329,36 +339,42 @@ final class AntiEntropy {
         return true;
     }
 
-    private void reply(Neighbour to, GossipMessage message, GossipEffects effects) {
+    private void reply(GossipNeighbour to, GossipMessage message, GossipEffects effects) {
         if (to.hasResponseBudget(effects.now) && neighbourhood.send(to, message, effects)) {
             to.chargeWork(SIGNATURE_COST);
             to.chargeResponse(0);
         }
     }
 
-    private void addMissing(Neighbour from, Bytes slot, Version version, List<Bytes> missing) {
+    private void addMissing(
+            GossipNeighbour from, Bytes slot, RecordVersion version, List<Bytes> missing) {
         if (!rejected.contains(from.id(), slot, version)) {
             missing.add(slot);
         }
     }
 
-    private void compareScope(Neighbour peer, ScopeIndex index, GossipEffects effects) {
-        int bits = Buckets.bits(index.size());
+    private void compareScope(GossipNeighbour peer, ScopeIndex index, GossipEffects effects) {
+        int bits = HashBuckets.bits(index.size());
         sendBuckets(
-                peer, index.scope(), bits, buckets(peer, index, bits, Buckets.Range.ALL), effects);
+                peer,
+                index.scope(),
+                bits,
+                buckets(peer, index, bits, HashBuckets.Range.ALL),
+                effects);
     }
 
-    private void sendDigests(Neighbour to, GossipEffects effects) {
-        var sharedScopes = sharedScopes(to, Buckets.Range.ALL);
-        int bits = Buckets.bits(sharedScopes.size());
+    private void sendDigests(GossipNeighbour to, GossipEffects effects) {
+        var sharedScopes = sharedScopes(to, HashBuckets.Range.ALL);
+        int bits = HashBuckets.bits(sharedScopes.size());
         if (bits == 0) {
-            sendScopeDigests(to, Buckets.Range.ALL, effects);
+            sendScopeDigests(to, HashBuckets.Range.ALL, effects);
         } else {
             sendBuckets(to, null, bits, scopeBuckets(sharedScopes, bits), effects);
         }
     }
 
-    private void sendScopeDigests(Neighbour to, Buckets.Range range, GossipEffects effects) {
+    private void sendScopeDigests(
+            GossipNeighbour to, HashBuckets.Range range, GossipEffects effects) {
         compareSome(
                 MessageSplitter.digests(range, sharedScopes(to, range)),
                 SyncPhase.SCOPES,
@@ -368,17 +384,22 @@ final class AntiEntropy {
     }
 
     /**
-     * Sends bucket digests in several datagrams, starting with a random datagram. If the send budget runs out early, successive exchanges therefore still cover different buckets.
+     * Sends bucket digests in several datagrams, starting with a random datagram. If the send
+     * budget runs out early, successive exchanges therefore still cover different buckets.
      */
     private void sendBuckets(
-            Neighbour to, @Nullable Scope scope, int bits, long[] digests, GossipEffects effects) {
+            GossipNeighbour to,
+            @Nullable Scope scope,
+            int bits,
+            long[] digests,
+            GossipEffects effects) {
         var slices = MessageSplitter.buckets(scope, bits, digests);
         Collections.rotate(slices, effects.random.nextInt(slices.size()));
         slices.forEach(slice -> reply(to, slice, effects));
     }
 
     private void sendListing(
-            Neighbour to,
+            GossipNeighbour to,
             Scope scope,
             @Nullable Bytes after,
             @Nullable Bytes upTo,
@@ -392,30 +413,31 @@ final class AntiEntropy {
                 slice -> reply(to, slice, effects));
     }
 
-    private List<SlotRecords> entries(
-            Neighbour peer, Scope scope, @Nullable Bytes after, @Nullable Bytes upTo) {
+    private List<RecordVersionEntries> entries(
+            GossipNeighbour peer, Scope scope, @Nullable Bytes after, @Nullable Bytes upTo) {
         var entries = records.entries(scope, after, upTo);
         peer.chargeWork(entries.size());
         return entries;
     }
 
-    private static long[] buckets(Neighbour peer, ScopeIndex index, int bits, Buckets.Range range) {
+    private static long[] buckets(
+            GossipNeighbour peer, ScopeIndex index, int bits, HashBuckets.Range range) {
         peer.chargeWork(index.size());
         return index.buckets(bits, range);
     }
 
     /** Returns the range of hashes that the buckets in a message cover. */
-    private static Buckets.Range rangeOf(GossipMessage.Buckets buckets) {
+    private static HashBuckets.Range rangeOf(GossipMessage.Buckets buckets) {
         int count = buckets.digests().size() / GossipMessage.SHORT_SIZE;
-        return Buckets.range(buckets.bits(), buckets.first(), buckets.first() + count);
+        return HashBuckets.range(buckets.bits(), buckets.first(), buckets.first() + count);
     }
 
     private static long[] scopeBuckets(List<ScopeIndex> indexes, int bits) {
-        return Buckets.digests(bits, indexes, ScopeIndex::hash, AntiEntropy::digestInput);
+        return HashBuckets.digests(bits, indexes, ScopeIndex::hash, AntiEntropy::digestInput);
     }
 
-    private static List<Buckets.Range> differing(GossipMessage.Buckets remote, long[] local) {
-        return Buckets.differing(remote.bits(), local, remote.first(), remote.digests());
+    private static List<HashBuckets.Range> differing(GossipMessage.Buckets remote, long[] local) {
+        return HashBuckets.differing(remote.bits(), local, remote.first(), remote.digests());
     }
 
     private static byte[] digestInput(ScopeIndex index) {
@@ -425,17 +447,17 @@ final class AntiEntropy {
     }
 
     /** Returns the digest of the stored records in all scopes that both nodes replicate. */
-    private Bytes digest(Neighbour peer) {
+    private Bytes digest(GossipNeighbour peer) {
         return digest(peer, peer::chargeWork);
     }
 
-    private Bytes digest(Neighbour peer, IntConsumer charge) {
+    private Bytes digest(GossipNeighbour peer, IntConsumer charge) {
         return peer.digest(
                 neighbourhood.revision(),
                 replicated.digest(),
                 () -> {
                     var sum = Digests.sha256();
-                    sharedScopes(peer, Buckets.Range.ALL, charge)
+                    sharedScopes(peer, HashBuckets.Range.ALL, charge)
                             .forEach(index -> sum.update(digestInput(index)));
                     return Sha256.truncated(sum);
                 });
@@ -445,11 +467,12 @@ final class AntiEntropy {
      * Returns the indexes of the scopes in a range that both nodes replicate, ordered by scope
      * hash.
      */
-    private List<ScopeIndex> sharedScopes(Neighbour peer, Buckets.Range range) {
+    private List<ScopeIndex> sharedScopes(GossipNeighbour peer, HashBuckets.Range range) {
         return sharedScopes(peer, range, peer::chargeWork);
     }
 
-    private List<ScopeIndex> sharedScopes(Neighbour peer, Buckets.Range range, IntConsumer charge) {
+    private List<ScopeIndex> sharedScopes(
+            GossipNeighbour peer, HashBuckets.Range range, IntConsumer charge) {
         var acl = neighbourhood.acl(peer);
         if (replicated.all() && peer.replicatesAll() && acl.all()) {
             var sharedScopes = records.indexes(range);
@@ -468,7 +491,7 @@ final class AntiEntropy {
         return sharedScopes;
     }
 
-    private void recordComparison(Neighbour peer, boolean equal) {
+    private void recordComparison(GossipNeighbour peer, boolean equal) {
         if (equal) {
             confirmed = true;
             replicated.caughtUp(peer::covers);
@@ -481,7 +504,7 @@ final class AntiEntropy {
      * should wait for the neighbour to continue the exchange.
      */
     private boolean shouldYield(
-            Neighbour peer, GossipMessage.Summary summary, GossipEffects effects) {
+            GossipNeighbour peer, GossipMessage.Summary summary, GossipEffects effects) {
         return peer.hasOpenSummary(effects.tick) && digest(peer).compareTo(summary.digest()) > 0;
     }
 

@@ -7,8 +7,8 @@ import io.selvedge.ratelimit.FloodLimits;
 import io.selvedge.ratelimit.TokenBucket;
 import io.selvedge.replication.index.IndexEntry;
 import io.selvedge.replication.index.RecordSet;
+import io.selvedge.replication.index.RecordVersionEntries;
 import io.selvedge.replication.index.ScopeIndex;
-import io.selvedge.replication.index.SlotRecords;
 import io.selvedge.replication.record.SignedRecord;
 import java.time.Instant;
 import java.util.Collection;
@@ -38,7 +38,7 @@ final class EagerPush {
      *
      * @param from the sender; null if the record was published locally
      */
-    void forward(SignedRecord record, @Nullable Neighbour from, GossipEffects effects) {
+    void forward(SignedRecord record, @Nullable GossipNeighbour from, GossipEffects effects) {
         var index = records.index(record.scope());
         boolean urgent = record.header().type().equals(RecordType.REVOCATION);
         if (index == null
@@ -48,13 +48,16 @@ final class EagerPush {
                                 || isBulk(index, from, effects)))) {
             return;
         }
-        var entry = SlotRecords.of(IndexEntry.of(record));
+        var entry = RecordVersionEntries.of(IndexEntry.of(record));
         effects.targets(index.scope(), urgent, () -> targets(index, urgent, from, effects))
                 .forEach(target -> neighbourhood.offer(target, index, entry));
     }
 
-    private Collection<Neighbour> targets(
-            ScopeIndex index, boolean urgent, @Nullable Neighbour from, GossipEffects effects) {
+    private Collection<GossipNeighbour> targets(
+            ScopeIndex index,
+            boolean urgent,
+            @Nullable GossipNeighbour from,
+            GossipEffects effects) {
         var subscribers =
                 neighbourhood.all().stream()
                         .filter(each -> each != from && neighbourhood.mayReceive(each, index))
@@ -74,7 +77,7 @@ final class EagerPush {
      * Forwarding thousands of services would deliver each several times over possibly metered
      * links, so anti-entropy distributes the excess instead.
      */
-    private boolean isBulk(ScopeIndex index, Neighbour from, GossipEffects effects) {
+    private boolean isBulk(ScopeIndex index, GossipNeighbour from, GossipEffects effects) {
         if (replicated.all()
                 || !index.scope().isServiceShard()
                 || !from.info().isConnectorOrAuthority()) {

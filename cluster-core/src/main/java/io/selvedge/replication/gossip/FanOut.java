@@ -13,12 +13,19 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Selects the gossip neighbours to which a new record is pushed immediately. Every recipient forwards the record by the same rule, so a few targets per node reach almost all replicas. Periodic comparisons deliver the record to the rest.
- * <p>The record's writer and cloud nodes push to all subscribers, if there are not too many. Some subscribers, such as nodes outside the writer's Communities, have no other neighbour that would forward the record to them.
+ * Selects the gossip neighbours to which a new record is pushed immediately. Every recipient
+ * forwards the record by the same rule, so a few targets per node reach almost all replicas.
+ * Periodic comparisons deliver the record to the rest.
+ *
+ * <p>The record's writer and cloud nodes push to all subscribers, if there are not too many. Some
+ * subscribers, such as nodes outside the writer's Communities, have no other neighbour that would
+ * forward the record to them.
  */
 record FanOut(int targets, int perSite, boolean replicatesAll, String site) {
     /**
-     * The maximum number of subscribers to which a record's writer or a cloud node pushes the record directly. With more subscribers, only a sample is chosen. The value is enough for a Community of 100 nodes and the other nodes that replicate their records.
+     * The maximum number of subscribers to which a record's writer or a cloud node pushes the
+     * record directly. With more subscribers, only a sample is chosen. The value is enough for a
+     * Community of 100 nodes and the other nodes that replicate their records.
      */
     static final int MAX_BROADCAST = 256;
 
@@ -35,8 +42,10 @@ record FanOut(int targets, int perSite, boolean replicatesAll, String site) {
      *
      * @param from the sender; null if the record was published locally
      */
-    Collection<Neighbour> choose(
-            Collection<Neighbour> subscribers, @Nullable Neighbour from, RandomGenerator random) {
+    Collection<GossipNeighbour> choose(
+            Collection<GossipNeighbour> subscribers,
+            @Nullable GossipNeighbour from,
+            RandomGenerator random) {
         var candidates = new ArrayList<>(subscribers);
         for (int i = candidates.size() - 1; i > 0; i--) {
             Collections.swap(candidates, i, random.nextInt(i + 1));
@@ -51,8 +60,8 @@ record FanOut(int targets, int perSite, boolean replicatesAll, String site) {
         return chooseAcrossSites(candidates, fromCloud);
     }
 
-    private List<Neighbour> choosePerSite(List<Neighbour> candidates) {
-        var chosen = new ArrayList<Neighbour>();
+    private List<GossipNeighbour> choosePerSite(List<GossipNeighbour> candidates) {
+        var chosen = new ArrayList<GossipNeighbour>();
         var counts = new HashMap<String, Integer>();
         for (var each : candidates) {
             if (isCloudNode(each) || counts.merge(each.info().site(), 1, Integer::sum) <= perSite) {
@@ -66,8 +75,9 @@ record FanOut(int targets, int perSite, boolean replicatesAll, String site) {
      * Selects one node in the local site and one cloud node, then one node in each other site, and
      * then any nodes until the target count is reached.
      */
-    private Collection<Neighbour> chooseAcrossSites(List<Neighbour> candidates, boolean fromCloud) {
-        var chosen = new LinkedHashSet<Neighbour>();
+    private Collection<GossipNeighbour> chooseAcrossSites(
+            List<GossipNeighbour> candidates, boolean fromCloud) {
+        var chosen = new LinkedHashSet<GossipNeighbour>();
         candidates.stream()
                 .filter(each -> !isCloudNode(each) && each.info().site().equals(site))
                 .findFirst()
@@ -90,7 +100,7 @@ record FanOut(int targets, int perSite, boolean replicatesAll, String site) {
         return chosen;
     }
 
-    private static boolean isCloudNode(Neighbour neighbour) {
+    private static boolean isCloudNode(GossipNeighbour neighbour) {
         return neighbour.info().isConnectorOrAuthority() || neighbour.replicatesAll();
     }
 }

@@ -4,14 +4,14 @@ package io.selvedge.replication.gossip;
 
 import io.selvedge.model.Bytes;
 import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
-import io.selvedge.model.Version;
-import io.selvedge.ratelimit.Quota;
+import io.selvedge.ratelimit.RecordQuota;
 import io.selvedge.replication.index.RecordSet;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.ScopeAcl;
-import io.selvedge.replication.trust.Subscriptions;
+import io.selvedge.replication.trust.ScopeSubscriptions;
 import io.selvedge.wire.GossipMessage;
 import io.selvedge.wire.MalformedRecord;
 import java.time.Duration;
@@ -41,7 +41,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Gossip {
     /**
-     * The number of neighbours polled per tick by a node that replicates all scopes. Other nodes use {@link #POLLS_PER_TICK}.
+     * The number of neighbours polled per tick by a node that replicates all scopes. Other nodes
+     * use {@link #POLLS_PER_TICK}.
      */
     private static final int POLLS_PER_TICK_CLOUD = 8;
 
@@ -49,7 +50,7 @@ public final class Gossip {
 
     private final RecordSet records;
     private final Reader reader;
-    private final Map<RecordKey, Version> own = new HashMap<>();
+    private final Map<RecordKey, RecordVersion> own = new HashMap<>();
     private final ReplicatedScopes replicated = new ReplicatedScopes();
     private final NeighbourTable neighbourhood;
     private final RejectedRecords rejected;
@@ -70,7 +71,8 @@ public final class Gossip {
     public record Received(Subject from, GossipMessage message) implements Input {}
 
     /**
-     * Delivers records from a LAN announcement. The records are signed, but the announcement's sender is not authenticated and is therefore not treated as a gossip neighbour.
+     * Delivers records from a LAN announcement. The records are signed, but the announcement's
+     * sender is not authenticated and is therefore not treated as a gossip neighbour.
      */
     public record LanRecordsReceived(Subject about, List<Bytes> records) implements Input {}
 
@@ -87,26 +89,25 @@ public final class Gossip {
      * @param rateClass the rate class of this node
      */
     public record NeighboursChanged(
-            String site, RateClass rateClass, SortedMap<Subject, NeighbourInfo> live)
+            String site, GossipRateLimitTier rateClass, SortedMap<Subject, NeighbourInfo> live)
             implements Input {}
 
-    /**
-     * The site of a gossip neighbour, and the node class that determines its rate limits.
-     */
-    public record NeighbourInfo(String site, RateClass rateClass) {
+    /** The site of a gossip neighbour, and the node class that determines its rate limits. */
+    public record NeighbourInfo(String site, GossipRateLimitTier rateClass) {
         public boolean isConnectorOrAuthority() {
             return rateClass.isConnectorOrAuthority();
         }
     }
 
     /** Sets the scopes that this node subscribes to. */
-    public record Subscribed(Subscriptions subscriptions) implements Input {}
+    public record Subscribed(ScopeSubscriptions subscriptions) implements Input {}
 
     /**
      * Sets the function that returns each writer's quota, or null for an unknown writer. Initially
      * all writers are unknown. Send this input again whenever the function's results change.
      */
-    public record QuotasChanged(Function<RecordKey, @Nullable Quota> quotas) implements Input {}
+    public record QuotasChanged(Function<RecordKey, @Nullable RecordQuota> quotas)
+            implements Input {}
 
     /**
      * Sets the function that returns the scopes that each node is authorized to read, regardless of
@@ -161,9 +162,11 @@ public final class Gossip {
     public record Rejected(Subject from, RejectionReason reason, String detail) implements Effect {}
 
     /**
-     * Signals that another node has a record signed with this node's key, with a version that is newer than or conflicts with this node's own. Either this node lost its disk, or a second node uses the same key. This node's next version must be higher.
+     * Signals that another node has a record signed with this node's key, with a version that is
+     * newer than or conflicts with this node's own. Either this node lost its disk, or a second
+     * node uses the same key. This node's next version must be higher.
      */
-    public record OwnVersionConflict(RecordKey writer, Version version) implements Effect {}
+    public record OwnVersionConflict(RecordKey writer, RecordVersion version) implements Effect {}
 
     /** Parses the bytes of a record. Production code uses {@link SignedRecord#parse}. */
     @FunctionalInterface
@@ -206,7 +209,7 @@ public final class Gossip {
         this.admission = new RecordAdmission(records, verifier, quotas, settings.maxStoredBytes());
         this.eagerPush = new EagerPush(records, replicated, neighbourhood, settings);
         this.antiEntropy = new AntiEntropy(records, replicated, neighbourhood, rejected);
-        own.forEach(key -> this.own.put(key, new Version(0, 0)));
+        own.forEach(key -> this.own.put(key, new RecordVersion(0, 0)));
         own.forEach(key -> records.recordsOf(key).forEach(this::trackOwnVersion));
     }
 
@@ -288,7 +291,7 @@ public final class Gossip {
         }
     }
 
-    private void subscribe(Subscriptions subscriptions, GossipEffects effects) {
+    private void subscribe(ScopeSubscriptions subscriptions, GossipEffects effects) {
         var before = replicated.digest();
         var hashes = replicated.hashes();
         replicated.subscribe(subscriptions, effects.tick);
@@ -330,7 +333,7 @@ public final class Gossip {
         }
     }
 
-    private void dispatch(Neighbour with, GossipMessage message, GossipEffects effects) {
+    private void dispatch(GossipNeighbour with, GossipMessage message, GossipEffects effects) {
         switch (message) {
             case GossipMessage.Summary summary -> antiEntropy.receive(with, summary, effects);
             case GossipMessage.Agreed agreed -> antiEntropy.receive(with, agreed);
@@ -346,7 +349,7 @@ public final class Gossip {
     }
 
     private void receiveRecord(
-            Bytes bytes, Subject from, @Nullable Neighbour neighbour, GossipEffects effects) {
+            Bytes bytes, Subject from, @Nullable GossipNeighbour neighbour, GossipEffects effects) {
         try {
             var record = reader.read(bytes);
             if (!replicated.covers(record.scope()) && !own.containsKey(record.header().writer())) {
@@ -367,7 +370,7 @@ public final class Gossip {
      * Removes a record from the push queue of the neighbour that just sent it. Conflicting records
      * stay queued, because the neighbour may have only one of the two.
      */
-    private void cancelPush(SignedRecord record, @Nullable Neighbour from) {
+    private void cancelPush(SignedRecord record, @Nullable GossipNeighbour from) {
         var entry = records.entry(record.scope(), record.slotHash());
         if (from != null && entry != null && !entry.isEquivocation()) {
             from.pushQueue().remove(record);
@@ -375,7 +378,7 @@ public final class Gossip {
     }
 
     private void pushNewerVersion(
-            SignedRecord outdated, @Nullable Neighbour from, GossipEffects effects) {
+            SignedRecord outdated, @Nullable GossipNeighbour from, GossipEffects effects) {
         var index = records.index(outdated.scope());
         var entry = index == null ? null : index.entry(outdated.slotHash());
         if (from != null
@@ -389,7 +392,7 @@ public final class Gossip {
     private void admit(
             SignedRecord record,
             Subject from,
-            @Nullable Neighbour neighbour,
+            @Nullable GossipNeighbour neighbour,
             GossipEffects effects) {
         boolean isOwn = own.containsKey(record.header().writer());
         var reason = admission.check(record, isOwn, neighbour, isGarbage, effects.now);
@@ -409,7 +412,7 @@ public final class Gossip {
     }
 
     private RecordSet.MergeResult store(
-            SignedRecord record, @Nullable Neighbour from, GossipEffects effects) {
+            SignedRecord record, @Nullable GossipNeighbour from, GossipEffects effects) {
         var merged = records.merge(record);
         switch (merged) {
             case ACCEPTED, EQUIVOCATION -> {

@@ -26,7 +26,7 @@ final class GossipEffects {
     final List<SignedRecord> dropped = new ArrayList<>();
     final List<Effect> others = new ArrayList<>();
     final List<Effect> sends = new ArrayList<>();
-    private final Map<TargetKey, Collection<Neighbour>> targets = new HashMap<>();
+    private final Map<TargetKey, Collection<GossipNeighbour>> targets = new HashMap<>();
 
     /**
      * Creates an empty collector for one input.
@@ -45,8 +45,8 @@ final class GossipEffects {
      * Selects push targets once per scope and input, so that records of the same scope can share
      * datagrams.
      */
-    Collection<Neighbour> targets(
-            Scope scope, boolean urgent, Supplier<Collection<Neighbour>> choice) {
+    Collection<GossipNeighbour> targets(
+            Scope scope, boolean urgent, Supplier<Collection<GossipNeighbour>> choice) {
         return targets.computeIfAbsent(new TargetKey(scope, urgent), _ -> choice.get());
     }
 

@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.replication.gossip;
 
-import io.selvedge.ratelimit.Rate;
 import io.selvedge.ratelimit.TokenBucket;
+import io.selvedge.ratelimit.TokenBucketRate;
 import java.time.Duration;
 import java.time.Instant;
 
@@ -56,14 +56,16 @@ public record GossipSettings(
     }
 
     /**
-     * Returns the rate limit for gossip bytes received from one sender. It is 25% above the rate at which a well-behaved node sends.
+     * Returns the rate limit for gossip bytes received from one sender. It is 25% above the rate at
+     * which a well-behaved node sends.
      */
-    public Rate receiveRate() {
-        return Rate.perSecond(1_250L * budgetBytes / tick.toMillis(), 4L * budgetBytes);
+    public TokenBucketRate receiveRate() {
+        return TokenBucketRate.perSecond(1_250L * budgetBytes / tick.toMillis(), 4L * budgetBytes);
     }
 
     /** Returns a full bucket that refills by the given number of bytes in each tick. */
     TokenBucket bucketPerTick(int bytes, Instant now) {
-        return new TokenBucket(Rate.perSecond(bytes * 1_000L / tick.toMillis(), bytes), now);
+        return new TokenBucket(
+                TokenBucketRate.perSecond(bytes * 1_000L / tick.toMillis(), bytes), now);
     }
 }

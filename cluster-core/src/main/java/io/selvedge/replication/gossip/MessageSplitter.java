@@ -4,11 +4,11 @@ package io.selvedge.replication.gossip;
 
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Scope;
-import io.selvedge.replication.index.Buckets;
+import io.selvedge.replication.index.HashBuckets;
 import io.selvedge.replication.index.IndexEntry;
+import io.selvedge.replication.index.RecordVersionEntries;
 import io.selvedge.replication.index.ScopeHashes;
 import io.selvedge.replication.index.ScopeIndex;
-import io.selvedge.replication.index.SlotRecords;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.wire.GossipMessage;
 import io.selvedge.wire.GossipMessage.ListedRecord;
@@ -65,7 +65,7 @@ public final class MessageSplitter {
      * Builds the messages that list the scope digests in a range. Together they cover the whole
      * range.
      */
-    static List<GossipMessage> digests(Buckets.Range range, List<ScopeIndex> indexes) {
+    static List<GossipMessage> digests(HashBuckets.Range range, List<ScopeIndex> indexes) {
         var groups =
                 groups(
                         indexes,
@@ -104,10 +104,14 @@ public final class MessageSplitter {
     }
 
     /**
-     * Builds the messages that list a scope's records within a range of record identifiers (slot hashes). Together the messages cover the whole range.
+     * Builds the messages that list a scope's records within a range of record identifiers (slot
+     * hashes). Together the messages cover the whole range.
      */
     static List<GossipMessage> listing(
-            Scope scope, @Nullable Bytes after, @Nullable Bytes upTo, List<SlotRecords> entries) {
+            Scope scope,
+            @Nullable Bytes after,
+            @Nullable Bytes upTo,
+            List<RecordVersionEntries> entries) {
         var groups =
                 groups(
                         entries,
@@ -146,7 +150,7 @@ public final class MessageSplitter {
         return Bytes.ofLongs(indexed.hash().longAt(0), indexed.hash().longAt(Long.BYTES));
     }
 
-    private static List<ListedRecord> listed(SlotRecords entry) {
+    private static List<ListedRecord> listed(RecordVersionEntries entry) {
         return entry.entries().stream()
                 .map(indexed ->
                         new ListedRecord(indexed.slotHash(), indexed.version(), shortHash(indexed)))

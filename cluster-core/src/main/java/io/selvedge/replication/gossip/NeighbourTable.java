@@ -9,10 +9,10 @@ import io.selvedge.ratelimit.FloodLimits;
 import io.selvedge.ratelimit.Throttle;
 import io.selvedge.ratelimit.TokenBucket;
 import io.selvedge.replication.gossip.Gossip.Send;
-import io.selvedge.replication.index.Buckets;
+import io.selvedge.replication.index.HashBuckets;
 import io.selvedge.replication.index.RecordSet;
+import io.selvedge.replication.index.RecordVersionEntries;
 import io.selvedge.replication.index.ScopeIndex;
-import io.selvedge.replication.index.SlotRecords;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.ScopeAcl;
 import io.selvedge.wire.GossipCodec;
@@ -38,7 +38,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class NeighbourTable {
     /**
-     * The maximum number of neighbours polled per tick among those not yet known to be in sync. It is high because, after a network partition, any reconnected neighbour may have records that this node lacks.
+     * The maximum number of neighbours polled per tick among those not yet known to be in sync. It
+     * is high because, after a network partition, any reconnected neighbour may have records that
+     * this node lacks.
      */
     private static final int MAX_UNCONFIRMED_POLLS = 32;
 
@@ -56,12 +58,12 @@ final class NeighbourTable {
     private final GossipSettings settings;
     private final RecordSet records;
     private final ReplicatedScopes replicated;
-    private final TreeMap<Subject, Neighbour> byId = new TreeMap<>();
-    private final List<Neighbour> all = new ArrayList<>();
-    private final LinkedHashSet<Neighbour> waiting = new LinkedHashSet<>();
-    private final LinkedHashSet<Neighbour> stalled = new LinkedHashSet<>();
-    private final LinkedHashSet<Neighbour> differing = new LinkedHashSet<>();
-    private final LinkedHashSet<Neighbour> unconfirmed = new LinkedHashSet<>();
+    private final TreeMap<Subject, GossipNeighbour> byId = new TreeMap<>();
+    private final List<GossipNeighbour> all = new ArrayList<>();
+    private final LinkedHashSet<GossipNeighbour> waiting = new LinkedHashSet<>();
+    private final LinkedHashSet<GossipNeighbour> stalled = new LinkedHashSet<>();
+    private final LinkedHashSet<GossipNeighbour> differing = new LinkedHashSet<>();
+    private final LinkedHashSet<GossipNeighbour> unconfirmed = new LinkedHashSet<>();
     private final Map<Subject, Throttle> cloudLimiters = new HashMap<>();
 
     /**
@@ -74,7 +76,7 @@ final class NeighbourTable {
     private Function<Subject, ScopeAcl> acls = _ -> ScopeAcl.ALL;
     private long aclRevision;
     private String site = "";
-    private RateClass rateClass = RateClass.EDGE;
+    private GossipRateLimitTier rateClass = GossipRateLimitTier.EDGE;
     private long lastChangeTick;
     private long lastRevision = -1;
 
@@ -85,11 +87,11 @@ final class NeighbourTable {
         this.total = settings.bucketPerTick(settings.totalBytes(), Instant.EPOCH);
     }
 
-    @Nullable Neighbour get(@Nullable Subject id) {
+    @Nullable GossipNeighbour get(@Nullable Subject id) {
         return id == null ? null : byId.get(id);
     }
 
-    Collection<Neighbour> all() {
+    Collection<GossipNeighbour> all() {
         return Collections.unmodifiableList(all);
     }
 
@@ -99,19 +101,22 @@ final class NeighbourTable {
     }
 
     /**
-     * Returns whether this node should skip forwarding a record from one cloud node to another, because cloud nodes also replicate to each other directly. A cloud agent always skips such records, to save its low send rate. A connector skips them only when its send budget is running low.
+     * Returns whether this node should skip forwarding a record from one cloud node to another,
+     * because cloud nodes also replicate to each other directly. A cloud agent always skips such
+     * records, to save its low send rate. A connector skips them only when its send budget is
+     * running low.
      */
-    boolean isEcho(@Nullable Neighbour from, Neighbour to, Instant now) {
+    boolean isEcho(@Nullable GossipNeighbour from, GossipNeighbour to, Instant now) {
         return from != null
                 && from.info().isConnectorOrAuthority()
                 && to.info().isConnectorOrAuthority()
-                && (rateClass == RateClass.AGENT
-                        || (rateClass == RateClass.CONNECTOR
+                && (rateClass == GossipRateLimitTier.AGENT
+                        || (rateClass == GossipRateLimitTier.CONNECTOR
                                 && !to.hasBudgetFor(SyncPhase.SCOPES, now)));
     }
 
     /** Updates the set of reachable neighbours and returns those that are new. */
-    List<Neighbour> update(Gossip.NeighboursChanged changed, GossipEffects effects) {
+    List<GossipNeighbour> update(Gossip.NeighboursChanged changed, GossipEffects effects) {
         var live = changed.live();
         site = changed.site();
         rateClass = changed.rateClass();
@@ -121,11 +126,13 @@ final class NeighbourTable {
                 .entrySet()
                 .removeIf(each ->
                         !live.containsKey(each.getKey()) && each.getValue().isFull(effects.now));
-        var added = new ArrayList<Neighbour>();
+        var added = new ArrayList<GossipNeighbour>();
         live.forEach((id, info) -> {
             var known = byId.get(id);
             if (known == null) {
-                known = new Neighbour(id, info, settings, cloudLimiter(id, info), effects.now);
+                known =
+                        new GossipNeighbour(
+                                id, info, settings, cloudLimiter(id, info), effects.now);
                 byId.put(id, known);
                 added.add(known);
                 unconfirmed.add(known);
@@ -157,8 +164,8 @@ final class NeighbourTable {
      * random ones every {@value #RANDOM_POLL_TICKS} ticks. Unresponsive neighbours are polled with
      * exponential backoff.
      */
-    Collection<Neighbour> selectPollTargets(int max, GossipEffects effects) {
-        var selected = new LinkedHashSet<Neighbour>();
+    Collection<GossipNeighbour> selectPollTargets(int max, GossipEffects effects) {
+        var selected = new LinkedHashSet<GossipNeighbour>();
         selectFirst(differing, (max + 1) / 2, selected, effects);
         selectFirst(unconfirmed, MAX_UNCONFIRMED_POLLS, selected, effects);
         if (revision() != lastRevision || differs()) {
@@ -187,7 +194,7 @@ final class NeighbourTable {
         return selected;
     }
 
-    private void selectRandom(int count, Set<Neighbour> selected, GossipEffects effects) {
+    private void selectRandom(int count, Set<GossipNeighbour> selected, GossipEffects effects) {
         int start = all.isEmpty() ? 0 : effects.random.nextInt(all.size());
         int more = selected.size() + count;
         for (int i = 0; i < all.size() && selected.size() < more; i++) {
@@ -206,9 +213,9 @@ final class NeighbourTable {
      * tick polls others.
      */
     private static void selectFirst(
-            SequencedSet<Neighbour> queue,
+            SequencedSet<GossipNeighbour> queue,
             int max,
-            Set<Neighbour> selected,
+            Set<GossipNeighbour> selected,
             GossipEffects effects) {
         var first = queue.stream().filter(each -> each.mayPoll(effects.tick)).limit(max).toList();
         first.forEach(queue::remove);
@@ -222,7 +229,7 @@ final class NeighbourTable {
         aclRevision++;
     }
 
-    ScopeAcl acl(Neighbour of) {
+    ScopeAcl acl(GossipNeighbour of) {
         return acls.apply(of.id());
     }
 
@@ -232,7 +239,7 @@ final class NeighbourTable {
     }
 
     /** Returns whether the neighbour replicates the scope and its grant authorizes it to do so. */
-    boolean mayReceive(Neighbour neighbour, ScopeIndex index) {
+    boolean mayReceive(GossipNeighbour neighbour, ScopeIndex index) {
         return neighbour.covers(index.hash()) && acl(neighbour).covers(index.scope());
     }
 
@@ -240,12 +247,12 @@ final class NeighbourTable {
      * Schedules these neighbours to be polled soon, because the records pushed to them may have
      * been lost.
      */
-    void scheduleConfirmation(Collection<Neighbour> recipients) {
+    void scheduleConfirmation(Collection<GossipNeighbour> recipients) {
         unconfirmed.addAll(recipients);
     }
 
     /** Records whether a comparison found the neighbour's records equal to the local records. */
-    void recordComparison(Neighbour with, boolean equal) {
+    void recordComparison(GossipNeighbour with, boolean equal) {
         if (equal) {
             unconfirmed.remove(with);
             differing.remove(with);
@@ -259,9 +266,10 @@ final class NeighbourTable {
     }
 
     /**
-     * Queues a record for a neighbour that is authorized to receive the record's scope. Returns false if the queue is full.
+     * Queues a record for a neighbour that is authorized to receive the record's scope. Returns
+     * false if the queue is full.
      */
-    boolean offer(Neighbour to, ScopeIndex index, SlotRecords entry) {
+    boolean offer(GossipNeighbour to, ScopeIndex index, RecordVersionEntries entry) {
         var urgency = PushQueue.urgency(new RecordType(entry.highest().type()));
         boolean room = to.pushQueue().offer(index.scope(), entry.slotHash(), urgency);
         if (!room) {
@@ -274,10 +282,14 @@ final class NeighbourTable {
     }
 
     /**
-     * Queues a record that the neighbour requested, and charges it to the byte budget for responses to that neighbour. Returns false if the queue is full or the budget is exhausted.
+     * Queues a record that the neighbour requested, and charges it to the byte budget for responses
+     * to that neighbour. Returns false if the queue is full or the budget is exhausted.
      */
     boolean offerRequested(
-            Neighbour to, ScopeIndex index, SlotRecords entry, GossipEffects effects) {
+            GossipNeighbour to,
+            ScopeIndex index,
+            RecordVersionEntries entry,
+            GossipEffects effects) {
         if (!to.hasResponseBudget(effects.now)) {
             return false;
         }
@@ -290,16 +302,18 @@ final class NeighbourTable {
     }
 
     /**
-     * Adjusts the byte budget for responses to a neighbour to the size of the records that the neighbour may replicate. The budget applies only if this node replicates all scopes and the neighbour does not run the authority.
+     * Adjusts the byte budget for responses to a neighbour to the size of the records that the
+     * neighbour may replicate. The budget applies only if this node replicates all scopes and the
+     * neighbour does not run the authority.
      */
-    void resizeResponseBudget(Neighbour neighbour, GossipEffects effects) {
+    void resizeResponseBudget(GossipNeighbour neighbour, GossipEffects effects) {
         if (!replicated.all() || !neighbour.info().rateClass().isRateLimited()) {
             neighbour.setResponseBudget(null);
         } else if (neighbour.tryResizeBudget(effects.tick)) {
             long visibleRecords =
                     neighbour.replicatesAll()
                             ? records.size()
-                            : Arrays.stream(neighbour.announced().range(Buckets.Range.ALL))
+                            : Arrays.stream(neighbour.announced().range(HashBuckets.Range.ALL))
                                     .mapToObj(records::index)
                                     .filter(index -> index != null && mayReceive(neighbour, index))
                                     .mapToLong(ScopeIndex::size)
@@ -322,7 +336,7 @@ final class NeighbourTable {
      * Sends a message, or drops it and returns false if the send budget is exhausted. A later
      * summary then triggers the message again.
      */
-    boolean send(Neighbour to, GossipMessage message, GossipEffects effects) {
+    boolean send(GossipNeighbour to, GossipMessage message, GossipEffects effects) {
         if (!maySend(to, effects)) {
             differing.add(to);
             return false;
@@ -350,7 +364,7 @@ final class NeighbourTable {
         waiting.forEach(neighbour -> push(neighbour, leastUrgent, effects));
     }
 
-    private void push(Neighbour to, int leastUrgent, GossipEffects effects) {
+    private void push(GossipNeighbour to, int leastUrgent, GossipEffects effects) {
         var batch = new ArrayList<Bytes>();
         int room = MessageSplitter.pushCapacity();
         while (maySend(to, effects)) {
@@ -373,18 +387,18 @@ final class NeighbourTable {
         }
     }
 
-    private List<SignedRecord> recordsToPush(Neighbour to, PushQueue.QueuedSlot slot) {
+    private List<SignedRecord> recordsToPush(GossipNeighbour to, PushQueue.QueuedSlot slot) {
         var index = records.index(slot.scope());
         return index == null || !mayReceive(to, index)
                 ? List.of()
                 : records.records(slot.scope(), slot.slotHash());
     }
 
-    private boolean maySend(Neighbour to, GossipEffects effects) {
+    private boolean maySend(GossipNeighbour to, GossipEffects effects) {
         return !total.isEmpty(effects.now) && to.maySend(effects.now);
     }
 
-    private void emit(Neighbour to, GossipMessage message, GossipEffects effects) {
+    private void emit(GossipNeighbour to, GossipMessage message, GossipEffects effects) {
         int bytes = GossipCodec.size(message) + SignedDatagram.OVERHEAD;
         to.chargeSend(SignedDatagram.cost(bytes), rateClass);
         total.take(bytes);

@@ -11,7 +11,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A bounded priority queue of the records to push to one gossip neighbour. It stores each record's version-independent identifier (slot hash), so the version that is current at sending time is sent.
+ * A bounded priority queue of the records to push to one gossip neighbour. It stores each record's
+ * version-independent identifier (slot hash), so the version that is current at sending time is
+ * sent.
  */
 final class PushQueue {
     /** The priority of revocations, which are sent first. */
@@ -33,7 +35,8 @@ final class PushQueue {
     record QueuedSlot(Scope scope, Bytes slotHash) {}
 
     /**
-     * Queues a record unless it is already queued. Returns false if the queue is full, in which case a later comparison with the neighbour delivers the record.
+     * Queues a record unless it is already queued. Returns false if the queue is full, in which
+     * case a later comparison with the neighbour delivers the record.
      */
     boolean offer(Scope scope, Bytes slotHash, int urgency) {
         var queue = waiting.get(urgency);
@@ -56,7 +59,8 @@ final class PushQueue {
     }
 
     /**
-     * Removes and returns the most urgent queued record, or returns null if no record is at least as urgent as {@code leastUrgent}.
+     * Removes and returns the most urgent queued record, or returns null if no record is at least
+     * as urgent as {@code leastUrgent}.
      */
     @Nullable QueuedSlot poll(int leastUrgent) {
         while (!waiting.isEmpty() && waiting.firstKey() <= leastUrgent) {

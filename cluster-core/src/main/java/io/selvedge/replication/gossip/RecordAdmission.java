@@ -42,7 +42,7 @@ final class RecordAdmission {
     @Nullable RejectionReason check(
             SignedRecord record,
             boolean own,
-            @Nullable Neighbour from,
+            @Nullable GossipNeighbour from,
             Predicate<SignedRecord> isGarbage,
             Instant now) {
         var stored = records.entry(record.scope(), record.slotHash());

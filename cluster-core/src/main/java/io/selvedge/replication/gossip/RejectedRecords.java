@@ -3,8 +3,8 @@
 package io.selvedge.replication.gossip;
 
 import io.selvedge.model.Bytes;
+import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Subject;
-import io.selvedge.model.Version;
 import io.selvedge.replication.record.SignedRecord;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -32,16 +32,17 @@ final class RejectedRecords {
 
     private record Key(Subject from, Bytes slotHash) {}
 
-    private record Rejection(Version version, RejectionReason reason) {}
+    private record Rejection(RecordVersion version, RejectionReason reason) {}
 
     void add(Subject from, SignedRecord record, RejectionReason reason) {
         rejected.put(new Key(from, record.slotHash()), new Rejection(record.version(), reason));
     }
 
     /**
-     * Returns whether this version of the record, or a higher version, was already received from the given neighbour and rejected.
+     * Returns whether this version of the record, or a higher version, was already received from
+     * the given neighbour and rejected.
      */
-    boolean contains(Subject from, Bytes slotHash, Version version) {
+    boolean contains(Subject from, Bytes slotHash, RecordVersion version) {
         var known = rejected.get(new Key(from, slotHash));
         return known != null && version.compareTo(known.version()) <= 0;
     }

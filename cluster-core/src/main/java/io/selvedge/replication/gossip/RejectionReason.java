@@ -19,7 +19,9 @@ public enum RejectionReason {
     /** The sender's grant does not authorize it to read the requested scope. */
     NOT_GRANTED,
     /**
-     * The record is obsolete, because its writer was revoked or its subject was removed. This reason is also used when the revocation of an authority is postponed until the new authority's records have arrived.
+     * The record is obsolete, because its writer was revoked or its subject was removed. This
+     * reason is also used when the revocation of an authority is postponed until the new
+     * authority's records have arrived.
      */
     DELETED,
     /** The writer's storage quota or the node's total storage limit is exhausted. */

@@ -5,7 +5,7 @@ package io.selvedge.replication.gossip;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Scope;
 import io.selvedge.replication.index.ScopeHashes;
-import io.selvedge.replication.trust.Subscriptions;
+import io.selvedge.replication.trust.ScopeSubscriptions;
 import java.nio.charset.StandardCharsets;
 import java.util.Collection;
 import java.util.HashMap;
@@ -28,7 +28,7 @@ public final class ReplicatedScopes {
     private static final int CATCHING_UP_TICKS = 30;
 
     private final TreeSet<Scope> written = new TreeSet<>();
-    private Subscriptions subscriptions = Subscriptions.NONE;
+    private ScopeSubscriptions subscriptions = ScopeSubscriptions.NONE;
     private ScopeHashes hashes = ScopeHashes.NONE;
     private final Map<Long, Long> catchingUp = new HashMap<>();
 
@@ -57,7 +57,7 @@ public final class ReplicatedScopes {
      *
      * @param tick the number of ticks so far
      */
-    void subscribe(Subscriptions next, long tick) {
+    void subscribe(ScopeSubscriptions next, long tick) {
         var before = hashes;
         subscriptions = next;
         rehash();
@@ -70,7 +70,9 @@ public final class ReplicatedScopes {
     }
 
     /**
-     * Returns whether this node is still fetching the existing records of a newly subscribed scope. Such records are not forwarded, because the neighbours already have them. Always false on a node that replicates all scopes, because other nodes rely on its forwarding.
+     * Returns whether this node is still fetching the existing records of a newly subscribed scope.
+     * Such records are not forwarded, because the neighbours already have them. Always false on a
+     * node that replicates all scopes, because other nodes rely on its forwarding.
      */
     boolean isCatchingUp(long scopeHash, long tick) {
         var until = catchingUp.get(scopeHash);

@@ -12,7 +12,8 @@ import java.time.Instant;
  */
 final class ResponseBudget {
     /**
-     * The base refill rate of the budget in bytes per second, equal to 12 datagrams per second. In addition, the budget regains the total size of the neighbour's records every ten minutes.
+     * The base refill rate of the budget in bytes per second, equal to 12 datagrams per second. In
+     * addition, the budget regains the total size of the neighbour's records every ten minutes.
      */
     private static final long BASE_REFILL_RATE = FloodLimits.RESPONSE_BYTES.tokens();
 
@@ -26,7 +27,8 @@ final class ResponseBudget {
     private long refilledAt;
 
     /**
-     * Charges one response to the budget: the minimum cost of a datagram plus the bytes of the records in it.
+     * Charges one response to the budget: the minimum cost of a datagram plus the bytes of the
+     * records in it.
      */
     void charge(int recordBytes) {
         spent += SignedDatagram.COST_MIN + recordBytes;

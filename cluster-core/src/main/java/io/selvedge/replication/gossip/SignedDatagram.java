@@ -4,7 +4,7 @@ package io.selvedge.replication.gossip;
 
 import io.selvedge.model.Bytes;
 import io.selvedge.model.RecordKey;
-import io.selvedge.replication.record.Envelope;
+import io.selvedge.replication.record.SignedEnvelope;
 import io.selvedge.replication.record.Signer;
 import io.selvedge.replication.record.Verifier;
 import io.selvedge.wire.GossipCodec;
@@ -13,13 +13,13 @@ import io.selvedge.wire.MalformedRecord;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A gossip message in an {@link Envelope} that the sending node has signed.
+ * A gossip message in an {@link SignedEnvelope} that the sending node has signed.
  *
  * <p>There is no replay protection, because every gossip message is safe to receive twice or late.
  */
 public final class SignedDatagram {
     /** The maximum number of bytes that the envelope adds to an encoded message. */
-    public static final int OVERHEAD = Envelope.OVERHEAD;
+    public static final int OVERHEAD = SignedEnvelope.OVERHEAD;
 
     /**
      * The minimum size in bytes that rate limits charge per datagram, because even a small datagram
@@ -32,19 +32,19 @@ public final class SignedDatagram {
         return Math.max(COST_MIN, bytes);
     }
 
-    private final Envelope envelope;
+    private final SignedEnvelope envelope;
 
-    private SignedDatagram(Envelope envelope) {
+    private SignedDatagram(SignedEnvelope envelope) {
         this.envelope = envelope;
     }
 
     /** Encodes and signs a message, and returns the datagram to send. */
     public static Bytes sign(Signer sender, GossipMessage message) {
-        return Envelope.sign(Envelope.Kind.GOSSIP, sender, GossipCodec.encode(message));
+        return SignedEnvelope.sign(SignedEnvelope.Kind.GOSSIP, sender, GossipCodec.encode(message));
     }
 
     public static SignedDatagram parse(Bytes datagram) throws MalformedRecord {
-        return new SignedDatagram(Envelope.parse(Envelope.Kind.GOSSIP, datagram));
+        return new SignedDatagram(SignedEnvelope.parse(SignedEnvelope.Kind.GOSSIP, datagram));
     }
 
     public RecordKey sender() {

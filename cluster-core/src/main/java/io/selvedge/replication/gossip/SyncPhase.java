@@ -12,9 +12,7 @@ enum SyncPhase {
     SCOPES(4),
     /** Finds the hash buckets that differ within a scope. */
     BUCKETS(3),
-    /**
-     * Finds the individual records that differ.
-     */
+    /** Finds the individual records that differ. */
     SLOTS(1);
 
     private final int eighths;

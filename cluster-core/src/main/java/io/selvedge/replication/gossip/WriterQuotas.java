@@ -4,11 +4,11 @@ package io.selvedge.replication.gossip;
 
 import io.selvedge.model.RecordKey;
 import io.selvedge.ratelimit.FloodLimits;
-import io.selvedge.ratelimit.Quota;
+import io.selvedge.ratelimit.RecordQuota;
 import io.selvedge.ratelimit.TokenBucket;
 import io.selvedge.replication.index.RecordSet;
-import io.selvedge.replication.index.SlotRecords;
-import io.selvedge.replication.index.WriterUsage;
+import io.selvedge.replication.index.RecordVersionEntries;
+import io.selvedge.replication.index.WriterStorageUsage;
 import io.selvedge.replication.record.SignedRecord;
 import java.time.Instant;
 import java.util.HashMap;
@@ -18,15 +18,15 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Enforces the storage and rate quotas of record writers. Each unknown writer gets {@link
- * Quota#UNKNOWN_WRITER}, and all unknown writers share one rate limit and {@link
+ * RecordQuota#UNKNOWN_WRITER}, and all unknown writers share one rate limit and {@link
  * FloodLimits#MAX_UNKNOWN_WRITER_BYTES} bytes. Stored records are never evicted to make room.
  */
 final class WriterQuotas {
     private final RecordSet records;
     private final Map<RateKey, TokenBucket> rates = new HashMap<>();
-    private Function<RecordKey, @Nullable Quota> quotaOf = _ -> null;
+    private Function<RecordKey, @Nullable RecordQuota> quotaOf = _ -> null;
     private final TokenBucket unknownRate =
-            new TokenBucket(Quota.UNKNOWN_WRITER.rate(), Instant.EPOCH);
+            new TokenBucket(RecordQuota.UNKNOWN_WRITER.rate(), Instant.EPOCH);
     private long unknownBytes;
     private long countedRevision = -1;
 
@@ -34,13 +34,13 @@ final class WriterQuotas {
      * The key of a rate limiter. It includes the quota, because a node that becomes a connector has
      * the same key but a new rate.
      */
-    private record RateKey(RecordKey writer, Quota quota) {}
+    private record RateKey(RecordKey writer, RecordQuota quota) {}
 
     WriterQuotas(RecordSet records) {
         this.records = records;
     }
 
-    void update(Function<RecordKey, @Nullable Quota> quotas) {
+    void update(Function<RecordKey, @Nullable RecordQuota> quotas) {
         quotaOf = quotas;
         countedRevision = -1;
         rates.keySet().removeIf(each -> !each.quota().equals(quotas.apply(each.writer())));
@@ -51,10 +51,10 @@ final class WriterQuotas {
      * charge the quota.
      */
     @Nullable RejectionReason check(
-            SignedRecord record, @Nullable SlotRecords stored, Instant now) {
+            SignedRecord record, @Nullable RecordVersionEntries stored, Instant now) {
         var writer = record.header().writer();
         var assigned = quotaOf.apply(writer);
-        var quota = assigned == null ? Quota.UNKNOWN_WRITER : assigned;
+        var quota = assigned == null ? RecordQuota.UNKNOWN_WRITER : assigned;
         var usage = records.usage(writer);
         long growth = record.size();
         if (stored != null && !stored.version().equals(record.version())) {
@@ -74,17 +74,19 @@ final class WriterQuotas {
      * full, so that a full store cannot block a revocation.
      */
     boolean isAuthority(RecordKey writer) {
-        return Quota.AUTHORITY.equals(quotaOf.apply(writer));
+        return RecordQuota.AUTHORITY.equals(quotaOf.apply(writer));
     }
 
     /**
-     * Charges an accepted record to its writer's rate limit. A new version of an existing record costs two tokens instead of one. Such updates use no extra storage, so only the rate limit restricts them.
+     * Charges an accepted record to its writer's rate limit. A new version of an existing record
+     * costs two tokens instead of one. Such updates use no extra storage, so only the rate limit
+     * restricts them.
      */
     void charge(RecordKey writer, boolean replaces, Instant now) {
         rate(writer, quotaOf.apply(writer), now).take(replaces ? 2 : 1);
     }
 
-    private TokenBucket rate(RecordKey writer, @Nullable Quota assigned, Instant now) {
+    private TokenBucket rate(RecordKey writer, @Nullable RecordQuota assigned, Instant now) {
         return assigned == null
                 ? unknownRate
                 : rates.computeIfAbsent(
@@ -100,7 +102,7 @@ final class WriterQuotas {
             unknownBytes =
                     records.usages().stream()
                             .filter(usage -> quotaOf.apply(usage.writer()) == null)
-                            .mapToLong(WriterUsage.Usage::bytes)
+                            .mapToLong(WriterStorageUsage.Usage::bytes)
                             .sum();
             countedRevision = records.revision();
         }

@@ -3,8 +3,8 @@
 package io.selvedge.replication.index;
 
 import io.selvedge.model.Bytes;
+import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
-import io.selvedge.model.Version;
 import io.selvedge.replication.record.SignedRecord;
 import java.util.Collections;
 import java.util.HashMap;
@@ -13,19 +13,22 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
- * Tracks the records that were corrupt on disk, with their last known versions. Until such a record has been fetched again, older versions of it are rejected, so that corruption cannot roll a record back.
+ * Tracks the records that were corrupt on disk, with their last known versions. Until such a record
+ * has been fetched again, older versions of it are rejected, so that corruption cannot roll a
+ * record back.
  */
 final class CorruptRecords {
-    private final Map<Scope, TreeMap<Bytes, Version>> versions = new HashMap<>();
+    private final Map<Scope, TreeMap<Bytes, RecordVersion>> versions = new HashMap<>();
 
     void add(Scope scope, IndexEntry lost) {
         versions.computeIfAbsent(scope, _ -> new TreeMap<>()).put(lost.slotHash(), lost.version());
     }
 
     /**
-     * Returns a read-only view of the last known versions of a scope's corrupt records, by record identifier (slot hash).
+     * Returns a read-only view of the last known versions of a scope's corrupt records, by record
+     * identifier (slot hash).
      */
-    Map<Bytes, Version> of(Scope scope) {
+    Map<Bytes, RecordVersion> of(Scope scope) {
         return Collections.unmodifiableMap(versions.getOrDefault(scope, new TreeMap<>()));
     }
 

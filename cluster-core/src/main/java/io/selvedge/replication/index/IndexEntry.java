@@ -4,7 +4,7 @@ package io.selvedge.replication.index;
 
 import io.selvedge.model.Bytes;
 import io.selvedge.model.RecordKey;
-import io.selvedge.model.Version;
+import io.selvedge.model.RecordVersion;
 import io.selvedge.replication.record.SignedRecord;
 import java.nio.ByteBuffer;
 
@@ -42,8 +42,8 @@ public record IndexEntry(
                 : new IndexEntry(slotHash, hash, key, epoch, sequence, type, size);
     }
 
-    public Version version() {
-        return new Version(epoch, sequence);
+    public RecordVersion version() {
+        return new RecordVersion(epoch, sequence);
     }
 
     int compareVersion(IndexEntry other) {

@@ -10,7 +10,8 @@ import org.jspecify.annotations.Nullable;
 @FunctionalInterface
 public interface RecordBodies {
     /**
-     * Returns the record with the given {@link SignedRecord#hash}, or null if it cannot be read from storage. Callers treat an unreadable record as lost and fetch it again from a neighbour.
+     * Returns the record with the given {@link SignedRecord#hash}, or null if it cannot be read
+     * from storage. Callers treat an unreadable record as lost and fetch it again from a neighbour.
      */
     @Nullable SignedRecord read(Bytes hash);
 }

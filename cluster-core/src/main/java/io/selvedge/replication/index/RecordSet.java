@@ -5,10 +5,10 @@ package io.selvedge.replication.index;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Digests;
 import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordSlot;
 import io.selvedge.model.RecordType;
+import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
-import io.selvedge.model.Slot;
-import io.selvedge.model.Version;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.Sha256;
 import io.selvedge.replication.record.SignedRecord;
@@ -28,17 +28,22 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The records that a node stores, as an in-memory index over bodies on disk. Merging is commutative and idempotent, so the same records always produce the same set.
- * <p>All versions of a record share one {@link Slot}, in which only the highest version is stored. If a writer signs different records with the same version (<em>equivocation</em>), the two with the highest hashes are stored and replicated as evidence. Neither is trusted, and the next higher version replaces both.
- * <p>Bodies stay on the heap until {@link #evictBodies} is called. The caller must verify signatures before merging. Not thread-safe; use {@link #copy} to pass the set to another thread.
+ * The records that a node stores, as an in-memory index over bodies on disk. Merging is commutative
+ * and idempotent, so the same records always produce the same set.
+ *
+ * <p>All versions of a record share one {@link RecordSlot}, in which only the highest version is
+ * stored. If a writer signs different records with the same version (<em>equivocation</em>), the
+ * two with the highest hashes are stored and replicated as evidence. Neither is trusted, and the
+ * next higher version replaces both.
+ *
+ * <p>Bodies stay on the heap until {@link #evictBodies} is called. The caller must verify
+ * signatures before merging. Not thread-safe; use {@link #copy} to pass the set to another thread.
  */
 public final class RecordSet {
     /** The digest of a scope that has no records. */
     public static final Bytes EMPTY_DIGEST = Sha256.truncated(Digests.sha256());
 
-    /**
-     * Orders the records of one scope by type, subject, writer and hash.
-     */
+    /** Orders the records of one scope by type, subject, writer and hash. */
     private static final Comparator<SignedRecord> BY_SLOT =
             Comparator.comparing((SignedRecord record) -> record.header().type())
                     .thenComparing(record -> record.header().subject())
@@ -47,7 +52,7 @@ public final class RecordSet {
 
     private final @Nullable RecordBodies bodies;
     private final ScopeIndexes indexes;
-    private final WriterUsage writers;
+    private final WriterStorageUsage writers;
     private Map<Bytes, SignedRecord> bodiesOnHeap = new HashMap<>();
     private final CorruptRecords losses;
     private final Map<Bytes, Scope> unreadable = new HashMap<>();
@@ -67,25 +72,26 @@ public final class RecordSet {
          */
         EQUIVOCATION,
         /**
-         * The record was not stored, because the set already has a newer version of it, or two conflicting records of the same version with higher hashes.
+         * The record was not stored, because the set already has a newer version of it, or two
+         * conflicting records of the same version with higher hashes.
          */
         SUPERSEDED
     }
 
     /** Creates an empty set that stores all record bodies on the heap. */
     public RecordSet() {
-        this(null, new ScopeIndexes(), new WriterUsage(), new CorruptRecords());
+        this(null, new ScopeIndexes(), new WriterStorageUsage(), new CorruptRecords());
     }
 
     /** Creates an empty set that reads evicted record bodies from the given storage. */
     public RecordSet(RecordBodies bodies) {
-        this(bodies, new ScopeIndexes(), new WriterUsage(), new CorruptRecords());
+        this(bodies, new ScopeIndexes(), new WriterStorageUsage(), new CorruptRecords());
     }
 
     private RecordSet(
             @Nullable RecordBodies bodies,
             ScopeIndexes indexes,
-            WriterUsage writers,
+            WriterStorageUsage writers,
             CorruptRecords losses) {
         this.bodies = bodies;
         this.indexes = indexes;
@@ -112,7 +118,7 @@ public final class RecordSet {
         return previewMerge(entry(record.scope(), record.slotHash()), record);
     }
 
-    private MergeResult previewMerge(@Nullable SlotRecords entry, SignedRecord record) {
+    private MergeResult previewMerge(@Nullable RecordVersionEntries entry, SignedRecord record) {
         if (losses.supersedes(record)) {
             return MergeResult.SUPERSEDED;
         }
@@ -124,7 +130,7 @@ public final class RecordSet {
         var entry = entry(record.scope(), record.slotHash());
         var merged = previewMerge(entry, record);
         switch (merged) {
-            case ACCEPTED -> replace(entry, SlotRecords.of(indexed), record);
+            case ACCEPTED -> replace(entry, RecordVersionEntries.of(indexed), record);
             case EQUIVOCATION -> {
                 var stored = Objects.requireNonNull(entry);
                 replace(stored, stored.with(indexed), record);
@@ -149,15 +155,14 @@ public final class RecordSet {
     }
 
     /**
-     * Returns all records, sorted by scope, type, subject and writer. If a writer signed conflicting records with the same version, both are included.
+     * Returns all records, sorted by scope, type, subject and writer. If a writer signed
+     * conflicting records with the same version, both are included.
      */
     public List<SignedRecord> records() {
         return scopes().stream().flatMap(scope -> records(scope).stream()).toList();
     }
 
-    /**
-     * Returns the records of one scope, sorted by type, subject and writer.
-     */
+    /** Returns the records of one scope, sorted by type, subject and writer. */
     public List<SignedRecord> records(Scope scope) {
         return read(scope, _ -> true).toList();
     }
@@ -171,9 +176,10 @@ public final class RecordSet {
     }
 
     /**
-     * Returns the stored records with the given scope, type, subject and writer: none, one, or two if the writer signed conflicting records with the same version.
+     * Returns the stored records with the given scope, type, subject and writer: none, one, or two
+     * if the writer signed conflicting records with the same version.
      */
-    public List<SignedRecord> records(Slot slot) {
+    public List<SignedRecord> records(RecordSlot slot) {
         return records(slot.scope(), Sha256.of(slot));
     }
 
@@ -191,7 +197,7 @@ public final class RecordSet {
      * Returns the highest stored version from a writer, or null if there is none. Does not read
      * record bodies.
      */
-    public @Nullable Version highestVersion(RecordKey writer) {
+    public @Nullable RecordVersion highestVersion(RecordKey writer) {
         if (writers.of(writer).records() == 0) {
             return null;
         }
@@ -204,16 +210,18 @@ public final class RecordSet {
     }
 
     /** Returns a live view of the storage usage of each writer that has records. */
-    public Collection<WriterUsage.Usage> usages() {
+    public Collection<WriterStorageUsage.Usage> usages() {
         return writers.all();
     }
 
-    public WriterUsage.Usage usage(RecordKey writer) {
+    public WriterStorageUsage.Usage usage(RecordKey writer) {
         return writers.of(writer);
     }
 
     /**
-     * Returns the decoded records, sorted by scope, type, subject and writer. Omits records of unknown types. Also omits conflicting records with the same version, unless they are revocations.
+     * Returns the decoded records, sorted by scope, type, subject and writer. Omits records of
+     * unknown types. Also omits conflicting records with the same version, unless they are
+     * revocations.
      */
     public List<DecodedRecord> decoded() {
         return scopes().stream().flatMap(scope -> decoded(scope).stream()).toList();
@@ -231,20 +239,22 @@ public final class RecordSet {
     }
 
     /**
-     * Returns whether the index entry describes a revocation. Unlike other records, two conflicting revocations with the same version both take effect.
+     * Returns whether the index entry describes a revocation. Unlike other records, two conflicting
+     * revocations with the same version both take effect.
      */
-    private static boolean isRevocation(SlotRecords entry) {
+    private static boolean isRevocation(RecordVersionEntries entry) {
         return entry.highest().type() == RecordType.REVOCATION.number();
     }
 
     /**
-     * Returns the keys of the records for which a writer signed two different contents with the same version.
+     * Returns the keys of the records for which a writer signed two different contents with the
+     * same version.
      */
-    public SortedSet<Slot> equivocations() {
-        var slots = new TreeSet<Slot>();
+    public SortedSet<RecordSlot> equivocations() {
+        var slots = new TreeSet<RecordSlot>();
         for (var index : indexes.all()) {
             index.entries(null, null).stream()
-                    .filter(SlotRecords::isEquivocation)
+                    .filter(RecordVersionEntries::isEquivocation)
                     .flatMap(entry -> body(index.scope(), entry.highest()).stream())
                     .forEach(record -> slots.add(record.slot()));
         }
@@ -278,7 +288,8 @@ public final class RecordSet {
     }
 
     /**
-     * Removes exactly this version of the record, never another version. Returns true if it was stored.
+     * Removes exactly this version of the record, never another version. Returns true if it was
+     * stored.
      */
     public boolean remove(SignedRecord record) {
         var entry = entry(record.scope(), record.slotHash());
@@ -291,7 +302,9 @@ public final class RecordSet {
     }
 
     /**
-     * Removes the records that were found unreadable since the last call, so that gossip fetches them again. Their versions remain available from {@link #losses}.
+     * Removes the records that were found unreadable since the last call, so that gossip fetches
+     * them again. Their versions remain available from {@link #losses}.
+     *
      * @return the scopes of the removed records
      */
     public Set<Scope> dropUnreadable() {
@@ -318,7 +331,7 @@ public final class RecordSet {
      * Returns the versions of the corrupt records in a scope that have not been repaired yet, by
      * slot hash.
      */
-    public Map<Bytes, Version> losses(Scope scope) {
+    public Map<Bytes, RecordVersion> losses(Scope scope) {
         return losses.of(scope);
     }
 
@@ -344,7 +357,7 @@ public final class RecordSet {
     }
 
     /** Returns the indexes of the scopes whose hashes are in the range, ordered by hash. */
-    public List<ScopeIndex> indexes(Buckets.Range range) {
+    public List<ScopeIndex> indexes(HashBuckets.Range range) {
         return indexes.within(range);
     }
 
@@ -358,14 +371,16 @@ public final class RecordSet {
     }
 
     /**
-     * Returns the index entries of a scope whose record identifiers (slot hashes) are greater than {@code after} and at most {@code upTo}. A null bound is unbounded.
+     * Returns the index entries of a scope whose record identifiers (slot hashes) are greater than
+     * {@code after} and at most {@code upTo}. A null bound is unbounded.
      */
-    public List<SlotRecords> entries(Scope scope, @Nullable Bytes after, @Nullable Bytes upTo) {
+    public List<RecordVersionEntries> entries(
+            Scope scope, @Nullable Bytes after, @Nullable Bytes upTo) {
         var index = indexes.get(scope);
         return index == null ? List.of() : index.entries(after, upTo);
     }
 
-    public @Nullable SlotRecords entry(Scope scope, Bytes slotHash) {
+    public @Nullable RecordVersionEntries entry(Scope scope, Bytes slotHash) {
         var index = indexes.get(scope);
         return index == null ? null : index.entry(slotHash);
     }
@@ -403,7 +418,9 @@ public final class RecordSet {
     }
 
     private void replace(
-            @Nullable SlotRecords before, @Nullable SlotRecords after, SignedRecord record) {
+            @Nullable RecordVersionEntries before,
+            @Nullable RecordVersionEntries after,
+            SignedRecord record) {
         List<IndexEntry> oldEntries = before == null ? List.of() : before.entries();
         List<IndexEntry> newEntries = after == null ? List.of() : after.entries();
         var index = indexes.getOrCreate(record.scope());

@@ -87,7 +87,7 @@ public final class ScopeHashes {
         return new ScopeHashes(Bytes.ofLongs(with));
     }
 
-    public long[] range(Buckets.Range range) {
+    public long[] range(HashBuckets.Range range) {
         return range(range.after(), range.upTo());
     }
 
@@ -102,7 +102,7 @@ public final class ScopeHashes {
     }
 
     /** Returns a range that contains every hash that is in only one of the two sets. */
-    public Buckets.Range changedSince(ScopeHashes before) {
+    public HashBuckets.Range changedSince(ScopeHashes before) {
         var now = toArray();
         var then = before.toArray();
         int head = Math.max(0, Arrays.mismatch(now, then));
@@ -113,7 +113,7 @@ public final class ScopeHashes {
         }
         @Nullable Long after = head == 0 ? null : now[head - 1];
         @Nullable Long upTo = tail == 0 ? null : now[now.length - tail] - 1;
-        return new Buckets.Range(after, upTo);
+        return new HashBuckets.Range(after, upTo);
     }
 
     /** Returns an 8-byte digest of the set. Equal digests imply equal sets. */

@@ -38,7 +38,7 @@ public final class ScopeIndex {
         return hash;
     }
 
-    public @Nullable SlotRecords entry(Bytes slotHash) {
+    public @Nullable RecordVersionEntries entry(Bytes slotHash) {
         int first = search(slotHash, false);
         return first < size && indexEntries[first].slotHash().equals(slotHash)
                 ? entryAt(first)
@@ -46,10 +46,11 @@ public final class ScopeIndex {
     }
 
     /**
-     * Returns the index entries whose record identifiers (slot hashes) are greater than {@code after} and at most {@code upTo}. A null bound is unbounded.
+     * Returns the index entries whose record identifiers (slot hashes) are greater than {@code
+     * after} and at most {@code upTo}. A null bound is unbounded.
      */
-    public List<SlotRecords> entries(@Nullable Bytes after, @Nullable Bytes upTo) {
-        var entries = new ArrayList<SlotRecords>();
+    public List<RecordVersionEntries> entries(@Nullable Bytes after, @Nullable Bytes upTo) {
+        var entries = new ArrayList<RecordVersionEntries>();
         int end = upTo == null ? size : search(upTo, true);
         int next = after == null ? 0 : search(after, true);
         while (next < end) {
@@ -102,14 +103,15 @@ public final class ScopeIndex {
     }
 
     /**
-     * Groups the records into buckets by the leading {@code bits} of their identifiers, and returns the digest of each bucket. The digest is 0 for buckets outside the range.
+     * Groups the records into buckets by the leading {@code bits} of their identifiers, and returns
+     * the digest of each bucket. The digest is 0 for buckets outside the range.
      */
-    public long[] buckets(int bits, Buckets.Range range) {
+    public long[] buckets(int bits, HashBuckets.Range range) {
         var after = range.slotAfter();
         var upTo = range.slotUpTo();
         int from = after == null ? 0 : search(after, true);
         int to = upTo == null ? size : Math.max(from, search(upTo, true));
-        return Buckets.digests(
+        return HashBuckets.digests(
                 bits,
                 indexEntries().subList(from, to),
                 entry -> entry.slotHash().longAt(0),
@@ -135,13 +137,14 @@ public final class ScopeIndex {
         return digest().hashCode();
     }
 
-    private SlotRecords entryAt(int first) {
+    private RecordVersionEntries entryAt(int first) {
         boolean pair =
                 first + 1 < size
                         && indexEntries[first + 1]
                                 .slotHash()
                                 .equals(indexEntries[first].slotHash());
-        return new SlotRecords(Arrays.asList(indexEntries).subList(first, first + (pair ? 2 : 1)));
+        return new RecordVersionEntries(
+                Arrays.asList(indexEntries).subList(first, first + (pair ? 2 : 1)));
     }
 
     /**

@@ -27,7 +27,7 @@ final class ScopeIndexes {
     }
 
     /** Returns the indexes whose scope hashes are in the range, ordered by hash. */
-    List<ScopeIndex> within(Buckets.Range range) {
+    List<ScopeIndex> within(HashBuckets.Range range) {
         int from = range.after() == null ? 0 : indexAfter(range.after());
         int to = range.upTo() == null ? byHash.size() : indexAfter(range.upTo());
         return all().subList(from, Math.max(from, to));

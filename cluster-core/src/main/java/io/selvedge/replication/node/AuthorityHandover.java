@@ -12,8 +12,14 @@ import java.util.stream.Stream;
 
 /**
  * Defers the revocation of an authority until the records of the new authority have arrived.
- * <p>When an authority's key is lost, a new authority reissues all grants, and the root key then revokes the old authority. A node that was offline may receive the revocation before the new grants. It would then trust no peer, and so could never receive the new grants.
- * <p>Deferring does not help an attacker, because anyone who can block the new grants can also block the revocation. After a timeout the revocation is accepted anyway, so that a stolen key does not stay valid if there is no new authority.
+ *
+ * <p>When an authority's key is lost, a new authority reissues all grants, and the root key then
+ * revokes the old authority. A node that was offline may receive the revocation before the new
+ * grants. It would then trust no peer, and so could never receive the new grants.
+ *
+ * <p>Deferring does not help an attacker, because anyone who can block the new grants can also
+ * block the revocation. After a timeout the revocation is accepted anyway, so that a stolen key
+ * does not stay valid if there is no new authority.
  */
 final class AuthorityHandover {
     /**

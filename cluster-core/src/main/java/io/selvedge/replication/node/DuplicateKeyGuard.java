@@ -3,12 +3,17 @@
 package io.selvedge.replication.node;
 
 import io.selvedge.model.Backoff;
-import io.selvedge.model.Version;
+import io.selvedge.model.RecordVersion;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Detects another node that uses this node's record signing key.
- * <p>A record with this node's key that this process did not write may come from an earlier run of the same node. The node therefore republishes its records with higher versions. If the conflict recurs after {@value #MAX_ATTEMPTS} attempts with backoff, another running node must have the key. This node then stops publishing and reports the problem. Time is measured in ticks, so clock jumps have no effect.
+ *
+ * <p>A record with this node's key that this process did not write may come from an earlier run of
+ * the same node. The node therefore republishes its records with higher versions. If the conflict
+ * recurs after {@value #MAX_ATTEMPTS} attempts with backoff, another running node must have the
+ * key. This node then stops publishing and reports the problem. Time is measured in ticks, so clock
+ * jumps have no effect.
  */
 final class DuplicateKeyGuard {
     static final int MAX_ATTEMPTS = 3;
@@ -16,7 +21,7 @@ final class DuplicateKeyGuard {
     /** The number of ticks without a conflict after which the attempt counter is reset. */
     static final int RESET_TICKS = 1_200;
 
-    private @Nullable Version seen;
+    private @Nullable RecordVersion seen;
     private int attempts;
     private long tick;
     private long due;
@@ -27,11 +32,11 @@ final class DuplicateKeyGuard {
 
     record Wait() implements Action {}
 
-    record Republish(Version seen) implements Action {}
+    record Republish(RecordVersion seen) implements Action {}
 
-    record StopPublishing(Version seen) implements Action {}
+    record StopPublishing(RecordVersion seen) implements Action {}
 
-    void seen(Version version) {
+    void seen(RecordVersion version) {
         if (seen == null) {
             due = tick + Backoff.delayAfter(2, attempts, Long.MAX_VALUE);
         }

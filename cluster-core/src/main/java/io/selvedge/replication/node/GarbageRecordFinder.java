@@ -11,7 +11,8 @@ import java.util.Collection;
 import java.util.List;
 
 /**
- * Finds the stored records that should be garbage-collected. To limit disk reads, it examines only the scopes that changed and the records of revoked writers where possible.
+ * Finds the stored records that should be garbage-collected. To limit disk reads, it examines only
+ * the scopes that changed and the records of revoked writers where possible.
  */
 final class GarbageRecordFinder {
     private GarbageRecordFinder() {}

@@ -29,11 +29,11 @@ import java.util.stream.Stream;
 final class LocalRecordSource {
     private static final int IKE_PORT = 500;
 
-    private final OwnRecords own;
+    private final LocalRecordPublisher own;
     private final Subject self;
     private final Map<RecordType, Payload> payloads = new TreeMap<>();
 
-    LocalRecordSource(OwnRecords own, Subject self) {
+    LocalRecordSource(LocalRecordPublisher own, Subject self) {
         this.own = own;
         this.self = self;
     }

@@ -5,14 +5,14 @@ package io.selvedge.replication.node;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
-import io.selvedge.model.Version;
 import io.selvedge.ratelimit.BoundedCache;
-import io.selvedge.ratelimit.Quota;
+import io.selvedge.ratelimit.RecordQuota;
 import io.selvedge.replication.gossip.Gossip;
+import io.selvedge.replication.gossip.GossipRateLimitTier;
 import io.selvedge.replication.gossip.GossipSettings;
-import io.selvedge.replication.gossip.RateClass;
 import io.selvedge.replication.gossip.RejectionReason;
 import io.selvedge.replication.gossip.SignedDatagram;
 import io.selvedge.replication.index.RecordSet;
@@ -63,8 +63,8 @@ public final class RecordReplica {
     private final Identity self;
     private final Verifier verifier;
     private final Gossip gossip;
-    private final DatagramGate gate;
-    private final OwnRecords own;
+    private final DatagramAuthenticator gate;
+    private final LocalRecordPublisher own;
     private final LocalRecordSource localRecords;
     private final DuplicateKeyGuard duplicateKeyGuard = new DuplicateKeyGuard();
     private final AuthorityHandover handover;
@@ -72,7 +72,7 @@ public final class RecordReplica {
     private final RejectionCounts rejections = new RejectionCounts();
     private final TreeSet<Subject> reachable = new TreeSet<>();
     private final TreeSet<Scope> changed = new TreeSet<>();
-    private final List<FabricEffect> effects = new ArrayList<>();
+    private final List<ReplicaEffect> effects = new ArrayList<>();
     private final BoundedCache<GossipMessage, Bytes> signed = new BoundedCache<>(SIGNED_CACHE_SIZE);
 
     /**
@@ -82,7 +82,7 @@ public final class RecordReplica {
     private final Map<GossipMessage, Bytes> signedThisInput = new HashMap<>();
 
     private Gossip.NeighboursChanged neighbours =
-            new Gossip.NeighboursChanged("", RateClass.EDGE, new TreeMap<>());
+            new Gossip.NeighboursChanged("", GossipRateLimitTier.EDGE, new TreeMap<>());
     private View view;
     private List<IpAddress> underlay = List.of();
     private boolean ownRecordsDirty = true;
@@ -100,25 +100,27 @@ public final class RecordReplica {
 
     /**
      * Restores a replica from the records on disk.
-     * @param reserved the highest record version that an earlier run of the node reserved with {@link FabricEffect.Reserve}, or (1, 0) on the first run
+     *
+     * @param reserved the highest record version that an earlier run of the node reserved with
+     *     {@link ReplicaEffect.Reserve}, or (1, 0) on the first run
      */
     public RecordReplica(
             Identity self,
             RecordSet stored,
-            Version reserved,
+            RecordVersion reserved,
             Verifier verifier,
             GossipSettings settings) {
         this.self = self;
         this.verifier = verifier;
-        this.gate = new DatagramGate(self.subject(), verifier, settings);
+        this.gate = new DatagramAuthenticator(self.subject(), verifier, settings);
         this.gossip =
                 new Gossip(Set.of(self.signer().key()), stored, this::hasValidSignature, settings);
         var above = highest(stored, reserved);
         this.own =
-                new OwnRecords(
+                new LocalRecordPublisher(
                         self.signer(),
-                        new OwnVersions(
-                                above, upTo -> effects.add(new FabricEffect.Reserve(upTo))));
+                        new RecordVersionAllocator(
+                                above, upTo -> effects.add(new ReplicaEffect.Reserve(upTo))));
         this.localRecords = new LocalRecordSource(own, self.subject());
         this.handover = new AuthorityHandover(self.subject(), self.root());
         this.view =
@@ -170,7 +172,7 @@ public final class RecordReplica {
      * Merges the records received during enrollment and computes the initial view. Must be called
      * before any input is processed.
      */
-    public List<FabricEffect> start(
+    public List<ReplicaEffect> start(
             Collection<SignedRecord> enrollment, Instant now, RandomGenerator random) {
         gossip(new Gossip.Subscribed(view.subscriptions(self.subject())), now, random);
         gossip(
@@ -183,31 +185,31 @@ public final class RecordReplica {
     }
 
     /** Processes one input and returns the effects that the caller must execute in order. */
-    public List<FabricEffect> on(FabricInput input, Instant now, RandomGenerator random) {
+    public List<ReplicaEffect> on(ReplicaInput input, Instant now, RandomGenerator random) {
         switch (input) {
-            case FabricInput.Tick _ -> tick(now, random);
-            case FabricInput.Datagram(var from, var bytes) -> receive(from, bytes, now, random);
-            case FabricInput.DirectPathLeft(var peer) -> send(peer, new GossipMessage.Detour());
-            case FabricInput.QueueOverflowed(var datagrams) ->
+            case ReplicaInput.Tick _ -> tick(now, random);
+            case ReplicaInput.Datagram(var from, var bytes) -> receive(from, bytes, now, random);
+            case ReplicaInput.DirectPathLeft(var peer) -> send(peer, new GossipMessage.Detour());
+            case ReplicaInput.QueueOverflowed(var datagrams) ->
                     rejections.add(RejectionReason.QUEUE_FULL, datagrams);
-            case FabricInput.AnnouncementReceived(var announcement) ->
+            case ReplicaInput.AnnouncementReceived(var announcement) ->
                     receiveAnnouncement(announcement, now, random);
-            case FabricInput.ReachablePeersChanged(var peers) -> {
+            case ReplicaInput.ReachablePeersChanged(var peers) -> {
                 reachable.clear();
                 reachable.addAll(peers);
                 updateNeighbours(now, random);
             }
-            case FabricInput.EndpointsObserved(var peers) ->
+            case ReplicaInput.EndpointsObserved(var peers) ->
                     write(localRecords.observations(view, records(), peers), now, random);
-            case FabricInput.UnderlayChanged(var addresses) -> {
+            case ReplicaInput.UnderlayChanged(var addresses) -> {
                 if (!addresses.equals(underlay)) {
                     underlay = addresses;
                     ownRecordsDirty = true;
                 }
                 writeOwn(now, random);
             }
-            case FabricInput.Published(var records) -> publish(records, now, random);
-            case FabricInput.LocalRecordChanged(var payload) -> {
+            case ReplicaInput.Published(var records) -> publish(records, now, random);
+            case ReplicaInput.LocalRecordChanged(var payload) -> {
                 localRecords.put(payload);
                 ownRecordsDirty = true;
                 writeOwn(now, random);
@@ -219,13 +221,15 @@ public final class RecordReplica {
         // Services are not read in start(), because that would delay tunnel setup.
         var served = services.read(records(), view.trust());
         if (served != null) {
-            effects.add(new FabricEffect.ServicesUpdated(served));
+            effects.add(new ReplicaEffect.ServicesUpdated(served));
         }
         return drainEffects();
     }
 
     /**
-     * Merges records from a trusted source, such as the node's enrollment. Unlike in gossip, the revocation of an authority takes effect immediately, because such a source must also provide the new authority's records.
+     * Merges records from a trusted source, such as the node's enrollment. Unlike in gossip, the
+     * revocation of an authority takes effect immediately, because such a source must also provide
+     * the new authority's records.
      */
     private void publish(Collection<SignedRecord> records, Instant now, RandomGenerator random) {
         fromTrustedSource = true;
@@ -245,7 +249,7 @@ public final class RecordReplica {
             case DuplicateKeyGuard.Republish(var seen) ->
                     gossip(new Gossip.Published(own.supersede(records(), seen)), now, random);
             case DuplicateKeyGuard.StopPublishing(var seen) ->
-                    effects.add(new FabricEffect.DuplicateIdentity(seen));
+                    effects.add(new ReplicaEffect.DuplicateIdentity(seen));
         }
         writeOwn(now, random);
         if (ticks % ANNOUNCE_TICKS == 1) {
@@ -255,15 +259,15 @@ public final class RecordReplica {
 
     private void receive(IpAddress from, Bytes bytes, Instant now, RandomGenerator random) {
         switch (gate.admit(view, from, bytes, now)) {
-            case DatagramGate.Rejected(var cause, var detail) ->
+            case DatagramAuthenticator.Rejected(var cause, var detail) ->
                     reject(from.toString(), cause, detail);
-            case DatagramGate.Admitted(var node, GossipMessage.Detour _) ->
-                    effects.add(new FabricEffect.PeerLeftDirectPath(node));
-            case DatagramGate.Admitted(var node, var message) -> {
+            case DatagramAuthenticator.Admitted(var node, GossipMessage.Detour _) ->
+                    effects.add(new ReplicaEffect.PeerLeftDirectPath(node));
+            case DatagramAuthenticator.Admitted(var node, var message) -> {
                 gossip(new Gossip.Received(node, message), now, random);
                 if (effects.stream()
                         .anyMatch(each ->
-                                each instanceof FabricEffect.Rejected(_, var cause, _)
+                                each instanceof ReplicaEffect.Rejected(_, var cause, _)
                                         && cause == RejectionReason.RATE)) {
                     gate.penalize(view, node, message, this::isNew);
                 }
@@ -320,8 +324,9 @@ public final class RecordReplica {
     private Gossip.NeighbourInfo neighbourInfo(Subject node) {
         var grant = view.grant(node);
         return grant == null
-                ? new Gossip.NeighbourInfo("", RateClass.EDGE)
-                : new Gossip.NeighbourInfo(grant.payload().site(), RateClass.of(grant.payload()));
+                ? new Gossip.NeighbourInfo("", GossipRateLimitTier.EDGE)
+                : new Gossip.NeighbourInfo(
+                        grant.payload().site(), GossipRateLimitTier.of(grant.payload()));
     }
 
     /** Publishes the node's own records if they may have changed. */
@@ -356,11 +361,11 @@ public final class RecordReplica {
         for (var effect : gossip.on(input, now, random)) {
             switch (effect) {
                 case Gossip.Stored(var records) -> {
-                    effects.add(new FabricEffect.Store(records));
+                    effects.add(new ReplicaEffect.Store(records));
                     records.forEach(this::markChanged);
                 }
                 case Gossip.Dropped(var records) -> {
-                    effects.add(new FabricEffect.Delete(records));
+                    effects.add(new ReplicaEffect.Delete(records));
                     records.forEach(this::markChanged);
                 }
                 case Gossip.CorruptionDetected _ ->
@@ -388,13 +393,13 @@ public final class RecordReplica {
 
     private void reject(String from, RejectionReason cause, String detail) {
         rejections.add(cause, 1);
-        effects.add(new FabricEffect.Rejected(from, cause, detail));
+        effects.add(new ReplicaEffect.Rejected(from, cause, detail));
     }
 
     private void send(Subject to, GossipMessage message) {
         var grant = view.grant(to);
         if (grant != null) {
-            effects.add(new FabricEffect.Send(grant.payload().fabricAddress(), signed(message)));
+            effects.add(new ReplicaEffect.Send(grant.payload().fabricAddress(), signed(message)));
         }
     }
 
@@ -416,7 +421,7 @@ public final class RecordReplica {
         var announcement =
                 LanAnnouncement.of(records().records(new Scope.OfNode(self.subject())), view);
         if (announcement != null) {
-            effects.add(new FabricEffect.Announce(announcement));
+            effects.add(new ReplicaEffect.Announce(announcement));
         }
     }
 
@@ -441,11 +446,12 @@ public final class RecordReplica {
         gossip(new Gossip.QuotasChanged(this::quota), now, random);
         gossip(new Gossip.AclsChanged(view::scopeAcl), now, random);
         updateNeighbours(now, random);
-        effects.add(new FabricEffect.ViewUpdated(view));
+        effects.add(new ReplicaEffect.ViewUpdated(view));
     }
 
     /**
-     * Returns the decoded records of a scope. If a record has become corrupt on disk, the copy in the current view is used until the record has been fetched again.
+     * Returns the decoded records of a scope. If a record has become corrupt on disk, the copy in
+     * the current view is used until the record has been fetched again.
      */
     private List<DecodedRecord> decodedRecords(Scope scope) {
         var decodedRecords = new ArrayList<>(records().decoded(scope));
@@ -462,9 +468,9 @@ public final class RecordReplica {
         return decodedRecords;
     }
 
-    private @Nullable Quota quota(RecordKey writer) {
+    private @Nullable RecordQuota quota(RecordKey writer) {
         if (writer.equals(self.root()) || view.isAuthority(writer)) {
-            return Quota.AUTHORITY;
+            return RecordQuota.AUTHORITY;
         }
         var node = view.writerOf(writer);
         var grant = node == null ? null : view.grant(node);
@@ -472,13 +478,13 @@ public final class RecordReplica {
             return null;
         }
         int nodes = view.grants().size();
-        return switch (RateClass.of(grant.payload())) {
-            case EDGE, AGENT -> Quota.NODE;
+        return switch (GossipRateLimitTier.of(grant.payload())) {
+            case EDGE, AGENT -> RecordQuota.NODE;
             case CONNECTOR ->
                     neighbourInfo(self.subject()).isConnectorOrAuthority()
-                            ? Quota.betweenCloudNodes(nodes)
-                            : Quota.forCloudNode(nodes);
-            case AUTHORITY -> Quota.forCloudNode(nodes);
+                            ? RecordQuota.betweenCloudNodes(nodes)
+                            : RecordQuota.forCloudNode(nodes);
+            case AUTHORITY -> RecordQuota.forCloudNode(nodes);
         };
     }
 
@@ -492,7 +498,7 @@ public final class RecordReplica {
         return verifier.verify(record);
     }
 
-    private List<FabricEffect> drainEffects() {
+    private List<ReplicaEffect> drainEffects() {
         var drainEffects = List.copyOf(effects);
         effects.clear();
         signedThisInput.clear();
@@ -503,7 +509,7 @@ public final class RecordReplica {
      * Returns the higher of the reserved version and the highest stored version, in case the
      * reservation on disk is out of date.
      */
-    private Version highest(RecordSet stored, Version reserved) {
+    private RecordVersion highest(RecordSet stored, RecordVersion reserved) {
         var known = stored.highestVersion(self.signer().key());
         return known == null || known.compareTo(reserved) < 0 ? reserved : known;
     }

@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.replication.record;
 
-import io.selvedge.model.Header;
 import io.selvedge.model.Payload;
+import io.selvedge.model.RecordHeader;
 
 /** The header and decoded payload of a verified record. */
-public record DecodedRecord(Header header, Payload payload) {}
+public record DecodedRecord(RecordHeader header, Payload payload) {}

@@ -36,7 +36,9 @@ public final class ProofOfPossession {
     private ProofOfPossession() {}
 
     /**
-     * Creates a proof that one node owns both the record key of {@code node} and the IKE key {@code ike}. The proof is valid only in grants from the given authority.
+     * Creates a proof that one node owns both the record key of {@code node} and the IKE key {@code
+     * ike}. The proof is valid only in grants from the given authority.
+     *
      * @throws IllegalArgumentException if {@code ikePrivate} is not an EC key
      */
     public static Bytes prove(Signer node, IkeKey ike, PrivateKey ikePrivate, RecordKey authority) {

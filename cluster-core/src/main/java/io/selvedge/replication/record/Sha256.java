@@ -4,8 +4,8 @@ package io.selvedge.replication.record;
 
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Digests;
+import io.selvedge.model.RecordSlot;
 import io.selvedge.model.RecordType;
-import io.selvedge.model.Slot;
 import io.selvedge.model.Subject;
 import io.selvedge.wire.GossipMessage;
 import java.nio.ByteBuffer;
@@ -22,9 +22,10 @@ public final class Sha256 {
     }
 
     /**
-     * Returns the truncated hash of a record's scope, subject, type and writer. Strings are prefixed with their length, so that different field values never produce the same hash input.
+     * Returns the truncated hash of a record's scope, subject, type and writer. Strings are
+     * prefixed with their length, so that different field values never produce the same hash input.
      */
-    public static Bytes of(Slot slot) {
+    public static Bytes of(RecordSlot slot) {
         var digest = Digests.sha256();
         update(digest, slot.scope().toString());
         update(digest, slot.subject().toString());

@@ -3,10 +3,10 @@
 package io.selvedge.replication.record;
 
 import io.selvedge.model.Bytes;
-import io.selvedge.model.Header;
+import io.selvedge.model.RecordHeader;
+import io.selvedge.model.RecordSlot;
+import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
-import io.selvedge.model.Slot;
-import io.selvedge.model.Version;
 import io.selvedge.wire.GossipMessage;
 import io.selvedge.wire.MalformedRecord;
 import io.selvedge.wire.RecordCodec;
@@ -17,13 +17,13 @@ import java.util.Optional;
  * are equal if their bodies are equal, regardless of their signatures.
  */
 public final class SignedRecord {
-    private final Header header;
+    private final RecordHeader header;
     private final Bytes body;
     private final Bytes signature;
     private final Bytes hash;
     private final Bytes slotHash;
 
-    public SignedRecord(Header header, Bytes body, Bytes signature) {
+    public SignedRecord(RecordHeader header, Bytes body, Bytes signature) {
         this.header = header;
         this.body = body;
         this.signature = signature;
@@ -37,11 +37,11 @@ public final class SignedRecord {
         return new SignedRecord(parts.header(), parts.body(), parts.signature());
     }
 
-    public Header header() {
+    public RecordHeader header() {
         return header;
     }
 
-    public Slot slot() {
+    public RecordSlot slot() {
         return header.slot();
     }
 
@@ -49,7 +49,7 @@ public final class SignedRecord {
         return header.scope();
     }
 
-    public Version version() {
+    public RecordVersion version() {
         return header.version();
     }
 
@@ -63,14 +63,17 @@ public final class SignedRecord {
     }
 
     /**
-     * Returns the SHA-256 hash of the body. It distinguishes and orders conflicting records that a writer signed with the same version.
+     * Returns the SHA-256 hash of the body. It distinguishes and orders conflicting records that a
+     * writer signed with the same version.
      */
     public Bytes hash() {
         return hash;
     }
 
     /**
-     * Returns the identifier that all versions of this record share in gossip messages: the first {@value GossipMessage#HASH_SIZE} bytes of the SHA-256 hash of its scope, subject, type and writer.
+     * Returns the identifier that all versions of this record share in gossip messages: the first
+     * {@value GossipMessage#HASH_SIZE} bytes of the SHA-256 hash of its scope, subject, type and
+     * writer.
      */
     public Bytes slotHash() {
         return slotHash;

@@ -3,7 +3,7 @@
 package io.selvedge.replication.record;
 
 import io.selvedge.model.Payload;
-import io.selvedge.model.Slot;
+import io.selvedge.model.RecordSlot;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
@@ -15,10 +15,11 @@ public final class SignedRecords {
     private SignedRecords() {}
 
     /**
-     * Returns the highest version of each record, sorted by scope, type, subject and writer. If two records have the same version, the first is used.
+     * Returns the highest version of each record, sorted by scope, type, subject and writer. If two
+     * records have the same version, the first is used.
      */
     public static List<SignedRecord> newest(Collection<SignedRecord> records) {
-        var newest = new TreeMap<Slot, SignedRecord>();
+        var newest = new TreeMap<RecordSlot, SignedRecord>();
         var higher = BinaryOperator.maxBy(Comparator.comparing(SignedRecord::version));
         records.forEach(record -> newest.merge(record.slot(), record, higher));
         return List.copyOf(newest.values());

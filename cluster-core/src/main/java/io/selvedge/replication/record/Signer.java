@@ -3,18 +3,19 @@
 package io.selvedge.replication.record;
 
 import io.selvedge.model.Bytes;
-import io.selvedge.model.Header;
 import io.selvedge.model.Payload;
+import io.selvedge.model.RecordHeader;
 import io.selvedge.model.RecordKey;
 import io.selvedge.model.RecordType;
+import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
-import io.selvedge.model.Version;
 import io.selvedge.wire.MalformedRecord;
 import io.selvedge.wire.RecordCodec;
 
 /**
- * Signs records with a writer's key. Callers must never sign two different payloads with the same version, even after a crash, because other nodes would then trust neither record.
+ * Signs records with a writer's key. Callers must never sign two different payloads with the same
+ * version, even after a crash, because other nodes would then trust neither record.
  */
 public interface Signer {
     RecordKey key();
@@ -28,15 +29,16 @@ public interface Signer {
      * @throws IllegalArgumentException if the record is too large or a value is outside the range
      *     that the wire format supports
      */
-    default SignedRecord sign(Subject subject, Scope scope, Version version, Payload payload) {
-        return sign(new Header(payload.type(), subject, key(), scope, version), payload);
+    default SignedRecord sign(
+            Subject subject, Scope scope, RecordVersion version, Payload payload) {
+        return sign(new RecordHeader(payload.type(), subject, key(), scope, version), payload);
     }
 
     /**
      * Signs a payload with the given header, which must specify this signer's key and the payload's
      * type.
      */
-    default SignedRecord sign(Header header, Payload payload) {
+    default SignedRecord sign(RecordHeader header, Payload payload) {
         if (!header.writer().equals(key()) || !header.type().equals(payload.type())) {
             throw new IllegalArgumentException(
                     "the header does not match the signer's key or the payload type");
@@ -53,12 +55,12 @@ public interface Signer {
 
     /** Signs an already encoded payload of any type. */
     default SignedRecord sign(
-            RecordType type, Subject subject, Scope scope, Version version, Bytes payload) {
-        return sign(new Header(type, subject, key(), scope, version), payload);
+            RecordType type, Subject subject, Scope scope, RecordVersion version, Bytes payload) {
+        return sign(new RecordHeader(type, subject, key(), scope, version), payload);
     }
 
     /** Signs an already encoded payload with the given header. */
-    default SignedRecord sign(Header header, Bytes payload) {
+    default SignedRecord sign(RecordHeader header, Bytes payload) {
         var body = RecordCodec.body(header, payload);
         try {
             return SignedRecord.parse(RecordCodec.record(body, sign(body)));

@@ -3,17 +3,17 @@
 package io.selvedge.replication.service;
 
 import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordSlot;
 import io.selvedge.model.RecordType;
+import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
-import io.selvedge.model.ServiceParts;
+import io.selvedge.model.ServiceRecordSplitter;
 import io.selvedge.model.ServiceSpec;
-import io.selvedge.model.Slot;
 import io.selvedge.model.Subject;
-import io.selvedge.model.Version;
 import io.selvedge.replication.index.RecordSet;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.trust.Trust;
+import io.selvedge.replication.trust.TrustedAuthorities;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -27,10 +27,10 @@ import org.jspecify.annotations.Nullable;
  * authorities changes. Not thread-safe.
  */
 public final class ServiceReader {
-    private static final Version NONE = new Version(0, 0);
+    private static final RecordVersion NONE = new RecordVersion(0, 0);
 
     private final Set<Subject> changed = new HashSet<>();
-    private Services services = Services.NONE;
+    private TrustedServices services = TrustedServices.NONE;
     private @Nullable List<RecordKey> writers;
 
     /** Marks a service record as changed after it was stored or removed. */
@@ -41,13 +41,13 @@ public final class ServiceReader {
     }
 
     /** Returns the current trusted services, or null if nothing has changed since the last call. */
-    public @Nullable Services read(RecordSet stored, Trust trust) {
+    public @Nullable TrustedServices read(RecordSet stored, TrustedAuthorities trust) {
         var authorities = trust.unconstrained();
         boolean rebuild = !authorities.equals(writers);
         if (!rebuild && changed.isEmpty()) {
             return null;
         }
-        var change = (rebuild ? Services.NONE : services).toBuilder();
+        var change = (rebuild ? TrustedServices.NONE : services).toBuilder();
         if (rebuild) {
             Scope.OfService.SHARDS.forEach(
                     shard -> apply(stored.records(shard), authorities, change));
@@ -64,14 +64,14 @@ public final class ServiceReader {
             Subject subject,
             RecordSet stored,
             List<RecordKey> authorities,
-            Services.Builder change) {
-        var part = ServiceParts.of(subject);
+            TrustedServices.Builder change) {
+        var part = ServiceRecordSplitter.of(subject);
         if (part != null) {
             var candidates = new ArrayList<SignedRecord>();
             for (var writer : authorities) {
                 candidates.addAll(
                         stored.records(
-                                new Slot(
+                                new RecordSlot(
                                         Scope.OfService.of(part),
                                         RecordType.SERVICE_SPEC,
                                         subject,
@@ -82,10 +82,13 @@ public final class ServiceReader {
     }
 
     /**
-     * Applies service records so that the record of the highest-priority authority wins. If an authority signed two conflicting records with the same version, both are skipped.
+     * Applies service records so that the record of the highest-priority authority wins. If an
+     * authority signed two conflicting records with the same version, both are skipped.
      */
     private static void apply(
-            List<SignedRecord> records, List<RecordKey> authorities, Services.Builder change) {
+            List<SignedRecord> records,
+            List<RecordKey> authorities,
+            TrustedServices.Builder change) {
         for (var writer : authorities.reversed()) {
             var bySlot =
                     records.stream()
@@ -93,13 +96,13 @@ public final class ServiceReader {
                             .collect(Collectors.groupingBy(SignedRecord::slotHash));
             for (var slot : bySlot.values()) {
                 var record = slot.getFirst();
-                var part = ServiceParts.of(record.header().subject());
+                var part = ServiceRecordSplitter.of(record.header().subject());
                 if (slot.size() == 1
                         && part != null
                         && record.scope().equals(Scope.OfService.of(part))
                         && record.decode().map(DecodedRecord::payload).orElse(null)
                                 instanceof ServiceSpec spec
-                        && spec.id().equals(ServiceParts.serviceOf(part))) {
+                        && spec.id().equals(ServiceRecordSplitter.serviceOf(part))) {
                     change.put(part, spec, record.version());
                 }
             }

@@ -23,11 +23,14 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The trusted node grants, among which no two share a fabric address or key or have overlapping pod CIDRs. Published grants (claims) are accepted in priority order, skipping any that conflict with an accepted grant. The result therefore does not depend on the order of arrival. Not modified after it is shared.
+ * The trusted node grants, among which no two share a fabric address or key or have overlapping pod
+ * CIDRs. Published grants (claims) are accepted in priority order, skipping any that conflict with
+ * an accepted grant. The result therefore does not depend on the order of arrival. Not modified
+ * after it is shared.
  */
 final class GrantIndex {
-    private final Map<Subject, AuthorityClaim<NodeGrant>> claims;
-    private final Map<Subject, AuthorityClaim<NodeGrant>> rejected;
+    private final Map<Subject, AuthorityRecord<NodeGrant>> claims;
+    private final Map<Subject, AuthorityRecord<NodeGrant>> rejected;
     private final TreeMap<Subject, Trusted<NodeGrant>> trusted;
     private final Map<IpAddress, Subject> addresses;
     private final Map<RecordKey, Subject> recordKeys;
@@ -60,9 +63,10 @@ final class GrantIndex {
     }
 
     /**
-     * Builds the index from published grants, at most one per node. If two grants conflict, only the one with the higher priority is trusted.
+     * Builds the index from published grants, at most one per node. If two grants conflict, only
+     * the one with the higher priority is trusted.
      */
-    static GrantIndex of(Collection<AuthorityClaim<NodeGrant>> claims) {
+    static GrantIndex of(Collection<AuthorityRecord<NodeGrant>> claims) {
         var grants = new GrantIndex();
         claims.stream()
                 .sorted()
@@ -78,9 +82,10 @@ final class GrantIndex {
     }
 
     /**
-     * Returns a new index after the published grants of some nodes changed. Usually there are no conflicts, and only those entries are replaced. Otherwise the whole index is rebuilt.
+     * Returns a new index after the published grants of some nodes changed. Usually there are no
+     * conflicts, and only those entries are replaced. Otherwise the whole index is rebuilt.
      */
-    GrantIndex with(Map<Subject, Optional<AuthorityClaim<NodeGrant>>> changes) {
+    GrantIndex with(Map<Subject, Optional<AuthorityRecord<NodeGrant>>> changes) {
         var next = new GrantIndex(this);
         for (var change : changes.entrySet()) {
             var claim = change.getValue().orElse(null);
@@ -100,7 +105,7 @@ final class GrantIndex {
         return SortedMapDiff.differing(before.trusted, trusted);
     }
 
-    @Nullable AuthorityClaim<NodeGrant> claim(Subject node) {
+    @Nullable AuthorityRecord<NodeGrant> claim(Subject node) {
         return claims.get(node);
     }
 
@@ -148,9 +153,10 @@ final class GrantIndex {
     }
 
     /**
-     * Replaces the published grant of a node. Returns false if the old or new grant conflicts with another node's grant, in which case the whole index must be rebuilt.
+     * Replaces the published grant of a node. Returns false if the old or new grant conflicts with
+     * another node's grant, in which case the whole index must be rebuilt.
      */
-    private boolean tryReplace(Subject subject, @Nullable AuthorityClaim<NodeGrant> now) {
+    private boolean tryReplace(Subject subject, @Nullable AuthorityRecord<NodeGrant> now) {
         var before = claims.get(subject);
         if (Objects.equals(before, now)) {
             return true;
@@ -169,9 +175,10 @@ final class GrantIndex {
     }
 
     /**
-     * Removes a published grant. Returns false if it had displaced a conflicting grant, which may now be acceptable, so that the whole index must be rebuilt.
+     * Removes a published grant. Returns false if it had displaced a conflicting grant, which may
+     * now be acceptable, so that the whole index must be rebuilt.
      */
-    private boolean tryRemove(AuthorityClaim<NodeGrant> claim) {
+    private boolean tryRemove(AuthorityRecord<NodeGrant> claim) {
         var subject = claim.subject();
         claims.remove(subject);
         if (rejected.remove(subject) != null) {
@@ -186,7 +193,7 @@ final class GrantIndex {
         return !conflictsWithRejected(claim);
     }
 
-    private void accept(AuthorityClaim<NodeGrant> claim) {
+    private void accept(AuthorityRecord<NodeGrant> claim) {
         var subject = claim.subject();
         var grant = claim.payload();
         trusted.put(subject, claim.toTrusted());
@@ -196,7 +203,7 @@ final class GrantIndex {
         outermostCidrs(grant).forEach(cidr -> podCidrs.put(cidr, subject));
     }
 
-    private boolean conflictsWithAccepted(AuthorityClaim<NodeGrant> claim) {
+    private boolean conflictsWithAccepted(AuthorityRecord<NodeGrant> claim) {
         var grant = claim.payload();
         return addresses.containsKey(grant.fabricAddress())
                 || recordKeys.containsKey(grant.recordKey())
@@ -210,7 +217,7 @@ final class GrantIndex {
         return (before != null && before.overlaps(cidr)) || (after != null && after.overlaps(cidr));
     }
 
-    private boolean conflictsWithRejected(AuthorityClaim<NodeGrant> claim) {
+    private boolean conflictsWithRejected(AuthorityRecord<NodeGrant> claim) {
         return rejected.values().stream()
                 .anyMatch(other -> conflict(claim.payload(), other.payload()));
     }

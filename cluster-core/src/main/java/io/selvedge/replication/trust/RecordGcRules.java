@@ -10,21 +10,30 @@ import io.selvedge.replication.record.SignedRecord;
 import java.util.Collection;
 
 /**
- * Decides which records in a scope are garbage and must be deleted. A record is garbage if an authority revoked its writer, if its writer's roster (list of live records) omits it, or if it belongs to a node whose last grant was deleted. The decision depends only on this scope and the {@code fabric} scope, so all replicas reach the same result.
- * <p>Trust bundles, rosters and revocations are never garbage, because the decision depends on them. The grant of a key that a site authority revoked is also retained, because that grant determines whether the revocation is valid. Conflicting records with the same version are deleted when their writer is revoked; otherwise only the nodes that received both records in time would have them.
+ * Decides which records in a scope are garbage and must be deleted. A record is garbage if an
+ * authority revoked its writer, if its writer's roster (list of live records) omits it, or if it
+ * belongs to a node whose last grant was deleted. The decision depends only on this scope and the
+ * {@code fabric} scope, so all replicas reach the same result.
+ *
+ * <p>Trust bundles, rosters and revocations are never garbage, because the decision depends on
+ * them. The grant of a key that a site authority revoked is also retained, because that grant
+ * determines whether the revocation is valid. Conflicting records with the same version are deleted
+ * when their writer is revoked; otherwise only the nodes that received both records in time would
+ * have them.
  */
 public final class RecordGcRules {
-    private final Trust trust;
+    private final TrustedAuthorities trust;
     private final Rosters rosters;
     private final boolean nodeRemoved;
 
-    private RecordGcRules(Trust trust, Rosters rosters, boolean nodeRemoved) {
+    private RecordGcRules(TrustedAuthorities trust, Rosters rosters, boolean nodeRemoved) {
         this.trust = trust;
         this.rosters = rosters;
         this.nodeRemoved = nodeRemoved;
     }
 
-    static RecordGcRules forScope(Scope scope, Collection<DecodedRecord> records, Trust trust) {
+    static RecordGcRules forScope(
+            Scope scope, Collection<DecodedRecord> records, TrustedAuthorities trust) {
         var rosters = Rosters.of(records);
         boolean nodeRemoved =
                 scope instanceof Scope.OfNode(var node)
@@ -34,7 +43,8 @@ public final class RecordGcRules {
         return new RecordGcRules(trust, rosters, nodeRemoved);
     }
 
-    private static boolean isLiveGrant(DecodedRecord record, Rosters rosters, Trust trust) {
+    private static boolean isLiveGrant(
+            DecodedRecord record, Rosters rosters, TrustedAuthorities trust) {
         return record.payload() instanceof NodeGrant
                 && record.header().scope().equals(new Scope.OfNode(record.header().subject()))
                 && trust.isActiveAuthority(record.header().writer())

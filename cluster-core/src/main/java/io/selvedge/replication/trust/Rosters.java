@@ -3,8 +3,8 @@
 package io.selvedge.replication.trust;
 
 import io.selvedge.model.Bytes;
-import io.selvedge.model.Header;
 import io.selvedge.model.Payload.Roster;
+import io.selvedge.model.RecordHeader;
 import io.selvedge.model.RecordKey;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.Subject;
@@ -22,7 +22,9 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /**
- * The rosters in effect for one scope, by writer. A roster is an authority's signed list of its own live records, published in one or more slices. The latest roster whose slices have all arrived is in effect, so the previous roster applies until the last slice of a new one arrives.
+ * The rosters in effect for one scope, by writer. A roster is an authority's signed list of its own
+ * live records, published in one or more slices. The latest roster whose slices have all arrived is
+ * in effect, so the previous roster applies until the last slice of a new one arrives.
  */
 public final class Rosters {
     private final Map<RecordKey, CompleteRoster> complete = new HashMap<>();
@@ -45,16 +47,19 @@ public final class Rosters {
     }
 
     /**
-     * Returns the hash that identifies a record in a roster (an authority's list of its live records).
+     * Returns the hash that identifies a record in a roster (an authority's list of its live
+     * records).
      */
     public static Bytes hash(RecordType type, Subject subject) {
         return Sha256.of(type, subject);
     }
 
     /**
-     * Returns whether the record is deleted because its writer's roster (list of live records) omits it. Always false for records without a publication number, and for trust bundles, rosters and revocations.
+     * Returns whether the record is deleted because its writer's roster (list of live records)
+     * omits it. Always false for records without a publication number, and for trust bundles,
+     * rosters and revocations.
      */
-    boolean isDeleted(Header header) {
+    boolean isDeleted(RecordHeader header) {
         var live = complete.get(header.writer());
         return live != null
                 && header.publication() > 0
@@ -64,25 +69,27 @@ public final class Rosters {
     }
 
     /**
-     * The result of looking up a record in the rosters of a scope, which are the authorities' lists of live records.
+     * The result of looking up a record in the rosters of a scope, which are the authorities' lists
+     * of live records.
      */
     enum Listed {
         /**
-         * No authority's list of live records has arrived in full, so the record's status is unknown.
+         * No authority's list of live records has arrived in full, so the record's status is
+         * unknown.
          */
         UNKNOWN,
-        /**
-         * At least one authority lists the record as live.
-         */
+        /** At least one authority lists the record as live. */
         YES,
         /**
-         * At least one authority's list of live records has arrived in full, but no list contains the record.
+         * At least one authority's list of live records has arrived in full, but no list contains
+         * the record.
          */
         NO
     }
 
     /**
-     * Returns whether any of the matching writers lists the record as live in its roster, regardless of when the record was published.
+     * Returns whether any of the matching writers lists the record as live in its roster,
+     * regardless of when the record was published.
      */
     Listed lookUp(RecordType type, Subject subject, Predicate<RecordKey> writers) {
         var name = hash(type, subject);

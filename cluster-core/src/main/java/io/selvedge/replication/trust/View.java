@@ -14,9 +14,9 @@ import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Payload.Observation;
 import io.selvedge.model.PeerLatencies;
 import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
-import io.selvedge.model.Version;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.SignedRecord;
 import java.util.ArrayList;
@@ -48,7 +48,7 @@ public final class View {
 
     private final RecordKey root;
     private final Map<Scope, List<DecodedRecord>> stored;
-    private final Trust trust;
+    private final TrustedAuthorities trust;
     private final @Nullable Trusted<FabricSettings> settings;
     private final GrantIndex grants;
     private final SortedMap<String, Trusted<Community>> communities;
@@ -57,7 +57,7 @@ public final class View {
     private View(
             RecordKey root,
             Map<Scope, List<DecodedRecord>> stored,
-            Trust trust,
+            TrustedAuthorities trust,
             @Nullable Trusted<FabricSettings> settings,
             GrantIndex grants,
             SortedMap<String, Trusted<Community>> communities,
@@ -75,7 +75,8 @@ public final class View {
      * A trusted payload and a reference to its record, formatted as {@code type subject@version}.
      */
     public record Trusted<P extends Payload>(P payload, String record) {
-        static <P extends Payload> Trusted<P> of(P payload, Subject subject, Version version) {
+        static <P extends Payload> Trusted<P> of(
+                P payload, Subject subject, RecordVersion version) {
             return new Trusted<>(payload, payload.type() + " " + subject + "@" + version);
         }
     }
@@ -90,17 +91,17 @@ public final class View {
     }
 
     private static View of(Map<Scope, List<DecodedRecord>> stored, RecordKey root) {
-        var trust = Trust.of(root, stored);
+        var trust = TrustedAuthorities.of(root, stored);
         var settings =
-                AuthorityClaim.first(
+                AuthorityRecord.first(
                         FabricSettings.class, stored.getOrDefault(FABRIC, List.of()), trust);
-        var claims = new ArrayList<AuthorityClaim<NodeGrant>>();
+        var claims = new ArrayList<AuthorityRecord<NodeGrant>>();
         var nodes = new ArrayList<Subject>();
         var communities = new TreeMap<String, Trusted<Community>>();
         stored.forEach((scope, decoded) -> {
             if (scope instanceof Scope.OfNode(var node)) {
                 nodes.add(node);
-                var claim = AuthorityClaim.first(NodeGrant.class, decoded, trust);
+                var claim = AuthorityRecord.first(NodeGrant.class, decoded, trust);
                 if (claim != null) {
                     claims.add(claim);
                 }
@@ -151,14 +152,14 @@ public final class View {
 
     /** Recomputes the given node and Community scopes. Trust and settings must be unchanged. */
     private View recompute(Map<Scope, List<DecodedRecord>> now, Set<Scope> changed) {
-        var claims = new TreeMap<Subject, Optional<AuthorityClaim<NodeGrant>>>();
+        var claims = new TreeMap<Subject, Optional<AuthorityRecord<NodeGrant>>>();
         var nodes = new TreeSet<Subject>();
         var communitiesNow = new TreeMap<>(communities);
         for (var scope : changed) {
             var decoded = now.getOrDefault(scope, List.of());
             if (scope instanceof Scope.OfNode(var node)) {
                 nodes.add(node);
-                var claim = AuthorityClaim.first(NodeGrant.class, decoded, trust);
+                var claim = AuthorityRecord.first(NodeGrant.class, decoded, trust);
                 if (!Objects.equals(claim, grants.claim(node))) {
                     claims.put(node, Optional.ofNullable(claim));
                 }
@@ -178,7 +179,8 @@ public final class View {
     }
 
     /**
-     * Returns the nodes whose endpoint records must be checked again after a change of grants: the nodes whose grants changed, or all nodes if a connector's grant changed.
+     * Returns the nodes whose endpoint records must be checked again after a change of grants: the
+     * nodes whose grants changed, or all nodes if a connector's grant changed.
      */
     private static Set<Subject> affectedNodes(
             GrantIndex before, GrantIndex after, Set<Scope> scopes) {
@@ -200,8 +202,8 @@ public final class View {
             Map<String, Trusted<Community>> communities,
             String name,
             List<DecodedRecord> decoded,
-            Trust trust) {
-        var claim = AuthorityClaim.first(Community.class, decoded, trust);
+            TrustedAuthorities trust) {
+        var claim = AuthorityRecord.first(Community.class, decoded, trust);
         if (claim == null) {
             communities.remove(name);
         } else {
@@ -218,7 +220,7 @@ public final class View {
         return stored.getOrDefault(scope, List.of());
     }
 
-    public Trust trust() {
+    public TrustedAuthorities trust() {
         return trust;
     }
 
@@ -234,7 +236,9 @@ public final class View {
     }
 
     /**
-     * Returns the authority's epoch, a counter that increases whenever its journal is restored or rebuilt. The value is the highest epoch among the fabric settings records, or 0 if there are none.
+     * Returns the authority's epoch, a counter that increases whenever its journal is restored or
+     * rebuilt. The value is the highest epoch among the fabric settings records, or 0 if there are
+     * none.
      */
     public long epoch() {
         return stored.getOrDefault(FABRIC, List.of()).stream()
@@ -361,7 +365,8 @@ public final class View {
     }
 
     /**
-     * Returns a node's backbone peers: nodes in other sites to which it has a tunnel only for exchanging records. Two nodes are backbone peers only if each node's grant lists the other.
+     * Returns a node's backbone peers: nodes in other sites to which it has a tunnel only for
+     * exchanging records. Two nodes are backbone peers only if each node's grant lists the other.
      */
     public SortedSet<Subject> backbone(Subject node) {
         var own = grants.trusted(node);
@@ -378,8 +383,8 @@ public final class View {
     }
 
     /** Returns the scopes that {@code self} must replicate. Cloud nodes replicate all scopes. */
-    public Subscriptions subscriptions(Subject self) {
-        return Subscriptions.of(self, this);
+    public ScopeSubscriptions subscriptions(Subject self) {
+        return ScopeSubscriptions.of(self, this);
     }
 
     /** Returns the scopes that a node is authorized to read. */

@@ -7,10 +7,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.model.Backoff;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
+import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Report;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
-import io.selvedge.model.Version;
 import io.selvedge.node.core.NodeEffect.Pass;
 import io.selvedge.paths.IkeSa;
 import io.selvedge.paths.ObservedPaths;
@@ -309,7 +309,7 @@ class NodeCoreTest {
                 .sign(
                         new Subject("beijing", "community:" + community),
                         new Scope.OfCommunity(community),
-                        new Version(1, sequence),
+                        new RecordVersion(1, sequence),
                         new Payload.Community(community, new TreeSet<>()));
     }
 }

@@ -333,7 +333,7 @@ class ConnectorFailoverTest {
         LongFunction<ObservedPaths> observe =
                 packets -> observe(active, fromEdge(active, 1, packets, true));
 
-        var logic = new PathLogic(new ProbeLog());
+        var logic = new PathSelector(new ProbeLog());
 
         logic.step(active, observe.apply(1), 0);
         assertThat(logic.step(failedOver, observe.apply(2), 3_000).actions())
@@ -359,7 +359,7 @@ class ConnectorFailoverTest {
     @Test
     void deletesIdleOldSaAfterEdgeReconnects() {
         var plan = Fabrics.plan(0, Fabrics.view(fabric(1)));
-        var logic = new PathLogic(new ProbeLog());
+        var logic = new PathSelector(new ProbeLog());
         var clock = new AtomicLong();
         var reconnected = fromEdge(plan, 2, 1, false);
         Function<ObservedPaths, List<Long>> deleted =

@@ -37,7 +37,7 @@ final class FakeEdge {
     /** The time in milliseconds after which an unanswered probe is reported as missed. */
     private static final long TIMEOUT = 500;
 
-    private final PathLogic logic = new PathLogic(new ProbeLog());
+    private final PathSelector logic = new PathSelector(new ProbeLog());
     private final Plan plan;
     private final Map<String, IkeSa> established = new TreeMap<>();
     private final List<PathAction> done = new ArrayList<>();

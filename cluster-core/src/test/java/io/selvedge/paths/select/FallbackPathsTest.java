@@ -41,7 +41,7 @@ class FallbackPathsTest {
     private static final Uplink LTE = new Uplink("wwan0", IpAddress.parse("100.64.0.2"), null);
 
     private final ProbeLog probes = new ProbeLog();
-    private final PathLogic logic = new PathLogic(probes);
+    private final PathSelector logic = new PathSelector(probes);
     private Plan plan = plan(1);
     private Duration age = EdgeRelayFallback.MIN_TUNNEL_AGE;
     private long now;

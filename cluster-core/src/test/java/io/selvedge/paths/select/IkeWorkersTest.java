@@ -42,7 +42,7 @@ class IkeWorkersTest {
     private final Plan connector = plan(0, true);
     private final Plan edge = plan(1, true);
     private final IkeWorker worker = IkeWorker.of(Objects.requireNonNull(edge.ownAddress()));
-    private final PathLogic logic = new PathLogic(new ProbeLog());
+    private final PathSelector logic = new PathSelector(new ProbeLog());
     private Plan currentPlan = edge;
     private long now;
 

@@ -49,7 +49,7 @@ class NatAndTcpFallbackTest {
     private static final NatMapping SYMMETRIC =
             new NatMapping(IpAddress.parse("198.51.100.9"), 4500, true);
 
-    private final PathLogic logic = new PathLogic(new ProbeLog());
+    private final PathSelector logic = new PathSelector(new ProbeLog());
 
     private static Plan plan(int node, NatMapping... mappings) {
         var shapes =

@@ -41,7 +41,7 @@ class StaleSaDetectorTest {
                             Fabrics.of(
                                     List.of(new NodeShape(1, "a", Attachment.NATED)), Map.of())));
 
-    private final PathLogic logic = new PathLogic(new ProbeLog());
+    private final PathSelector logic = new PathSelector(new ProbeLog());
     private long now;
     private long out;
 

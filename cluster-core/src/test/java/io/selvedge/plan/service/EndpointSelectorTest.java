@@ -71,9 +71,9 @@ class EndpointSelectorTest {
         }
 
         assertThat(fixture.planner(till.withFrontend(till.clusterIps(), ports)).frontends())
-                .map(Frontend::entry)
-                .filteredOn(entry -> entry.kind() != Frontend.Kind.CLUSTER_IP)
-                .map(Frontend.Entry::port)
+                .map(ServiceFrontend::entry)
+                .filteredOn(entry -> entry.kind() != ServiceFrontend.Kind.CLUSTER_IP)
+                .map(ServiceFrontend.Entry::port)
                 .containsOnly(443);
     }
 
@@ -211,12 +211,12 @@ class EndpointSelectorTest {
                                 .hostPorts())
                 .containsExactly(
                         Map.entry(
-                                new Frontend.Entry(
-                                        Frontend.Kind.HOST_PORT,
+                                new ServiceFrontend.Entry(
+                                        ServiceFrontend.Kind.HOST_PORT,
                                         IpAddress.parse("10.244.1.1"),
-                                        Frontend.Protocol.UDP,
+                                        ServiceFrontend.Protocol.UDP,
                                         5353),
-                                new Frontend.Backend(IpAddress.parse("192.168.0.1"), 5353)));
+                                new ServiceFrontend.Backend(IpAddress.parse("192.168.0.1"), 5353)));
     }
 
     @Test

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Subject;
-import io.selvedge.paths.Health;
+import io.selvedge.paths.PathHealth;
 import io.selvedge.paths.liveness.RttEstimator;
 import io.selvedge.plan.service.PeerLink.State;
 import io.selvedge.replication.gossip.TestRecords;
@@ -27,14 +27,14 @@ class FlapDampingTest {
 
     @Test
     void marksLinkDownImmediatelyAndStableAfterProbation() {
-        assertThat(stateAfter(Health.UNKNOWN, 0)).as("at startup").isEqualTo(State.STABLE);
-        assertThat(stateAfter(Health.HEALTHY, 1)).isEqualTo(State.STABLE);
-        assertThat(stateAfter(Health.DOWN, 1)).isEqualTo(State.INTERRUPTED);
-        assertThat(stateAfter(Health.UNKNOWN, damping.due(now) - now))
+        assertThat(stateAfter(PathHealth.UNKNOWN, 0)).as("at startup").isEqualTo(State.STABLE);
+        assertThat(stateAfter(PathHealth.HEALTHY, 1)).isEqualTo(State.STABLE);
+        assertThat(stateAfter(PathHealth.DOWN, 1)).isEqualTo(State.INTERRUPTED);
+        assertThat(stateAfter(PathHealth.UNKNOWN, damping.due(now) - now))
                 .as("unknown health is not a recovery")
                 .isEqualTo(State.DOWN);
-        assertThat(stateAfter(Health.HEALTHY, 1)).isEqualTo(State.FLAPPING);
-        assertThat(stateAfter(Health.HEALTHY, damping.due(now) - now)).isEqualTo(State.STABLE);
+        assertThat(stateAfter(PathHealth.HEALTHY, 1)).isEqualTo(State.FLAPPING);
+        assertThat(stateAfter(PathHealth.HEALTHY, damping.due(now) - now)).isEqualTo(State.STABLE);
         assertThat(damping.due(now)).isEqualTo(Long.MAX_VALUE);
     }
 
@@ -42,15 +42,16 @@ class FlapDampingTest {
     void extendsProbationForFlappingLinkUntilItIsStable() {
         var stable = new ArrayList<Boolean>();
         for (int flap = 0; flap < 8; flap++) {
-            stateAfter(Health.HEALTHY, 1_000);
-            stable.add(stateAfter(Health.HEALTHY, 5_000) == State.STABLE);
-            stateAfter(Health.DOWN, 1);
+            stateAfter(PathHealth.HEALTHY, 1_000);
+            stable.add(stateAfter(PathHealth.HEALTHY, 5_000) == State.STABLE);
+            stateAfter(PathHealth.DOWN, 1);
         }
         assertThat(stable).containsExactly(true, true, true, false, false, false, false, false);
-        stateAfter(Health.HEALTHY, 1);
-        stateAfter(Health.DOWN, FlapDamping.PROBATION_MAX_MILLIS + FlapDamping.RESET_MILLIS + 1);
-        stateAfter(Health.HEALTHY, 1);
-        assertThat(stateAfter(Health.HEALTHY, FlapDamping.PROBATION_MILLIS))
+        stateAfter(PathHealth.HEALTHY, 1);
+        stateAfter(
+                PathHealth.DOWN, FlapDamping.PROBATION_MAX_MILLIS + FlapDamping.RESET_MILLIS + 1);
+        stateAfter(PathHealth.HEALTHY, 1);
+        assertThat(stateAfter(PathHealth.HEALTHY, FlapDamping.PROBATION_MILLIS))
                 .isEqualTo(State.STABLE);
     }
 
@@ -66,7 +67,7 @@ class FlapDampingTest {
         assertThat(distance(1, 1, 1, 1, 1)).isZero();
     }
 
-    private State stateAfter(Health health, long elapsedMillis) {
+    private State stateAfter(PathHealth health, long elapsedMillis) {
         now += elapsedMillis;
         damping.probed(Map.of(PEER, new FlapDamping.ProbeResult(health, 0)), now);
         return Objects.requireNonNull(damping.at(now).get(PEER)).state();

@@ -7,8 +7,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.LocalPods;
 import io.selvedge.model.PeerLatencies;
+import io.selvedge.model.RecordVersion;
 import io.selvedge.model.ServiceSpec;
-import io.selvedge.model.Version;
 import io.selvedge.replication.gossip.TestRecords;
 import java.util.HashSet;
 import java.util.List;
@@ -44,8 +44,8 @@ class FrontendTableProperties {
         }
     }
 
-    private static Set<Frontend> all(FrontendTable incremental) {
-        var all = new HashSet<Frontend>();
+    private static Set<ServiceFrontend> all(FrontendTable incremental) {
+        var all = new HashSet<ServiceFrontend>();
         incremental.forEach(all::add);
         return all;
     }
@@ -79,7 +79,7 @@ class FrontendTableProperties {
                                     IpAddress.parse(
                                             "10.244.%d.%d".formatted(node, 7 + random.nextInt(2))),
                                     List.of(LocalPods.Claim.values()).get(random.nextInt(4)),
-                                    new Version(1, 1),
+                                    new RecordVersion(1, 1),
                                     0));
             default ->
                     fixture.putService(

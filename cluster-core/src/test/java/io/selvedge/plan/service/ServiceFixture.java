@@ -9,15 +9,15 @@ import static io.selvedge.replication.gossip.TestRecords.node;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.LocalPods;
 import io.selvedge.model.Payload;
+import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.ServiceSpec.Pod;
 import io.selvedge.model.Subject;
-import io.selvedge.model.Version;
 import io.selvedge.plan.HostConfig;
 import io.selvedge.plan.Planner;
 import io.selvedge.replication.gossip.TestRecords;
-import io.selvedge.replication.service.Services;
+import io.selvedge.replication.service.TrustedServices;
 import io.selvedge.replication.trust.View;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -53,7 +53,7 @@ public final class ServiceFixture {
                     List.of());
 
     final Map<Subject, PeerLink> links = new HashMap<>();
-    Services services = Services.NONE;
+    TrustedServices services = TrustedServices.NONE;
     View view;
     private long sequence;
 
@@ -118,7 +118,7 @@ public final class ServiceFixture {
 
     public static LocalPods.Entry entry(String pod, String address, LocalPods.Claim claim) {
         return new LocalPods.Entry(
-                TILL, pod, IpAddress.parse(address), claim, new Version(1, 1), 0);
+                TILL, pod, IpAddress.parse(address), claim, new RecordVersion(1, 1), 0);
     }
 
     public void link(int number, PeerLink.State state, int distance) {
@@ -170,11 +170,13 @@ public final class ServiceFixture {
 
     public void putService(ServiceSpec service) {
         services =
-                services.toBuilder().put(service.id(), service, new Version(1, ++sequence)).build();
+                services.toBuilder()
+                        .put(service.id(), service, new RecordVersion(1, ++sequence))
+                        .build();
     }
 
-    public ServiceFacts facts() {
-        return new ServiceFacts(services, view, Planner.plan(node(1), view, DEFAULTS), links);
+    public ServiceDnsSnapshot facts() {
+        return new ServiceDnsSnapshot(services, view, Planner.plan(node(1), view, DEFAULTS), links);
     }
 
     EndpointLocality locality() {

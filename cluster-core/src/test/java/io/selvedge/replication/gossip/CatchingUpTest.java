@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.Scope;
 import io.selvedge.replication.gossip.Gossip.NeighbourInfo;
-import io.selvedge.replication.trust.Subscriptions;
+import io.selvedge.replication.trust.ScopeSubscriptions;
 import io.selvedge.wire.GossipMessage.Digests;
 import java.util.List;
 import java.util.Map;
@@ -24,9 +24,9 @@ import org.junit.jupiter.params.provider.CsvSource;
  */
 class CatchingUpTest {
     private static final NeighbourInfo AUTHORITY_INFO =
-            new NeighbourInfo("s0", RateClass.AUTHORITY);
+            new NeighbourInfo("s0", GossipRateLimitTier.AUTHORITY);
     private final TestGossip authority =
-            new TestGossip(Subscriptions.ALL, GossipSettings.DEFAULT, 1);
+            new TestGossip(ScopeSubscriptions.ALL, GossipSettings.DEFAULT, 1);
     private int latest = 2;
 
     /**
@@ -45,12 +45,16 @@ class CatchingUpTest {
         "AUTHORITY, 13000, 100, true, 60"
     })
     void convergesAfterPartition(
-            RateClass rateClass, int stored, int changed, boolean keepsChanging, int maxSeconds) {
+            GossipRateLimitTier rateClass,
+            int stored,
+            int changed,
+            boolean keepsChanging,
+            int maxSeconds) {
         var other =
                 new TestGossip(
-                        rateClass == RateClass.EDGE
-                                ? Subscriptions.of(Scope.OfService.SHARDS)
-                                : Subscriptions.ALL,
+                        rateClass == GossipRateLimitTier.EDGE
+                                ? ScopeSubscriptions.of(Scope.OfService.SHARDS)
+                                : ScopeSubscriptions.ALL,
                         GossipSettings.DEFAULT,
                         2);
         other.on(records(rateClass, stored, 1));
@@ -69,12 +73,13 @@ class CatchingUpTest {
     @Test
     void convergesAfterEdgeExhaustsResponseBudget() {
         var edge =
-                new TestGossip(Subscriptions.of(Scope.OfService.SHARDS), GossipSettings.DEFAULT, 2);
-        authority.on(records(RateClass.EDGE, 3_000, 1));
-        authority.on(records(RateClass.EDGE, 100, 2));
-        edge.on(records(RateClass.EDGE, 3_000, 1));
-        edge.on(records(RateClass.EDGE, 20, 3));
-        authority.addNeighbour(1, new NeighbourInfo("s1", RateClass.EDGE));
+                new TestGossip(
+                        ScopeSubscriptions.of(Scope.OfService.SHARDS), GossipSettings.DEFAULT, 2);
+        authority.on(records(GossipRateLimitTier.EDGE, 3_000, 1));
+        authority.on(records(GossipRateLimitTier.EDGE, 100, 2));
+        edge.on(records(GossipRateLimitTier.EDGE, 3_000, 1));
+        edge.on(records(GossipRateLimitTier.EDGE, 20, 3));
+        authority.addNeighbour(1, new NeighbourInfo("s1", GossipRateLimitTier.EDGE));
         authority.receive(
                 TestGossip.peer(1),
                 TestGossip.interests(Scope.OfService.SHARDS.toArray(Scope[]::new)));
@@ -89,11 +94,14 @@ class CatchingUpTest {
         assertThat(answered).as("datagrams in the last tick").isLessThan(10);
         edge.addNeighbour(1, AUTHORITY_INFO);
 
-        assertConverges(RateClass.EDGE, edge, false, 60);
+        assertConverges(GossipRateLimitTier.EDGE, edge, false, 60);
     }
 
     private void assertConverges(
-            RateClass rateClass, TestGossip other, boolean keepsChanging, int maxSeconds) {
+            GossipRateLimitTier rateClass,
+            TestGossip other,
+            boolean keepsChanging,
+            int maxSeconds) {
         for (int tick = 0; tick < 2 * maxSeconds && differing(other) > 0; tick++) {
             if (keepsChanging) {
                 publishOnBoth(rateClass, other);
@@ -116,7 +124,7 @@ class CatchingUpTest {
     /**
      * Publishes a new record on both nodes, which invalidates the digests that they have computed.
      */
-    private void publishOnBoth(RateClass rateClass, TestGossip other) {
+    private void publishOnBoth(GossipRateLimitTier rateClass, TestGossip other) {
         var update = records(rateClass, 1, ++latest);
         authority.on(update);
         other.on(update);
@@ -138,12 +146,12 @@ class CatchingUpTest {
                 .toList();
     }
 
-    private static Gossip.Published records(RateClass rateClass, int count, int version) {
+    private static Gossip.Published records(GossipRateLimitTier rateClass, int count, int version) {
         return new Gossip.Published(
                 IntStream.range(0, count)
                         .mapToObj(number ->
                                 TestGossip.record(
-                                        rateClass == RateClass.EDGE
+                                        rateClass == GossipRateLimitTier.EDGE
                                                 ? Scope.OfService.of("shop/s" + number)
                                                 : new Scope.OfNode(TestGossip.peer(number)),
                                         1,

@@ -5,12 +5,12 @@ package io.selvedge.replication.gossip;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.Bytes;
-import io.selvedge.model.Header;
+import io.selvedge.model.RecordHeader;
 import io.selvedge.model.RecordType;
+import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
-import io.selvedge.model.Version;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.trust.Subscriptions;
+import io.selvedge.replication.trust.ScopeSubscriptions;
 import io.selvedge.wire.GossipCodec;
 import io.selvedge.wire.RecordCodec;
 import java.time.Duration;
@@ -68,9 +68,10 @@ class CommunitySimulation {
         for (int i = 0; i < MEMBERS; i++) {
             scopes.add(new Scope.OfNode(TestGossip.peer(i)));
         }
-        var cloudNodes = List.of(network.add(Subscriptions.ALL), network.add(Subscriptions.ALL));
+        var cloudNodes =
+                List.of(network.add(ScopeSubscriptions.ALL), network.add(ScopeSubscriptions.ALL));
         for (int i = 0; i < MEMBERS; i++) {
-            var edge = network.add(Subscriptions.of(scopes));
+            var edge = network.add(ScopeSubscriptions.of(scopes));
             edge.site = "s" + i % 10;
             edges.add(edge);
         }
@@ -85,12 +86,12 @@ class CommunitySimulation {
 
     private SignedRecord record(GossipNetwork.Node node, int version) {
         var header =
-                new Header(
+                new RecordHeader(
                         RecordType.ENDPOINT,
                         node.id,
                         node.signer.key(),
                         new Scope.OfNode(TestGossip.peer(edges.indexOf(node))),
-                        new Version(0, version));
+                        new RecordVersion(0, version));
         var body = RecordCodec.body(header, Bytes.of(new byte[60]));
         return new SignedRecord(header, body, UNSIGNED);
     }

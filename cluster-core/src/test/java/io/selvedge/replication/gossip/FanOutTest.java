@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.gossip.Gossip.NeighbourInfo;
-import io.selvedge.replication.trust.Subscriptions;
+import io.selvedge.replication.trust.ScopeSubscriptions;
 import io.selvedge.wire.GossipMessage;
 import java.util.Collection;
 import java.util.HashMap;
@@ -20,7 +20,8 @@ import net.jqwik.api.Property;
 /** Tests which neighbours receive an immediate push of a new record. */
 class FanOutTest {
     private static final int SITES = FanOut.MAX_BROADCAST / 5;
-    private static final Subscriptions FABRIC_ONLY = Subscriptions.of(List.of(TestGossip.FABRIC));
+    private static final ScopeSubscriptions FABRIC_ONLY =
+            ScopeSubscriptions.of(List.of(TestGossip.FABRIC));
 
     private final Map<Subject, NeighbourInfo> neighbours = new HashMap<>();
 
@@ -46,7 +47,7 @@ class FanOutTest {
         assertThat(TestGossip.receiversOf(record, edge.on(publish)))
                 .hasSize(subscribers)
                 .doesNotHaveDuplicates();
-        var cloudNode = withNeighbours(Subscriptions.ALL, seed, 40);
+        var cloudNode = withNeighbours(ScopeSubscriptions.ALL, seed, 40);
         assertThat(TestGossip.receiversOf(record, cloudNode.push(TestGossip.peer(1), record)))
                 .hasSize(subscribers - 1)
                 .doesNotContain(TestGossip.peer(1));
@@ -68,13 +69,13 @@ class FanOutTest {
                 .hasSize(8);
         var fromCloudNode =
                 TestGossip.receiversOf(
-                        revocation, withNeighbours(Subscriptions.ALL, seed).on(publish));
+                        revocation, withNeighbours(ScopeSubscriptions.ALL, seed).on(publish));
         assertThat(sites(fromCloudNode)).hasSize(SITES + 1).containsEntry("s3", 4L);
     }
 
     @Property(tries = 50)
     void cloudNodePushesToTwoPerSiteAndAllCloudNodes(@ForAll long seed) {
-        var cloudNode = withNeighbours(Subscriptions.ALL, seed);
+        var cloudNode = withNeighbours(ScopeSubscriptions.ALL, seed);
         var record = TestGossip.record(0, 1);
 
         var receivers =
@@ -118,11 +119,11 @@ class FanOutTest {
     }
 
     /** Returns a node that has five neighbours at each site and three cloud nodes as neighbours. */
-    private TestGossip withNeighbours(Subscriptions subscriptions, long seed) {
+    private TestGossip withNeighbours(ScopeSubscriptions subscriptions, long seed) {
         return withNeighbours(subscriptions, seed, SITES);
     }
 
-    private TestGossip withNeighbours(Subscriptions subscriptions, long seed, int siteCount) {
+    private TestGossip withNeighbours(ScopeSubscriptions subscriptions, long seed, int siteCount) {
         neighbours.clear();
         var node = new TestGossip(subscriptions, GossipSettings.DEFAULT, seed);
         for (int i = 0; i < 5 * siteCount + 3; i++) {
@@ -130,7 +131,7 @@ class FanOutTest {
             var info =
                     new NeighbourInfo(
                             cloudNode ? "cloud" : "s" + i % siteCount,
-                            cloudNode ? RateClass.AUTHORITY : RateClass.EDGE);
+                            cloudNode ? GossipRateLimitTier.AUTHORITY : GossipRateLimitTier.EDGE);
             neighbours.put(TestGossip.peer(i), info);
             node.addSubscriber(i, info);
         }

@@ -11,7 +11,7 @@ import io.selvedge.model.Scope;
 import io.selvedge.ratelimit.FloodLimits;
 import io.selvedge.replication.gossip.Gossip.NeighbourInfo;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.trust.Subscriptions;
+import io.selvedge.replication.trust.ScopeSubscriptions;
 import io.selvedge.wire.GossipMessage;
 import io.selvedge.wire.GossipMessage.Buckets;
 import io.selvedge.wire.GossipMessage.Digests;
@@ -44,7 +44,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 class FloodTest {
     private static final NeighbourInfo AUTHORITY_INFO =
-            new NeighbourInfo("s1", RateClass.AUTHORITY);
+            new NeighbourInfo("s1", GossipRateLimitTier.AUTHORITY);
 
     private static final int NODES = 10_000;
     private static final int TICKS = 10;
@@ -59,7 +59,7 @@ class FloodTest {
     private static final long MAX_ALLOCATION_PER_TICK = 48 << 20;
 
     private final TestGossip cloudNode =
-            new TestGossip(Subscriptions.ALL, GossipSettings.DEFAULT, 1);
+            new TestGossip(ScopeSubscriptions.ALL, GossipSettings.DEFAULT, 1);
 
     /**
      * A flood of one message type. Messages that make the connector scan all its records are
@@ -98,7 +98,7 @@ class FloodTest {
             records.add(TestGossip.record(1, "s" + node, node, RecordType.REVOCATION, 40));
         }
         cloudNode.on(new Gossip.Published(records));
-        cloudNode.addSubscriber(1, new NeighbourInfo("s1", RateClass.AUTHORITY));
+        cloudNode.addSubscriber(1, new NeighbourInfo("s1", GossipRateLimitTier.AUTHORITY));
     }
 
     @ParameterizedTest
@@ -149,8 +149,8 @@ class FloodTest {
                 () -> {
                     connector.on(
                             new Gossip.NeighboursChanged(
-                                    "s0", RateClass.AUTHORITY, new TreeMap<>()));
-                    connector.addSubscriber(1, new NeighbourInfo("s1", RateClass.EDGE));
+                                    "s0", GossipRateLimitTier.AUTHORITY, new TreeMap<>()));
+                    connector.addSubscriber(1, new NeighbourInfo("s1", GossipRateLimitTier.EDGE));
                     return responses(connector, request) + responses(connector, request);
                 };
 
@@ -178,14 +178,14 @@ class FloodTest {
      * that subscribes to them.
      */
     private static TestGossip connectorWith(int records) {
-        var connector = new TestGossip(Subscriptions.ALL, GossipSettings.DEFAULT, 1);
+        var connector = new TestGossip(ScopeSubscriptions.ALL, GossipSettings.DEFAULT, 1);
         connector.on(
                 new Gossip.Published(
                         IntStream.range(0, records)
                                 .mapToObj(i ->
                                         TestGossip.record(1, "s" + i, 2, RecordType.ENDPOINT, 900))
                                 .toList()));
-        connector.addSubscriber(1, new NeighbourInfo("s1", RateClass.EDGE));
+        connector.addSubscriber(1, new NeighbourInfo("s1", GossipRateLimitTier.EDGE));
         return connector;
     }
 
@@ -210,7 +210,9 @@ class FloodTest {
     void edgeStaysBelowFloodLimitOfCloudNode() {
         var edge =
                 new TestGossip(
-                        Subscriptions.of(List.of(TestGossip.FABRIC)), GossipSettings.DEFAULT, 1);
+                        ScopeSubscriptions.of(List.of(TestGossip.FABRIC)),
+                        GossipSettings.DEFAULT,
+                        1);
         edge.addSubscriber(1, AUTHORITY_INFO);
 
         assertSendsNoFlood(edge);
@@ -218,12 +220,12 @@ class FloodTest {
 
     @Test
     void cloudAgentStaysBelowFloodLimitOfCloudNode() {
-        var agent = new TestGossip(Subscriptions.ALL, GossipSettings.DEFAULT, 1);
+        var agent = new TestGossip(ScopeSubscriptions.ALL, GossipSettings.DEFAULT, 1);
         agent.addSubscriber(1, AUTHORITY_INFO);
         agent.on(
                 new Gossip.NeighboursChanged(
                         "s0",
-                        RateClass.AGENT,
+                        GossipRateLimitTier.AGENT,
                         new TreeMap<>(Map.of(TestGossip.peer(1), AUTHORITY_INFO))));
 
         assertSendsNoFlood(agent);
@@ -231,7 +233,7 @@ class FloodTest {
 
     @Test
     void cloudAgentForwardsOnlyRevocationsBetweenCloudNodes() {
-        var agent = new TestGossip(Subscriptions.ALL, GossipSettings.DEFAULT, 1);
+        var agent = new TestGossip(ScopeSubscriptions.ALL, GossipSettings.DEFAULT, 1);
         agent.addSubscriber(1, AUTHORITY_INFO);
         agent.addSubscriber(2, AUTHORITY_INFO);
         var cloudNodes =
@@ -241,7 +243,7 @@ class FloodTest {
                                 AUTHORITY_INFO,
                                 TestGossip.peer(2),
                                 AUTHORITY_INFO));
-        agent.on(new Gossip.NeighboursChanged("s0", RateClass.AGENT, cloudNodes));
+        agent.on(new Gossip.NeighboursChanged("s0", GossipRateLimitTier.AGENT, cloudNodes));
         var update = TestGossip.record(1, 1);
         var revocation = TestGossip.record(1, "gone", 1, RecordType.REVOCATION, 100);
 
@@ -253,13 +255,13 @@ class FloodTest {
 
     @Test
     void connectorLimitsForwardingToKeepBudgetForOwnRecords() {
-        var connector = new TestGossip(Subscriptions.ALL, GossipSettings.DEFAULT, 1);
+        var connector = new TestGossip(ScopeSubscriptions.ALL, GossipSettings.DEFAULT, 1);
         connector.addSubscriber(1, AUTHORITY_INFO);
         connector.addSubscriber(2, AUTHORITY_INFO);
         connector.on(
                 new Gossip.NeighboursChanged(
                         "s0",
-                        RateClass.CONNECTOR,
+                        GossipRateLimitTier.CONNECTOR,
                         new TreeMap<>(
                                 Map.of(
                                         TestGossip.peer(1),
@@ -306,9 +308,9 @@ class FloodTest {
     @Test
     void edgeForwardsOnlyLimitedBurstOfServiceRecords() {
         var shard = Scope.OfService.SHARDS.getFirst();
-        var edge = new TestGossip(Subscriptions.of(List.of(shard)), GossipSettings.DEFAULT, 1);
+        var edge = new TestGossip(ScopeSubscriptions.of(List.of(shard)), GossipSettings.DEFAULT, 1);
         edge.addSubscriber(1, AUTHORITY_INFO);
-        edge.addNeighbour(2, new NeighbourInfo("s0", RateClass.EDGE));
+        edge.addNeighbour(2, new NeighbourInfo("s0", GossipRateLimitTier.EDGE));
         edge.receive(TestGossip.peer(2), TestGossip.interests(shard));
         IntPredicate isForwarded =
                 number -> {
@@ -333,7 +335,7 @@ class FloodTest {
 
     @Test
     void pushesNewlySubscribedScopesOnlyWhenFew() {
-        cloudNode.addSubscriber(2, new NeighbourInfo("s2", RateClass.EDGE));
+        cloudNode.addSubscriber(2, new NeighbourInfo("s2", GossipRateLimitTier.EDGE));
         IntFunction<List<Gossip.Effect>> subscribe =
                 nodes ->
                         cloudNode.receive(

@@ -5,10 +5,10 @@ package io.selvedge.replication.gossip;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.Bytes;
-import io.selvedge.model.Header;
+import io.selvedge.model.RecordHeader;
 import io.selvedge.model.RecordType;
+import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
-import io.selvedge.model.Version;
 import io.selvedge.replication.index.RecordSet;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.wire.RecordCodec;
@@ -58,12 +58,12 @@ class FootprintTest {
     private static SignedRecord record(int number) {
         var node = TestGossip.peer(number % SCOPES);
         var header =
-                new Header(
+                new RecordHeader(
                         RecordType.ENDPOINT,
                         TestGossip.peer(number),
                         TestGossip.writer(number % SCOPES),
                         new Scope.OfNode(node),
-                        new Version(0, number));
+                        new RecordVersion(0, number));
         return new SignedRecord(
                 header, RecordCodec.body(header, Bytes.of(new byte[200])), UNSIGNED);
     }

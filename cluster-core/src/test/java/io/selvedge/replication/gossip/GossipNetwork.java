@@ -7,11 +7,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
-import io.selvedge.ratelimit.Quota;
+import io.selvedge.ratelimit.RecordQuota;
 import io.selvedge.replication.index.RecordSet;
 import io.selvedge.replication.record.RecordSigner;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.trust.Subscriptions;
+import io.selvedge.replication.trust.ScopeSubscriptions;
 import io.selvedge.testing.TestKeys;
 import io.selvedge.wire.GossipCodec;
 import io.selvedge.wire.GossipMessage;
@@ -68,7 +68,7 @@ final class GossipNetwork {
         final List<SignedRecord> dropped = new ArrayList<>();
         final List<Gossip.OwnVersionConflict> ahead = new ArrayList<>();
         private final Map<Bytes, SignedRecord> disk = new HashMap<>();
-        Subscriptions subscriptions = Subscriptions.NONE;
+        ScopeSubscriptions subscriptions = ScopeSubscriptions.NONE;
         String site = "plant-a";
 
         Node(int index) {
@@ -80,14 +80,14 @@ final class GossipNetwork {
                             new RecordSet(disk::get),
                             verifier,
                             GossipSettings.DEFAULT);
-            on(new Gossip.QuotasChanged(_ -> Quota.AUTHORITY));
+            on(new Gossip.QuotasChanged(_ -> RecordQuota.AUTHORITY));
         }
 
         void publish(SignedRecord record) {
             on(new Gossip.Published(List.of(record)));
         }
 
-        void subscribe(Subscriptions updated) {
+        void subscribe(ScopeSubscriptions updated) {
             subscriptions = updated;
             on(new Gossip.Subscribed(updated));
         }
@@ -104,8 +104,8 @@ final class GossipNetwork {
             on(new Gossip.NeighboursChanged(site, rateClass(), live));
         }
 
-        private RateClass rateClass() {
-            return subscriptions.all() ? RateClass.AUTHORITY : RateClass.EDGE;
+        private GossipRateLimitTier rateClass() {
+            return subscriptions.all() ? GossipRateLimitTier.AUTHORITY : GossipRateLimitTier.EDGE;
         }
 
         void on(Gossip.Input input) {
@@ -139,14 +139,14 @@ final class GossipNetwork {
 
     private record Event(Instant at, long number, Runnable action) {}
 
-    Node addWithoutTicks(Subscriptions subscriptions) {
+    Node addWithoutTicks(ScopeSubscriptions subscriptions) {
         var node = new Node(nodes.size());
         nodes.add(node);
         node.subscribe(subscriptions);
         return node;
     }
 
-    Node add(Subscriptions subscriptions) {
+    Node add(ScopeSubscriptions subscriptions) {
         var node = addWithoutTicks(subscriptions);
         schedule(Duration.ofMillis(random.nextLong(TICK.toMillis())), () -> tick(node));
         return node;

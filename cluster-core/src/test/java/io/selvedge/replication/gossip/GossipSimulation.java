@@ -5,14 +5,14 @@ package io.selvedge.replication.gossip;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.Bytes;
-import io.selvedge.model.Header;
+import io.selvedge.model.RecordHeader;
 import io.selvedge.model.RecordType;
+import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
-import io.selvedge.model.Version;
 import io.selvedge.replication.index.RecordSet;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.trust.Subscriptions;
+import io.selvedge.replication.trust.ScopeSubscriptions;
 import io.selvedge.wire.RecordCodec;
 import java.time.Duration;
 import java.util.List;
@@ -41,7 +41,7 @@ class GossipSimulation {
     void nodesConvergeAfterFaultsStop(@ForAll long seed) {
         var random = new Random(seed);
         var network = new GossipNetwork(seed, _ -> true);
-        var connector = network.add(Subscriptions.ALL);
+        var connector = network.add(ScopeSubscriptions.ALL);
         int size = 3 + random.nextInt(10);
         while (network.nodes.size() < size) {
             network.add(subscriptions(random)).site = "s" + random.nextInt(3);
@@ -98,22 +98,22 @@ class GossipSimulation {
         byte[] payload = new byte[size];
         random.nextBytes(payload);
         var header =
-                new Header(
+                new RecordHeader(
                         new RecordType(1 + random.nextInt(7)),
                         new Subject("beijing", "s" + slot),
                         node.signer.key(),
                         scope,
-                        new Version(0, version));
+                        new RecordVersion(0, version));
         return new SignedRecord(header, RecordCodec.body(header, Bytes.of(payload)), UNSIGNED);
     }
 
-    private static Subscriptions subscriptions(Random random) {
+    private static ScopeSubscriptions subscriptions(Random random) {
         if (random.nextInt(4) == 0) {
-            return Subscriptions.ALL;
+            return ScopeSubscriptions.ALL;
         }
         var scopes = new TreeSet<Scope>(SCOPES.subList(0, 1));
         SCOPES.stream().filter(_ -> random.nextBoolean()).forEach(scopes::add);
-        return Subscriptions.of(scopes);
+        return ScopeSubscriptions.of(scopes);
     }
 
     private static GossipNetwork.Node any(GossipNetwork network, Random random) {

@@ -8,15 +8,15 @@ import io.selvedge.model.Bytes;
 import io.selvedge.model.Payload;
 import io.selvedge.model.RecordKey;
 import io.selvedge.model.RecordType;
+import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
-import io.selvedge.model.Version;
-import io.selvedge.ratelimit.Quota;
+import io.selvedge.ratelimit.RecordQuota;
 import io.selvedge.replication.index.RecordSet;
 import io.selvedge.replication.record.RecordSigner;
 import io.selvedge.replication.record.RecordVerifier;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.trust.Subscriptions;
+import io.selvedge.replication.trust.ScopeSubscriptions;
 import io.selvedge.testing.TestKeys;
 import io.selvedge.wire.GossipMessage;
 import io.selvedge.wire.RecordCodec;
@@ -46,7 +46,7 @@ class GossipTest {
     void propagatesChangeAlongChainWithoutTicks() {
         var line = new ArrayList<GossipNetwork.Node>();
         for (int i = 0; i < 8; i++) {
-            line.add(network.addWithoutTicks(Subscriptions.ALL));
+            line.add(network.addWithoutTicks(ScopeSubscriptions.ALL));
         }
         for (int i = 1; i < 8; i++) {
             network.link(line.get(i - 1), line.get(i));
@@ -62,8 +62,8 @@ class GossipTest {
 
     @Test
     void convergedNodesSendOnlySummaries() {
-        var a = network.add(Subscriptions.ALL);
-        var b = network.add(Subscriptions.of(List.of(FABRIC)));
+        var a = network.add(ScopeSubscriptions.ALL);
+        var b = network.add(ScopeSubscriptions.of(List.of(FABRIC)));
         for (int i = 1; i < 100; i++) {
             a.publish(endpoint(a, FABRIC, "n" + i, i));
         }
@@ -84,8 +84,8 @@ class GossipTest {
 
     @Test
     void neitherSendsNorStoresUnsubscribedScopes() {
-        var a = network.add(Subscriptions.ALL);
-        var b = network.add(Subscriptions.of(List.of(FABRIC)));
+        var a = network.add(ScopeSubscriptions.ALL);
+        var b = network.add(ScopeSubscriptions.of(List.of(FABRIC)));
         network.link(a, b);
         a.publish(record(a, SITE, 1));
         network.run(Duration.ofSeconds(5));
@@ -100,27 +100,27 @@ class GossipTest {
 
     @Test
     void fetchesAddedScopesAndDropsRemovedScopesExceptOwn() {
-        var a = network.add(Subscriptions.ALL);
-        var b = network.add(Subscriptions.of(List.of(FABRIC)));
+        var a = network.add(ScopeSubscriptions.ALL);
+        var b = network.add(ScopeSubscriptions.of(List.of(FABRIC)));
         network.link(a, b);
         var theirs = record(a, SITE, 1);
         var own = record(b, FABRIC, 1);
         a.publish(theirs);
         b.publish(own);
 
-        b.subscribe(Subscriptions.of(List.of(FABRIC, SITE)));
+        b.subscribe(ScopeSubscriptions.of(List.of(FABRIC, SITE)));
         network.run(UNTIL_QUIET);
         assertThat(b.gossip.records().records()).containsExactlyInAnyOrder(own, theirs);
 
-        b.subscribe(Subscriptions.NONE);
+        b.subscribe(ScopeSubscriptions.NONE);
         assertThat(b.gossip.records().records()).containsExactly(own);
         assertThat(b.dropped).containsExactly(theirs);
     }
 
     @Test
     void learnsOwnHighestVersionAfterDiskLoss() {
-        var a = network.add(Subscriptions.ALL);
-        var b = network.add(Subscriptions.ALL);
+        var a = network.add(ScopeSubscriptions.ALL);
+        var b = network.add(ScopeSubscriptions.ALL);
         var previous = record(b, FABRIC, 41);
         a.publish(previous);
         b.publish(record(b, FABRIC, 1));
@@ -139,9 +139,9 @@ class GossipTest {
 
     @Test
     void propagatesEquivocationUntilHigherVersionArrives() {
-        var a = network.add(Subscriptions.ALL);
-        var b = network.add(Subscriptions.ALL);
-        var c = network.add(Subscriptions.ALL);
+        var a = network.add(ScopeSubscriptions.ALL);
+        var b = network.add(ScopeSubscriptions.ALL);
+        var c = network.add(ScopeSubscriptions.ALL);
         var sharedSigner = TestKeys.signer(9);
         a.publish(endpoint(sharedSigner, FABRIC, "n9", 1, 500));
         c.publish(endpoint(sharedSigner, FABRIC, "n9", 1, 501));
@@ -164,8 +164,8 @@ class GossipTest {
 
     @Test
     void rejectsForgedAndMalformedRecordsAndAcceptsOthers() {
-        var a = network.add(Subscriptions.ALL);
-        var b = network.add(Subscriptions.ALL);
+        var a = network.add(ScopeSubscriptions.ALL);
+        var b = network.add(ScopeSubscriptions.ALL);
         network.link(a, b);
         var good = record(a, FABRIC, 1);
         var forged = RecordCodec.record(good.body(), Bytes.of(new byte[64]));
@@ -192,9 +192,9 @@ class GossipTest {
                             checked.add(record);
                             return record.signature().longAt(0) != 0;
                         });
-        var a = counted.add(Subscriptions.ALL);
-        var b = counted.add(Subscriptions.ALL);
-        var c = counted.add(Subscriptions.ALL);
+        var a = counted.add(ScopeSubscriptions.ALL);
+        var b = counted.add(ScopeSubscriptions.ALL);
+        var c = counted.add(ScopeSubscriptions.ALL);
         counted.link(a, b);
         counted.link(b, c);
         for (int i = 1; i <= 200; i++) {
@@ -211,7 +211,7 @@ class GossipTest {
 
     @Test
     void ignoresRequestsFromNonNeighbour() {
-        var a = network.add(Subscriptions.ALL);
+        var a = network.add(ScopeSubscriptions.ALL);
         a.publish(record(a, FABRIC, 1));
         var outsider = new Subject("beijing", "outsider");
 
@@ -235,7 +235,7 @@ class GossipTest {
                 signer.sign(
                         new Subject("beijing", "x"),
                         FABRIC,
-                        new Version(0, 99),
+                        new RecordVersion(0, 99),
                         new Payload.Revocation(TestKeys.signer(3).key(), "lost"));
         records.add(revocation);
         on(gossip, new Gossip.Received(PEER, ANNOUNCE_ALL), 0);
@@ -281,7 +281,7 @@ class GossipTest {
     @Test
     void fullStoreAcceptsNewVersionsButNoNewSlots() {
         var gossip = newGossip(settings(8, 200));
-        on(gossip, new Gossip.QuotasChanged(_ -> Quota.forCloudNode(10_000)), 0);
+        on(gossip, new Gossip.QuotasChanged(_ -> RecordQuota.forCloudNode(10_000)), 0);
         var signer = TestKeys.signer(1);
 
         push(gossip, endpoint(signer, FABRIC, "n1", 1, 500));
@@ -305,8 +305,8 @@ class GossipTest {
 
     @Test
     void sendsLargeRecordInOwnDatagram() {
-        var a = network.add(Subscriptions.ALL);
-        var b = network.add(Subscriptions.ALL);
+        var a = network.add(ScopeSubscriptions.ALL);
+        var b = network.add(ScopeSubscriptions.ALL);
         network.link(a, b);
         network.run(UNTIL_QUIET);
         var large =
@@ -314,7 +314,7 @@ class GossipTest {
                         new RecordType(99),
                         a.id,
                         FABRIC,
-                        new Version(0, 5),
+                        new RecordVersion(0, 5),
                         Bytes.of(new byte[16_000]));
         a.on(new Gossip.Published(List.of(record(a, FABRIC, 1), large, record(a, SITE, 2))));
         network.run(UNTIL_QUIET);
@@ -338,14 +338,14 @@ class GossipTest {
     private static Gossip newGossip(GossipSettings settings) {
         Set<RecordKey> own = Set.of(TestKeys.signer(0).key());
         var gossip = new Gossip(own, new RecordSet(), new RecordVerifier(), settings);
-        on(gossip, new Gossip.Subscribed(Subscriptions.ALL), 0);
-        var near = new Gossip.NeighbourInfo("plant-b", RateClass.EDGE);
+        on(gossip, new Gossip.Subscribed(ScopeSubscriptions.ALL), 0);
+        var near = new Gossip.NeighbourInfo("plant-b", GossipRateLimitTier.EDGE);
         on(
                 gossip,
                 new Gossip.NeighboursChanged(
-                        "plant-a", RateClass.EDGE, new TreeMap<>(Map.of(PEER, near))),
+                        "plant-a", GossipRateLimitTier.EDGE, new TreeMap<>(Map.of(PEER, near))),
                 0);
-        on(gossip, new Gossip.QuotasChanged(_ -> Quota.AUTHORITY), 0);
+        on(gossip, new Gossip.QuotasChanged(_ -> RecordQuota.AUTHORITY), 0);
         return gossip;
     }
 
@@ -381,7 +381,7 @@ class GossipTest {
         return signer.sign(
                 new Subject("beijing", uid),
                 scope,
-                new Version(0, version),
+                new RecordVersion(0, version),
                 new Payload.Endpoint(List.of(), port, "userspace", 1));
     }
 }

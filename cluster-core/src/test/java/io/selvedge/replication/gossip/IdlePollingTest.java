@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.Subject;
 import io.selvedge.replication.gossip.Gossip.NeighbourInfo;
-import io.selvedge.replication.trust.Subscriptions;
+import io.selvedge.replication.trust.ScopeSubscriptions;
 import io.selvedge.wire.GossipMessage;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,11 +17,12 @@ class IdlePollingTest {
     private static final int TICKS = 32;
 
     private final TestGossip node =
-            new TestGossip(Subscriptions.of(List.of(TestGossip.FABRIC)), GossipSettings.DEFAULT, 1);
+            new TestGossip(
+                    ScopeSubscriptions.of(List.of(TestGossip.FABRIC)), GossipSettings.DEFAULT, 1);
 
     @Test
     void pollsEdgeLessOftenUntilRecordArrives() {
-        node.addSubscriber(1, new NeighbourInfo("s1", RateClass.EDGE));
+        node.addSubscriber(1, new NeighbourInfo("s1", GossipRateLimitTier.EDGE));
         assertThat(polledIn(TICKS)).hasSizeGreaterThanOrEqualTo(TICKS / 2);
         var _ = polledIn(NeighbourTable.IDLE_AFTER_TICKS);
 
@@ -33,7 +34,7 @@ class IdlePollingTest {
 
     @Test
     void pollsCloudNodeAtNormalRateWhenIdle() {
-        node.addSubscriber(1, new NeighbourInfo("s1", RateClass.AUTHORITY));
+        node.addSubscriber(1, new NeighbourInfo("s1", GossipRateLimitTier.AUTHORITY));
         var _ = polledIn(2 * NeighbourTable.IDLE_AFTER_TICKS);
 
         assertThat(polledIn(TICKS)).hasSize(TICKS / 2);

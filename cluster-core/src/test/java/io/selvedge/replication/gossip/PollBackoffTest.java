@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.gossip.Gossip.NeighbourInfo;
-import io.selvedge.replication.trust.Subscriptions;
+import io.selvedge.replication.trust.ScopeSubscriptions;
 import io.selvedge.wire.GossipMessage;
 import java.time.Duration;
 import java.time.Instant;
@@ -20,11 +20,12 @@ import org.junit.jupiter.api.Test;
 
 /** Tests that unresponsive neighbours are polled less and less often. */
 class PollBackoffTest {
-    private static final NeighbourInfo NEAR = new NeighbourInfo("s1", RateClass.EDGE);
+    private static final NeighbourInfo NEAR = new NeighbourInfo("s1", GossipRateLimitTier.EDGE);
     private static final Bytes ANY = Bytes.of(new byte[16]);
 
     private final TestGossip node =
-            new TestGossip(Subscriptions.of(List.of(TestGossip.FABRIC)), GossipSettings.DEFAULT, 1);
+            new TestGossip(
+                    ScopeSubscriptions.of(List.of(TestGossip.FABRIC)), GossipSettings.DEFAULT, 1);
 
     @Test
     void pollsUnresponsiveNeighbourLessOften() {
@@ -74,7 +75,9 @@ class PollBackoffTest {
 
         node.on(
                 new Gossip.NeighboursChanged(
-                        "s0", RateClass.EDGE, new TreeMap<>(Map.of(TestGossip.peer(1), NEAR))));
+                        "s0",
+                        GossipRateLimitTier.EDGE,
+                        new TreeMap<>(Map.of(TestGossip.peer(1), NEAR))));
 
         assertThat(TestGossip.polled(node.addNeighbour(2, NEAR)))
                 .containsExactly(TestGossip.peer(2));

@@ -8,17 +8,17 @@ import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
 import io.selvedge.model.RecordType;
+import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
-import io.selvedge.model.Version;
 import io.selvedge.replication.index.RecordSet;
-import io.selvedge.replication.node.FabricEffect;
-import io.selvedge.replication.node.FabricInput;
 import io.selvedge.replication.node.RecordReplica;
+import io.selvedge.replication.node.ReplicaEffect;
+import io.selvedge.replication.node.ReplicaInput;
 import io.selvedge.replication.record.RecordVerifier;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.Signer;
-import io.selvedge.replication.trust.Subscriptions;
+import io.selvedge.replication.trust.ScopeSubscriptions;
 import io.selvedge.testing.TestKeys;
 import java.time.Duration;
 import java.time.Instant;
@@ -46,7 +46,7 @@ class RecordCorruptionTest {
             new RecordReplica(
                     new RecordReplica.Identity(TestRecords.node(1), TestKeys.signer(1), ROOT.key()),
                     stored,
-                    new Version(1, 0),
+                    new RecordVersion(1, 0),
                     new RecordVerifier(),
                     GossipSettings.DEFAULT);
     private final SignedRecord settings = signed(1, "fabric", TestRecords.settings("beijing"));
@@ -62,8 +62,8 @@ class RecordCorruptionTest {
     @Test
     void refetchesCorruptRecordFromNeighbour() {
         var network = new GossipNetwork(1, _ -> true);
-        var a = network.add(Subscriptions.of(List.of(FABRIC)));
-        var b = network.add(Subscriptions.of(List.of(FABRIC)));
+        var a = network.add(ScopeSubscriptions.of(List.of(FABRIC)));
+        var b = network.add(ScopeSubscriptions.of(List.of(FABRIC)));
         a.publish(settings);
         a.publish(revocation);
         network.link(a, b);
@@ -116,13 +116,13 @@ class RecordCorruptionTest {
 
     @Test
     void republishesCorruptOwnRecordWithHigherVersion() {
-        var underlay = new FabricInput.UnderlayChanged(List.of(IpAddress.parse("10.99.2.2")));
+        var underlay = new ReplicaInput.UnderlayChanged(List.of(IpAddress.parse("10.99.2.2")));
         perform(node.on(underlay, NOW, random));
         var original = endpoint();
         disk.remove(original.hash());
         stored.records(TestRecords.scope(1));
-        perform(node.on(new FabricInput.Tick(), NOW, random));
-        perform(node.on(new FabricInput.Tick(), NOW, random));
+        perform(node.on(new ReplicaInput.Tick(), NOW, random));
+        perform(node.on(new ReplicaInput.Tick(), NOW, random));
 
         assertThat(endpoint().version()).isGreaterThan(original.version());
     }
@@ -131,7 +131,7 @@ class RecordCorruptionTest {
         disk.remove(record.hash());
         stored.records(FABRIC);
         publish(signed(1, "trust", new Payload.TrustBundle(List.of())));
-        perform(node.on(new FabricInput.Tick(), NOW, random));
+        perform(node.on(new ReplicaInput.Tick(), NOW, random));
     }
 
     private SignedRecord endpoint() {
@@ -142,12 +142,12 @@ class RecordCorruptionTest {
     }
 
     private void publish(SignedRecord record) {
-        perform(node.on(new FabricInput.Published(List.of(record)), NOW, random));
+        perform(node.on(new ReplicaInput.Published(List.of(record)), NOW, random));
     }
 
-    private void perform(List<FabricEffect> effects) {
+    private void perform(List<ReplicaEffect> effects) {
         for (var effect : effects) {
-            if (effect instanceof FabricEffect.Store(var records)) {
+            if (effect instanceof ReplicaEffect.Store(var records)) {
                 records.forEach(record -> disk.put(record.hash(), record));
             }
         }
@@ -172,7 +172,10 @@ class RecordCorruptionTest {
                         key,
                         template.ikeKey());
         return ROOT.sign(
-                TestRecords.node(number), TestRecords.scope(number), new Version(1, 1), grant);
+                TestRecords.node(number),
+                TestRecords.scope(number),
+                new RecordVersion(1, 1),
+                grant);
     }
 
     private static SignedRecord revocation(int number) {
@@ -181,6 +184,7 @@ class RecordCorruptionTest {
     }
 
     private static SignedRecord signed(long version, String uid, Payload payload) {
-        return ROOT.sign(new Subject("beijing", uid), FABRIC, new Version(1, version), payload);
+        return ROOT.sign(
+                new Subject("beijing", uid), FABRIC, new RecordVersion(1, version), payload);
     }
 }

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.Bytes;
 import io.selvedge.model.RecordType;
-import io.selvedge.model.Version;
+import io.selvedge.model.RecordVersion;
 import io.selvedge.replication.index.RecordSet;
 import io.selvedge.replication.record.SignedRecord;
 import java.util.ArrayList;
@@ -46,7 +46,7 @@ class RecordIndexTest {
         var before = set.digest(TestGossip.FABRIC);
         set.evictBodies();
 
-        assertThat(set.highestVersion(TestGossip.writer(1))).isEqualTo(new Version(0, 7));
+        assertThat(set.highestVersion(TestGossip.writer(1))).isEqualTo(new RecordVersion(0, 7));
         assertThat(set.highestVersion(TestGossip.writer(3))).isNull();
         assertThat(set.usage(TestGossip.writer(1)).records()).isEqualTo(2);
         assertThat(set.digest(TestGossip.FABRIC)).isEqualTo(before);

@@ -5,13 +5,13 @@ package io.selvedge.replication.gossip;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.Bytes;
-import io.selvedge.model.Header;
+import io.selvedge.model.RecordHeader;
 import io.selvedge.model.RecordType;
+import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
-import io.selvedge.model.Version;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.trust.Subscriptions;
+import io.selvedge.replication.trust.ScopeSubscriptions;
 import io.selvedge.wire.GossipCodec;
 import io.selvedge.wire.GossipMessage;
 import io.selvedge.wire.RecordCodec;
@@ -32,8 +32,8 @@ class RepairTest {
 
     @Test
     void repairsOneOfTwoThousandRecordsCheaply() {
-        var a = network.add(Subscriptions.of(List.of(LINE)));
-        var b = network.add(Subscriptions.of(List.of(LINE)));
+        var a = network.add(ScopeSubscriptions.of(List.of(LINE)));
+        var b = network.add(ScopeSubscriptions.of(List.of(LINE)));
         fill(2_000, _ -> LINE, a, b);
 
         assertRepairs(a, b, record(1_000, LINE, 2));
@@ -44,8 +44,8 @@ class RepairTest {
 
     @Test
     void repairsOneOfFiveThousandScopesCheaply() {
-        var a = network.add(Subscriptions.ALL);
-        var b = network.add(Subscriptions.ALL);
+        var a = network.add(ScopeSubscriptions.ALL);
+        var b = network.add(ScopeSubscriptions.ALL);
         fill(5_000, RepairTest::site, a, b);
 
         assertRepairs(a, b, record(77, site(77), 2));
@@ -56,8 +56,8 @@ class RepairTest {
 
     @Test
     void repairsMissingScopeCheaply() {
-        var a = network.add(Subscriptions.ALL);
-        var b = network.add(Subscriptions.ALL);
+        var a = network.add(ScopeSubscriptions.ALL);
+        var b = network.add(ScopeSubscriptions.ALL);
         fill(5_000, RepairTest::site, a, b);
 
         assertRepairs(a, b, record(9_999, site(9_999), 1));
@@ -67,8 +67,8 @@ class RepairTest {
 
     @Test
     void fillsEmptyNodeWithoutListings() {
-        var full = network.add(Subscriptions.ALL);
-        var empty = network.add(Subscriptions.of(sites(50)));
+        var full = network.add(ScopeSubscriptions.ALL);
+        var empty = network.add(ScopeSubscriptions.of(sites(50)));
         fill(50, RepairTest::site, full);
         network.link(full, empty);
         network.run(Duration.ofSeconds(3));
@@ -88,8 +88,8 @@ class RepairTest {
 
     @Test
     void announcesInterestsOnceAndThenOnlyChanges() {
-        var cloudNode = network.add(Subscriptions.ALL);
-        var edge = network.add(Subscriptions.of(sites(300)));
+        var cloudNode = network.add(ScopeSubscriptions.ALL);
+        var edge = network.add(ScopeSubscriptions.of(sites(300)));
         network.link(cloudNode, edge);
         network.run(Duration.ofSeconds(5));
         assertThat(interests().stream().mapToInt(RepairTest::count).sum()).isEqualTo(300);
@@ -98,7 +98,7 @@ class RepairTest {
         network.run(Duration.ofSeconds(20));
         assertThat(interests()).isEmpty();
 
-        edge.subscribe(Subscriptions.of(sites(301)));
+        edge.subscribe(ScopeSubscriptions.of(sites(301)));
         network.run(Duration.ofSeconds(20));
         assertThat(interests()).hasSize(1).allMatch(message -> count(message) == 1);
 
@@ -109,12 +109,12 @@ class RepairTest {
 
     @Test
     void resendsLostInterests() {
-        var cloudNode = network.add(Subscriptions.ALL);
-        var edge = network.add(Subscriptions.of(sites(30)));
+        var cloudNode = network.add(ScopeSubscriptions.ALL);
+        var edge = network.add(ScopeSubscriptions.of(sites(30)));
         network.link(cloudNode, edge);
         network.run(Duration.ofSeconds(5));
         network.partitioned(true);
-        edge.subscribe(Subscriptions.of(sites(60)));
+        edge.subscribe(ScopeSubscriptions.of(sites(60)));
         cloudNode.publish(record(50, site(50), 1));
         network.run(Duration.ofSeconds(5));
         assertThat(edge.gossip.records().size()).isZero();
@@ -192,12 +192,12 @@ class RepairTest {
 
     private static SignedRecord record(int number, Scope scope, int version) {
         var header =
-                new Header(
+                new RecordHeader(
                         RecordType.ENDPOINT,
                         new Subject("beijing", "n" + number),
                         TestGossip.writer(9),
                         scope,
-                        new Version(0, version));
+                        new RecordVersion(0, version));
         var body = RecordCodec.body(header, Bytes.of(new byte[100]));
         return new SignedRecord(header, body, Bytes.of(new byte[RecordCodec.SIGNATURE_SIZE]));
     }

@@ -3,18 +3,18 @@
 package io.selvedge.replication.gossip;
 
 import io.selvedge.model.Bytes;
-import io.selvedge.model.Header;
+import io.selvedge.model.RecordHeader;
 import io.selvedge.model.RecordKey;
 import io.selvedge.model.RecordType;
+import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
-import io.selvedge.model.Version;
-import io.selvedge.ratelimit.Quota;
+import io.selvedge.ratelimit.RecordQuota;
 import io.selvedge.replication.gossip.Gossip.NeighbourInfo;
 import io.selvedge.replication.index.RecordSet;
 import io.selvedge.replication.index.ScopeHashes;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.trust.Subscriptions;
+import io.selvedge.replication.trust.ScopeSubscriptions;
 import io.selvedge.wire.GossipMessage;
 import io.selvedge.wire.MalformedRecord;
 import io.selvedge.wire.RecordCodec;
@@ -37,15 +37,18 @@ final class TestGossip {
     final Gossip gossip;
     private final TreeMap<Subject, NeighbourInfo> live = new TreeMap<>();
     private final Random random;
-    private final RateClass rateClass;
+    private final GossipRateLimitTier rateClass;
     private Instant now = Instant.EPOCH;
 
-    TestGossip(Subscriptions subscriptions, GossipSettings settings, long seed) {
+    TestGossip(ScopeSubscriptions subscriptions, GossipSettings settings, long seed) {
         gossip = new Gossip(Set.of(writer(0)), new RecordSet(), _ -> true, settings);
         random = new Random(seed);
-        rateClass = subscriptions.equals(Subscriptions.ALL) ? RateClass.AUTHORITY : RateClass.EDGE;
+        rateClass =
+                subscriptions.equals(ScopeSubscriptions.ALL)
+                        ? GossipRateLimitTier.AUTHORITY
+                        : GossipRateLimitTier.EDGE;
         on(new Gossip.Subscribed(subscriptions));
-        on(new Gossip.QuotasChanged(_ -> Quota.AUTHORITY));
+        on(new Gossip.QuotasChanged(_ -> RecordQuota.AUTHORITY));
     }
 
     static Subject peer(int number) {
@@ -63,7 +66,9 @@ final class TestGossip {
 
     static SignedRecord record(
             Scope scope, int writer, Subject subject, int version, RecordType type, int size) {
-        var header = new Header(type, subject, writer(writer), scope, new Version(0, version));
+        var header =
+                new RecordHeader(
+                        type, subject, writer(writer), scope, new RecordVersion(0, version));
         var signature = Bytes.of(new byte[RecordCodec.SIGNATURE_SIZE]);
         var payload = Bytes.of(new byte[size]);
         return new SignedRecord(header, RecordCodec.body(header, payload), signature);

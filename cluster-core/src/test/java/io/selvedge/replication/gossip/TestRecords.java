@@ -5,17 +5,17 @@ package io.selvedge.replication.gossip;
 import io.selvedge.model.AuthorityConstraints;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.Header;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Payload.TrustBundle.Authority;
+import io.selvedge.model.RecordHeader;
 import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Role;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
-import io.selvedge.model.Version;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.trust.View;
 import java.util.List;
@@ -140,9 +140,10 @@ public final class TestRecords {
             long sequence,
             long publication,
             Payload payload) {
-        var version = new Version(1, sequence);
+        var version = new RecordVersion(1, sequence);
         return new DecodedRecord(
-                new Header(payload.type(), subject, writer, scope, version, publication), payload);
+                new RecordHeader(payload.type(), subject, writer, scope, version, publication),
+                payload);
     }
 
     public static DecodedRecord granted(RecordKey writer, int node, NodeGrant grant) {

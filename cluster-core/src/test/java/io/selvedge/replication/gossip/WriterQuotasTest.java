@@ -7,12 +7,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.RecordType;
 import io.selvedge.ratelimit.FloodLimits;
-import io.selvedge.ratelimit.Quota;
-import io.selvedge.ratelimit.Rate;
+import io.selvedge.ratelimit.RecordQuota;
+import io.selvedge.ratelimit.TokenBucketRate;
 import io.selvedge.replication.gossip.Gossip.NeighbourInfo;
 import io.selvedge.replication.index.IndexEntry;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.trust.Subscriptions;
+import io.selvedge.replication.trust.ScopeSubscriptions;
 import io.selvedge.wire.GossipMessage;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,15 +20,17 @@ import org.junit.jupiter.api.Test;
 
 /** Tests the limits on how many records and bytes a node accepts from one writer. */
 class WriterQuotasTest {
-    private static final Quota SMALL = new Quota(3, 2_000, new Rate(2, 1, 5));
+    private static final RecordQuota SMALL =
+            new RecordQuota(3, 2_000, new TokenBucketRate(2, 1, 5));
 
-    private final TestGossip node = new TestGossip(Subscriptions.ALL, GossipSettings.DEFAULT, 1);
+    private final TestGossip node =
+            new TestGossip(ScopeSubscriptions.ALL, GossipSettings.DEFAULT, 1);
 
     WriterQuotasTest() {
         node.on(
                 new Gossip.QuotasChanged(
                         writer -> writer.equals(TestGossip.writer(1)) ? SMALL : null));
-        node.addSubscriber(1, new NeighbourInfo("s1", RateClass.EDGE));
+        node.addSubscriber(1, new NeighbourInfo("s1", GossipRateLimitTier.EDGE));
     }
 
     @Test
@@ -89,7 +91,7 @@ class WriterQuotasTest {
         push(fourth);
         assertThat(pulls(fourth)).isFalse();
 
-        node.on(new Gossip.QuotasChanged(_ -> Quota.NODE));
+        node.on(new Gossip.QuotasChanged(_ -> RecordQuota.NODE));
 
         assertThat(pulls(fourth)).isTrue();
         assertThat(push(fourth)).isEmpty();
@@ -97,14 +99,14 @@ class WriterQuotasTest {
 
     @Test
     void replacementRecordCostsTwoTokens() {
-        node.on(new Gossip.QuotasChanged(_ -> Quota.NODE));
+        node.on(new Gossip.QuotasChanged(_ -> RecordQuota.NODE));
         int accepted = 0;
         while (push(TestGossip.record(1, "one", accepted + 1, RecordType.ENDPOINT, 100))
                 .isEmpty()) {
             accepted++;
         }
 
-        assertThat(accepted).isEqualTo(1 + Quota.NODE.rate().burst() / 2);
+        assertThat(accepted).isEqualTo(1 + RecordQuota.NODE.rate().burst() / 2);
     }
 
     @Test

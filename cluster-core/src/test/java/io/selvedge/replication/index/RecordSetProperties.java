@@ -5,9 +5,9 @@ package io.selvedge.replication.index;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.Payload;
+import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
-import io.selvedge.model.Version;
 import io.selvedge.replication.index.RecordSet.MergeResult;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.testing.TestKeys;
@@ -105,7 +105,8 @@ class RecordSetProperties {
                     records.stream()
                             .filter(record -> record.slot().equals(decoded.header().slot()))
                             .toList();
-            var highest = versions.stream().map(SignedRecord::version).max(Version::compareTo);
+            var highest =
+                    versions.stream().map(SignedRecord::version).max(RecordVersion::compareTo);
             assertThat(highest).contains(decoded.header().version());
             assertThat(
                             versions.stream()
@@ -147,7 +148,7 @@ class RecordSetProperties {
                 .sign(
                         new Subject("beijing", "n" + numbers.get(1)),
                         SCOPES.get(numbers.get(2) % 2),
-                        new Version(0, numbers.get(3)),
+                        new RecordVersion(0, numbers.get(3)),
                         payload);
     }
 

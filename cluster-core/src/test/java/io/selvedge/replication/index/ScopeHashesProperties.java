@@ -58,12 +58,13 @@ class ScopeHashesProperties {
     @Property(tries = 300)
     void bucketsDifferWhereTheirItemsDiffer(
             @ForAll("hashes") Set<Long> a, @ForAll("hashes") Set<Long> b) {
-        int bits = Buckets.bits(Math.max(a.size(), b.size()));
+        int bits = HashBuckets.bits(Math.max(a.size(), b.size()));
         var different = new TreeSet<>(a);
         different.removeAll(b);
         b.stream().filter(hash -> !a.contains(hash)).forEach(different::add);
 
-        var ranges = Buckets.differing(bits, digests(bits, a), 0, Bytes.ofLongs(digests(bits, b)));
+        var ranges =
+                HashBuckets.differing(bits, digests(bits, a), 0, Bytes.ofLongs(digests(bits, b)));
 
         assertThat(different)
                 .allMatch(hash -> ranges.stream().anyMatch(range -> range.contains(hash)));
@@ -81,7 +82,8 @@ class ScopeHashesProperties {
 
     private static long[] digests(int bits, Set<Long> hashes) {
         var sorted = hashes.stream().sorted(Long::compareUnsigned).toList();
-        return Buckets.digests(bits, sorted, hash -> hash, hash -> Bytes.ofLongs(hash).toArray());
+        return HashBuckets.digests(
+                bits, sorted, hash -> hash, hash -> Bytes.ofLongs(hash).toArray());
     }
 
     private static ScopeHashes of(Set<Long> hashes) {

@@ -9,9 +9,9 @@ import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.TrustBundle.Authority;
+import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
-import io.selvedge.model.Version;
 import io.selvedge.plan.Fabrics;
 import io.selvedge.plan.Planner;
 import io.selvedge.replication.gossip.GossipSettings;
@@ -69,7 +69,7 @@ class AuthorityHandoverTest {
                             new RecordReplica.Identity(
                                     TestRecords.node(number), TestKeys.signer(number), ROOT.key()),
                             new RecordSet(),
-                            new Version(1, 0),
+                            new RecordVersion(1, 0),
                             (_, _, _) -> true, // Skip the slow signature checks.
                             GossipSettings.DEFAULT);
         }
@@ -131,7 +131,7 @@ class AuthorityHandoverTest {
                 .as("the successor's records may still arrive")
                 .isFalse();
         for (int tick = 0; tick < AuthorityHandover.TIMEOUT_TICKS; tick++) {
-            edge.on(new FabricInput.Tick(), now(), random);
+            edge.on(new ReplicaInput.Tick(), now(), random);
         }
         receive(edge, push);
         assertThat(edge.view().isRevoked(LOST.key())).isTrue();
@@ -139,7 +139,7 @@ class AuthorityHandoverTest {
 
     private void receive(RecordReplica edge, GossipMessage message) {
         var datagram = SignedDatagram.sign(TestKeys.signer(0), message);
-        edge.on(new FabricInput.Datagram(TestRecords.address(0), datagram), now(), random);
+        edge.on(new ReplicaInput.Datagram(TestRecords.address(0), datagram), now(), random);
     }
 
     private void startNodes() {
@@ -154,7 +154,7 @@ class AuthorityHandoverTest {
     }
 
     private void publish(List<SignedRecord> records) {
-        nodes.getFirst().node.on(new FabricInput.Published(records), now(), random);
+        nodes.getFirst().node.on(new ReplicaInput.Published(records), now(), random);
     }
 
     /**
@@ -166,8 +166,8 @@ class AuthorityHandoverTest {
             ticks++;
             var sent = new ArrayList<InFlight>();
             for (int each = 0; each <= EDGES; each++) {
-                sent.addAll(on(each, new FabricInput.ReachablePeersChanged(reachable(each))));
-                sent.addAll(on(each, new FabricInput.Tick()));
+                sent.addAll(on(each, new ReplicaInput.ReachablePeersChanged(reachable(each))));
+                sent.addAll(on(each, new ReplicaInput.Tick()));
             }
             Collections.shuffle(sent, random);
             var queue = new ArrayDeque<>(sent);
@@ -177,17 +177,17 @@ class AuthorityHandoverTest {
                 boolean arrives = reachable(packet.from()).contains(TestRecords.node(to));
                 if (arrives && random.nextInt(5) > 0) {
                     var from = TestRecords.address(packet.from());
-                    var more = on(to, new FabricInput.Datagram(from, packet.datagram()));
+                    var more = on(to, new ReplicaInput.Datagram(from, packet.datagram()));
                     more.forEach(random.nextBoolean() ? queue::addFirst : queue::addLast);
                 }
             }
         }
     }
 
-    private List<InFlight> on(int number, FabricInput input) {
+    private List<InFlight> on(int number, ReplicaInput input) {
         return nodes.get(number).node.on(input, now(), random).stream()
-                .filter(FabricEffect.Send.class::isInstance)
-                .map(FabricEffect.Send.class::cast)
+                .filter(ReplicaEffect.Send.class::isInstance)
+                .map(ReplicaEffect.Send.class::cast)
                 .map(send -> new InFlight(number, send.to(), send.datagram()))
                 .toList();
     }
@@ -231,13 +231,16 @@ class AuthorityHandoverTest {
         var subject = new Subject("beijing", "trust");
         return List.of(
                 ROOT.sign(
-                        subject, FABRIC, new Version(1, number), new Payload.TrustBundle(listed)));
+                        subject,
+                        FABRIC,
+                        new RecordVersion(1, number),
+                        new Payload.TrustBundle(listed)));
     }
 
     private static List<SignedRecord> revocation() {
         var subject = new Subject("beijing", "key:" + LOST.key().hex());
         var payload = new Payload.Revocation(LOST.key(), "its key is lost");
-        return List.of(ROOT.sign(subject, FABRIC, new Version(1, 1), payload));
+        return List.of(ROOT.sign(subject, FABRIC, new RecordVersion(1, 1), payload));
     }
 
     /** Returns all records that an authority publishes for the fabric. */
@@ -247,14 +250,14 @@ class AuthorityHandoverTest {
                 authority.sign(
                         new Subject("beijing", "fabric"),
                         FABRIC,
-                        new Version(epoch, 1),
+                        new RecordVersion(epoch, 1),
                         TestRecords.settings("beijing")));
         for (int each = 0; each <= EDGES; each++) {
             records.add(
                     authority.sign(
                             TestRecords.node(each),
                             TestRecords.scope(each),
-                            new Version(epoch, 1),
+                            new RecordVersion(epoch, 1),
                             grant(each)));
         }
         var all = IntStream.rangeClosed(1, EDGES).boxed().toArray(Integer[]::new);
@@ -266,7 +269,7 @@ class AuthorityHandoverTest {
         return authority.sign(
                 new Subject("beijing", "community:line"),
                 new Scope.OfCommunity("line"),
-                new Version(epoch, 1),
+                new RecordVersion(epoch, 1),
                 TestRecords.line(members));
     }
 

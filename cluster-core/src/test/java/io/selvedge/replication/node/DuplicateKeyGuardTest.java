@@ -4,7 +4,7 @@ package io.selvedge.replication.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.model.Version;
+import io.selvedge.model.RecordVersion;
 import io.selvedge.replication.node.DuplicateKeyGuard.Action;
 import io.selvedge.replication.node.DuplicateKeyGuard.Republish;
 import io.selvedge.replication.node.DuplicateKeyGuard.StopPublishing;
@@ -14,16 +14,16 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class DuplicateKeyGuardTest {
-    private static final Version SEEN = new Version(1, 40);
+    private static final RecordVersion SEEN = new RecordVersion(1, 40);
 
     private final DuplicateKeyGuard guard = new DuplicateKeyGuard();
 
     @Test
     void republishesOnceAboveHighestSeenVersion() {
         guard.seen(SEEN);
-        guard.seen(new Version(1, 7));
-        guard.seen(new Version(1, 90));
-        assertThat(actions(20)).containsExactly(new Republish(new Version(1, 90)));
+        guard.seen(new RecordVersion(1, 7));
+        guard.seen(new RecordVersion(1, 90));
+        assertThat(actions(20)).containsExactly(new Republish(new RecordVersion(1, 90)));
     }
 
     @Test

@@ -7,14 +7,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.model.AuthorityConstraints;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.Header;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.TrustBundle.Authority;
+import io.selvedge.model.RecordHeader;
 import io.selvedge.model.RecordType;
+import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
-import io.selvedge.model.Version;
 import io.selvedge.replication.gossip.GossipSettings;
 import io.selvedge.replication.gossip.RejectionReason;
 import io.selvedge.replication.gossip.SignedDatagram;
@@ -63,7 +63,7 @@ class GarbageRecordFinderTest {
                     .sign(
                             TestRecords.node(2),
                             TestRecords.scope(2),
-                            new Version(1, 1),
+                            new RecordVersion(1, 1),
                             new Payload.Observation(IpAddress.parse("10.99.9.9"), 500, true));
     private final SignedRecord unknown =
             TestKeys.signer(2)
@@ -71,7 +71,7 @@ class GarbageRecordFinderTest {
                             new RecordType(99),
                             TestRecords.node(2),
                             TestRecords.scope(2),
-                            new Version(1, 2),
+                            new RecordVersion(1, 2),
                             Bytes.ofHex("00"));
     private final SignedRecord emptyRoster = roster(AUTHORITY, 2, 2);
 
@@ -91,11 +91,11 @@ class GarbageRecordFinderTest {
     @Test
     void rejectsAndCountsResentGarbageRecords() {
         receiveAll(baseRecords, List.of(grant, rosterWithGrant, endpoint, emptyRoster));
-        assertThat(receive(endpoint(2, 7))).noneMatch(FabricEffect.Store.class::isInstance);
-        assertThat(receive(grant)).noneMatch(FabricEffect.Store.class::isInstance);
+        assertThat(receive(endpoint(2, 7))).noneMatch(ReplicaEffect.Store.class::isInstance);
+        assertThat(receive(grant)).noneMatch(ReplicaEffect.Store.class::isInstance);
         assertThat(connector.rejections()).containsEntry(RejectionReason.DELETED, 2L);
 
-        var again = connector.on(new FabricInput.Published(List.of(grant)), NOW, random);
+        var again = connector.on(new ReplicaInput.Published(List.of(grant)), NOW, random);
         assertThat(again).isEmpty();
     }
 
@@ -153,7 +153,7 @@ class GarbageRecordFinderTest {
                         .sign(
                                 TestRecords.node(2),
                                 TestRecords.scope(2),
-                                new Version(1, 2),
+                                new RecordVersion(1, 2),
                                 new Payload.Endpoint(
                                         List.of(IpAddress.parse("10.99.7.7")), 4500, "x", 1)));
         records.addAll(List.of(granted(AUTHORITY, 4, 1), endpoint(4, 1), revocation(AUTHORITY, 4)));
@@ -181,9 +181,9 @@ class GarbageRecordFinderTest {
         var removedNode = node(2);
         removedNode.start(baseRecords, NOW, random);
         for (var record : List.of(grant, rosterWithGrant, emptyRoster)) {
-            removedNode.on(new FabricInput.Published(List.of(record)), NOW, random);
+            removedNode.on(new ReplicaInput.Published(List.of(record)), NOW, random);
         }
-        var underlay = new FabricInput.UnderlayChanged(List.of(IpAddress.parse("10.99.2.2")));
+        var underlay = new ReplicaInput.UnderlayChanged(List.of(IpAddress.parse("10.99.2.2")));
         assertThat(removedNode.on(underlay, NOW, random)).isEmpty();
         assertThat(removedNode.records().recordsOf(TestKeys.signer(2).key())).isEmpty();
     }
@@ -201,20 +201,20 @@ class GarbageRecordFinderTest {
         }
     }
 
-    private List<FabricEffect> receive(SignedRecord record) {
+    private List<ReplicaEffect> receive(SignedRecord record) {
         return receive(connector, record);
     }
 
-    private List<FabricEffect> receive(RecordReplica node, SignedRecord record) {
+    private List<ReplicaEffect> receive(RecordReplica node, SignedRecord record) {
         var push = new GossipMessage.Push(List.of(record.bytes()));
         var datagram = SignedDatagram.sign(TestKeys.signer(1), push);
-        return node.on(new FabricInput.Datagram(TestRecords.address(1), datagram), NOW, random);
+        return node.on(new ReplicaInput.Datagram(TestRecords.address(1), datagram), NOW, random);
     }
 
-    private static List<SignedRecord> deleted(List<FabricEffect> effects) {
+    private static List<SignedRecord> deleted(List<ReplicaEffect> effects) {
         return effects.stream()
-                .filter(FabricEffect.Delete.class::isInstance)
-                .flatMap(effect -> ((FabricEffect.Delete) effect).records().stream())
+                .filter(ReplicaEffect.Delete.class::isInstance)
+                .flatMap(effect -> ((ReplicaEffect.Delete) effect).records().stream())
                 .toList();
     }
 
@@ -227,7 +227,7 @@ class GarbageRecordFinderTest {
                 new RecordReplica.Identity(
                         TestRecords.node(number), TestKeys.signer(number), ROOT.key()),
                 new RecordSet(),
-                new Version(1, 0),
+                new RecordVersion(1, 0),
                 (key, bytes, signature) -> true,
                 GossipSettings.DEFAULT);
     }
@@ -275,7 +275,7 @@ class GarbageRecordFinderTest {
                 .sign(
                         TestRecords.node(number),
                         TestRecords.scope(number),
-                        new Version(1, version),
+                        new RecordVersion(1, version),
                         new Payload.Endpoint(
                                 List.of(IpAddress.parse("10.99.3.3")), 500, "userspace", 1));
     }
@@ -292,10 +292,11 @@ class GarbageRecordFinderTest {
 
     private SignedRecord signed(
             Signer writer, Scope scope, String uid, long publication, Payload payload) {
-        var version = new Version(1, sequence++);
+        var version = new RecordVersion(1, sequence++);
         var subject = new Subject("beijing", uid);
         return writer.sign(
-                new Header(payload.type(), subject, writer.key(), scope, version, publication),
+                new RecordHeader(
+                        payload.type(), subject, writer.key(), scope, version, publication),
                 payload);
     }
 }

@@ -10,9 +10,9 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.TrustBundle.Authority;
 import io.selvedge.model.RecordType;
+import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
-import io.selvedge.model.Version;
 import io.selvedge.replication.gossip.GossipSettings;
 import io.selvedge.replication.gossip.RejectionReason;
 import io.selvedge.replication.gossip.ReplicatedScopes;
@@ -20,15 +20,15 @@ import io.selvedge.replication.gossip.SignedDatagram;
 import io.selvedge.replication.gossip.TestRecords;
 import io.selvedge.replication.index.RecordSet;
 import io.selvedge.replication.index.ScopeHashes;
-import io.selvedge.replication.node.FabricEffect.Announce;
-import io.selvedge.replication.node.FabricEffect.DuplicateIdentity;
-import io.selvedge.replication.node.FabricEffect.Rejected;
-import io.selvedge.replication.node.FabricEffect.Reserve;
-import io.selvedge.replication.node.FabricEffect.Send;
-import io.selvedge.replication.node.FabricEffect.Store;
-import io.selvedge.replication.node.FabricEffect.ViewUpdated;
-import io.selvedge.replication.record.Envelope;
+import io.selvedge.replication.node.ReplicaEffect.Announce;
+import io.selvedge.replication.node.ReplicaEffect.DuplicateIdentity;
+import io.selvedge.replication.node.ReplicaEffect.Rejected;
+import io.selvedge.replication.node.ReplicaEffect.Reserve;
+import io.selvedge.replication.node.ReplicaEffect.Send;
+import io.selvedge.replication.node.ReplicaEffect.Store;
+import io.selvedge.replication.node.ReplicaEffect.ViewUpdated;
 import io.selvedge.replication.record.RecordVerifier;
+import io.selvedge.replication.record.SignedEnvelope;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.Signer;
 import io.selvedge.replication.record.Verifier;
@@ -93,13 +93,13 @@ class RecordReplicaTest {
     @Test
     void reservesVersionsAndStoresBeforeSending() {
         node.on(
-                new FabricInput.ReachablePeersChanged(new TreeSet<>(Set.of(TestRecords.node(0)))),
+                new ReplicaInput.ReachablePeersChanged(new TreeSet<>(Set.of(TestRecords.node(0)))),
                 NOW,
                 random);
         receive(
                 0,
                 new GossipMessage.Interests(true, ReplicatedScopes.ALL, null, null, Bytes.EMPTY));
-        var effects = node.on(new FabricInput.UnderlayChanged(List.of(UNDERLAY)), NOW, random);
+        var effects = node.on(new ReplicaInput.UnderlayChanged(List.of(UNDERLAY)), NOW, random);
 
         var kinds = effects.stream().<Class<?>>map(Object::getClass).distinct().toList();
         assertThat(kinds.getFirst()).isEqualTo(Reserve.class);
@@ -109,17 +109,17 @@ class RecordReplicaTest {
 
     @Test
     void publishesOnlyChangedRecords() {
-        assertThat(endpoint(UNDERLAY)).isEqualTo(new Version(1, 1));
-        assertThat(node.on(new FabricInput.UnderlayChanged(List.of(UNDERLAY)), NOW, random))
+        assertThat(endpoint(UNDERLAY)).isEqualTo(new RecordVersion(1, 1));
+        assertThat(node.on(new ReplicaInput.UnderlayChanged(List.of(UNDERLAY)), NOW, random))
                 .isEmpty();
-        assertThat(node.on(new FabricInput.UnderlayChanged(List.of()), NOW, random)).isEmpty();
-        assertThat(endpoint(MOVED)).isEqualTo(new Version(1, 2));
+        assertThat(node.on(new ReplicaInput.UnderlayChanged(List.of()), NOW, random)).isEmpty();
+        assertThat(endpoint(MOVED)).isEqualTo(new RecordVersion(1, 2));
     }
 
     @Test
     void neverRepeatsVersionAfterCrash() {
         var before = endpoint(UNDERLAY);
-        var reserved = new Version(1, 64);
+        var reserved = new RecordVersion(1, 64);
         node =
                 new RecordReplica(
                         self(1), node.records(), reserved, new RecordVerifier(), settings());
@@ -132,20 +132,20 @@ class RecordReplicaTest {
         endpoint(UNDERLAY);
         receiveRecord(1, ownEndpoint(900));
         tick(3);
-        assertThat(endpointVersion()).isGreaterThan(new Version(1, 900));
+        assertThat(endpointVersion()).isGreaterThan(new RecordVersion(1, 900));
     }
 
     @Test
     void stopsPublishingWhenAnotherNodeUsesSameKey() {
         endpoint(UNDERLAY);
-        var effects = new ArrayList<FabricEffect>();
+        var effects = new ArrayList<ReplicaEffect>();
         for (int round = 1; round <= 8; round++) {
             receiveRecord(1, ownEndpoint(1_000L * round));
             effects.addAll(tick(20));
         }
         assertThat(effects).filteredOn(DuplicateIdentity.class::isInstance).hasSize(1);
         var before = endpointVersion();
-        node.on(new FabricInput.UnderlayChanged(List.of(MOVED)), NOW, random);
+        node.on(new ReplicaInput.UnderlayChanged(List.of(MOVED)), NOW, random);
         assertThat(endpointVersion()).isEqualTo(before);
     }
 
@@ -175,21 +175,21 @@ class RecordReplicaTest {
     @Test
     void sendsAndReceivesRelayFallbackNotice() {
         var notice = new GossipMessage.Detour();
-        assertThat(node.on(new FabricInput.DirectPathLeft(TestRecords.node(2)), NOW, random))
+        assertThat(node.on(new ReplicaInput.DirectPathLeft(TestRecords.node(2)), NOW, random))
                 .contains(
                         new Send(
                                 TestRecords.address(2),
                                 SignedDatagram.sign(TestKeys.signer(1), notice)));
         var theirs = SignedDatagram.sign(TestKeys.signer(2), notice);
-        assertThat(node.on(new FabricInput.Datagram(TestRecords.address(2), theirs), NOW, random))
-                .containsExactly(new FabricEffect.PeerLeftDirectPath(TestRecords.node(2)));
+        assertThat(node.on(new ReplicaInput.Datagram(TestRecords.address(2), theirs), NOW, random))
+                .containsExactly(new ReplicaEffect.PeerLeftDirectPath(TestRecords.node(2)));
     }
 
     @Test
     void rejectsDatagramsFromRevokedNode() {
         var revocation = new Payload.Revocation(TestKeys.signer(2).key(), "lost");
         var record = publish(AUTHORITY, new Scope.Fabric(), "key:2", revocation);
-        node.on(new FabricInput.Published(List.of(record)), NOW, random);
+        node.on(new ReplicaInput.Published(List.of(record)), NOW, random);
         var message = new GossipMessage.Pull(new Scope.Fabric(), List.of());
         assertThat(
                         rejections(
@@ -203,18 +203,18 @@ class RecordReplicaTest {
         var other = node(2);
         other.start(enrollment, NOW, random);
         var announced =
-                other.on(new FabricInput.UnderlayChanged(List.of(MOVED)), NOW, random).stream()
+                other.on(new ReplicaInput.UnderlayChanged(List.of(MOVED)), NOW, random).stream()
                         .filter(Announce.class::isInstance)
                         .map(effect -> ((Announce) effect).announcement())
                         .findFirst()
                         .orElseThrow();
 
-        var effects = node.on(new FabricInput.AnnouncementReceived(announced), NOW, random);
+        var effects = node.on(new ReplicaInput.AnnouncementReceived(announced), NOW, random);
 
         assertThat(effects).anyMatch(ViewUpdated.class::isInstance);
         var trusted = node.view().endpoint(TestRecords.node(2));
         assertThat(trusted).isNotNull();
-        assertThat(node.on(new FabricInput.AnnouncementReceived(announced), NOW, random))
+        assertThat(node.on(new ReplicaInput.AnnouncementReceived(announced), NOW, random))
                 .as("a repeated announcement")
                 .noneMatch(Store.class::isInstance);
     }
@@ -228,7 +228,7 @@ class RecordReplicaTest {
         byte[] changed = endpointOfTwo(TestKeys.signer(2), 100).bytes().toArray();
         changed[changed.length - 1] ^= 1;
         var announcement = GossipCodec.encode(new GossipMessage.Push(List.of(Bytes.of(changed))));
-        assertThat(node.on(new FabricInput.AnnouncementReceived(announcement), NOW, random))
+        assertThat(node.on(new ReplicaInput.AnnouncementReceived(announcement), NOW, random))
                 .anyMatch(Rejected.class::isInstance);
     }
 
@@ -239,7 +239,7 @@ class RecordReplicaTest {
             processed +=
                     node
                             .on(
-                                    new FabricInput.AnnouncementReceived(Bytes.of(new byte[] {1})),
+                                    new ReplicaInput.AnnouncementReceived(Bytes.of(new byte[] {1})),
                                     NOW,
                                     random)
                             .stream()
@@ -255,7 +255,7 @@ class RecordReplicaTest {
         tick(1);
         assertThat(
                         node.on(
-                                new FabricInput.AnnouncementReceived(Bytes.of(new byte[] {1})),
+                                new ReplicaInput.AnnouncementReceived(Bytes.of(new byte[] {1})),
                                 NOW,
                                 random))
                 .hasSize(1);
@@ -287,9 +287,9 @@ class RecordReplicaTest {
                         OTHERS,
                         "community:others",
                         new Payload.Community("others", new TreeSet<>()));
-        connector.on(new FabricInput.Published(List.of(secret)), NOW, random);
+        connector.on(new ReplicaInput.Published(List.of(secret)), NOW, random);
         connector.on(
-                new FabricInput.ReachablePeersChanged(new TreeSet<>(Set.of(TestRecords.node(1)))),
+                new ReplicaInput.ReachablePeersChanged(new TreeSet<>(Set.of(TestRecords.node(1)))),
                 NOW,
                 random);
         var hashes = ScopeHashes.of(List.of(OTHERS));
@@ -307,7 +307,7 @@ class RecordReplicaTest {
             var datagram = SignedDatagram.sign(TestKeys.signer(1), request);
             var answers =
                     connector.on(
-                            new FabricInput.Datagram(TestRecords.address(1), datagram),
+                            new ReplicaInput.Datagram(TestRecords.address(1), datagram),
                             NOW,
                             random);
             assertThat(answers)
@@ -334,10 +334,10 @@ class RecordReplicaTest {
     @Test
     void doesNotParseUnverifiedOrOversizedDatagram() {
         var garbage = Bytes.of(new byte[40]);
-        var signed = Envelope.sign(Envelope.Kind.GOSSIP, TestKeys.signer(2), garbage);
+        var signed = SignedEnvelope.sign(SignedEnvelope.Kind.GOSSIP, TestKeys.signer(2), garbage);
         byte[] corrupted = signed.toArray();
         corrupted[corrupted.length - 1] ^= 1;
-        var large = Bytes.of(new byte[Envelope.SIZE_MAX]);
+        var large = Bytes.of(new byte[SignedEnvelope.SIZE_MAX]);
 
         assertThat(rejections(TestRecords.address(2), signed)).contains("MALFORMED");
         assertThat(rejections(TestRecords.address(2), Bytes.of(corrupted)))
@@ -345,8 +345,9 @@ class RecordReplicaTest {
         assertThat(
                         rejections(
                                 TestRecords.address(2),
-                                Envelope.sign(Envelope.Kind.GOSSIP, TestKeys.signer(2), large)))
-                .contains("the limit is " + Envelope.SIZE_MAX);
+                                SignedEnvelope.sign(
+                                        SignedEnvelope.Kind.GOSSIP, TestKeys.signer(2), large)))
+                .contains("the limit is " + SignedEnvelope.SIZE_MAX);
     }
 
     @Test
@@ -357,13 +358,15 @@ class RecordReplicaTest {
                     checked[0]++;
                     return true;
                 };
-        node = new RecordReplica(self(1), new RecordSet(), new Version(1, 0), counting, settings());
+        node =
+                new RecordReplica(
+                        self(1), new RecordSet(), new RecordVersion(1, 0), counting, settings());
         node.start(enrollment, NOW, random);
         var message = new GossipMessage.Pull(new Scope.Fabric(), List.of());
         var signed = SignedDatagram.sign(TestKeys.signer(2), message);
         for (int i = 0; i < 10_000; i++) {
             var flood = signedAs(i, signed);
-            node.on(new FabricInput.Datagram(TestRecords.address(2), flood), NOW, random);
+            node.on(new ReplicaInput.Datagram(TestRecords.address(2), flood), NOW, random);
         }
         assertThat(checked[0]).isLessThan(2_000);
         assertThat(node.rejections().get(RejectionReason.RATE)).isEqualTo(10_000 - checked[0]);
@@ -373,7 +376,7 @@ class RecordReplicaTest {
         assertThat(checked[0]).as("another sender is still verified").isEqualTo(before + 1);
 
         var later = NOW.plusSeconds(10);
-        var afterFlood = new FabricInput.Datagram(TestRecords.address(2), signedAs(-1, signed));
+        var afterFlood = new ReplicaInput.Datagram(TestRecords.address(2), signedAs(-1, signed));
         node.on(afterFlood, later, random);
         assertThat(checked[0]).as("after the flood has stopped").isEqualTo(before + 2);
         node.on(afterFlood, later, random);
@@ -392,7 +395,7 @@ class RecordReplicaTest {
 
     @Test
     void countsDatagramsDroppedByQueueOverflow() {
-        node.on(new FabricInput.QueueOverflowed(7), NOW, random);
+        node.on(new ReplicaInput.QueueOverflowed(7), NOW, random);
         assertThat(node.rejections()).containsExactly(Map.entry(RejectionReason.QUEUE_FULL, 7L));
     }
 
@@ -432,13 +435,13 @@ class RecordReplicaTest {
         node = node(receiver);
         node.start(enrollment, NOW, random);
         node.on(
-                new FabricInput.ReachablePeersChanged(new TreeSet<>(Set.of(TestRecords.node(2)))),
+                new ReplicaInput.ReachablePeersChanged(new TreeSet<>(Set.of(TestRecords.node(2)))),
                 NOW,
                 random);
         int admitted = 0;
         for (int i = 0; i < 10 * perSecond; i++) {
             var datagram =
-                    new FabricInput.Datagram(
+                    new ReplicaInput.Datagram(
                             TestRecords.address(2),
                             SignedDatagram.sign(TestKeys.signer(2), message.apply(i)));
             var effects = node.on(datagram, NOW.plusMillis(1_000L * i / perSecond), random);
@@ -457,21 +460,21 @@ class RecordReplicaTest {
         return writer.sign(
                 TestRecords.node(2),
                 TestRecords.scope(2),
-                new Version(1, sequence),
+                new RecordVersion(1, sequence),
                 new Payload.Endpoint(List.of(MOVED), 500, "userspace", 1));
     }
 
     private void receiveAnnouncement(SignedRecord record) {
         var message = new GossipMessage.Push(List.of(record.bytes()));
-        node.on(new FabricInput.AnnouncementReceived(GossipCodec.encode(message)), NOW, random);
+        node.on(new ReplicaInput.AnnouncementReceived(GossipCodec.encode(message)), NOW, random);
     }
 
-    private Version endpoint(IpAddress address) {
-        node.on(new FabricInput.UnderlayChanged(List.of(address)), NOW, random);
+    private RecordVersion endpoint(IpAddress address) {
+        node.on(new ReplicaInput.UnderlayChanged(List.of(address)), NOW, random);
         return endpointVersion();
     }
 
-    private Version endpointVersion() {
+    private RecordVersion endpointVersion() {
         return node.records().records(TestRecords.scope(1)).stream()
                 .filter(record -> record.header().type().equals(RecordType.ENDPOINT))
                 .map(SignedRecord::version)
@@ -484,7 +487,7 @@ class RecordReplicaTest {
                 .sign(
                         TestRecords.node(1),
                         TestRecords.scope(1),
-                        new Version(1, sequence),
+                        new RecordVersion(1, sequence),
                         new Payload.Endpoint(List.of(MOVED), 500, "userspace", 1));
     }
 
@@ -495,27 +498,31 @@ class RecordReplicaTest {
 
     private void receive(int from, GossipMessage message) {
         var datagram = SignedDatagram.sign(TestKeys.signer(from), message);
-        node.on(new FabricInput.Datagram(TestRecords.address(from), datagram), NOW, random);
+        node.on(new ReplicaInput.Datagram(TestRecords.address(from), datagram), NOW, random);
     }
 
     private String rejections(IpAddress from, Bytes datagram) {
-        return node.on(new FabricInput.Datagram(from, datagram), NOW, random).stream()
+        return node.on(new ReplicaInput.Datagram(from, datagram), NOW, random).stream()
                 .filter(Rejected.class::isInstance)
                 .toList()
                 .toString();
     }
 
-    private List<FabricEffect> tick(int times) {
-        var effects = new ArrayList<FabricEffect>();
+    private List<ReplicaEffect> tick(int times) {
+        var effects = new ArrayList<ReplicaEffect>();
         for (int i = 0; i < times; i++) {
-            effects.addAll(node.on(new FabricInput.Tick(), NOW, random));
+            effects.addAll(node.on(new ReplicaInput.Tick(), NOW, random));
         }
         return effects;
     }
 
     private RecordReplica node(int number) {
         return new RecordReplica(
-                self(number), new RecordSet(), new Version(1, 0), new RecordVerifier(), settings());
+                self(number),
+                new RecordSet(),
+                new RecordVersion(1, 0),
+                new RecordVerifier(),
+                settings());
     }
 
     private static GossipSettings settings() {
@@ -551,6 +558,7 @@ class RecordReplicaTest {
 
     private SignedRecord publish(Signer signer, Scope scope, String uid, Payload payload) {
         long version = versions.merge(0, 1L, Long::sum);
-        return signer.sign(new Subject("beijing", uid), scope, new Version(1, version), payload);
+        return signer.sign(
+                new Subject("beijing", uid), scope, new RecordVersion(1, version), payload);
     }
 }

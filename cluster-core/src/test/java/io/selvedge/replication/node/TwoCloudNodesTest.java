@@ -7,9 +7,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
+import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Role;
 import io.selvedge.model.Subject;
-import io.selvedge.model.Version;
 import io.selvedge.ratelimit.FloodLimits;
 import io.selvedge.replication.gossip.GossipSettings;
 import io.selvedge.replication.gossip.RejectionReason;
@@ -108,10 +108,10 @@ class TwoCloudNodesTest {
             var effects =
                     replicas.get(1 - from)
                             .on(
-                                    new FabricInput.Datagram(TestRecords.address(from), bytes),
+                                    new ReplicaInput.Datagram(TestRecords.address(from), bytes),
                                     now,
                                     random);
-            accepted += effects.stream().filter(FabricEffect.Store.class::isInstance).count();
+            accepted += effects.stream().filter(ReplicaEffect.Store.class::isInstance).count();
         }
         return accepted;
     }
@@ -120,7 +120,7 @@ class TwoCloudNodesTest {
         for (int index = 0; index < 2; index++) {
             on(
                     index,
-                    new FabricInput.ReachablePeersChanged(
+                    new ReplicaInput.ReachablePeersChanged(
                             new TreeSet<>(Set.of(TestRecords.node(1 - index)))));
         }
     }
@@ -135,21 +135,23 @@ class TwoCloudNodesTest {
                 inFlight.remove().run();
             }
             if (step % 25 == 0) {
-                on(step / 25 % 2, new FabricInput.Tick());
+                on(step / 25 % 2, new ReplicaInput.Tick());
             }
         }
     }
 
     private void publish(int index, int from, int to, IntFunction<SignedRecord> records) {
-        on(index, new FabricInput.Published(IntStream.range(from, to).mapToObj(records).toList()));
+        on(index, new ReplicaInput.Published(IntStream.range(from, to).mapToObj(records).toList()));
     }
 
-    private void on(int index, FabricInput input) {
+    private void on(int index, ReplicaInput input) {
         for (var effect : replicas.get(index).on(input, now, random)) {
-            if (effect instanceof FabricEffect.Send(_, var bytes) && random.nextDouble() >= loss) {
+            if (effect instanceof ReplicaEffect.Send(_, var bytes) && random.nextDouble() >= loss) {
                 inFlight.add(() ->
-                        on(1 - index, new FabricInput.Datagram(TestRecords.address(index), bytes)));
-            } else if (effect instanceof FabricEffect.Rejected(_, var cause, _)
+                        on(
+                                1 - index,
+                                new ReplicaInput.Datagram(TestRecords.address(index), bytes)));
+            } else if (effect instanceof ReplicaEffect.Rejected(_, var cause, _)
                     && cause == RejectionReason.RATE) {
                 rateLimited++;
             }
@@ -164,14 +166,14 @@ class TwoCloudNodesTest {
                 new RecordReplica(
                         self,
                         new RecordSet(),
-                        new Version(1, 0),
+                        new RecordVersion(1, 0),
                         (_, _, _) -> true,
                         GossipSettings.DEFAULT);
         var settings =
                 AUTHORITY.sign(
                         new Subject("beijing", "fabric"),
                         TestRecords.FABRIC,
-                        new Version(1, 1),
+                        new RecordVersion(1, 1),
                         TestRecords.settings("beijing"));
         replica.start(List.of(settings, grant(0, 1), grant(1, 1)), now, random);
         return replica;
@@ -186,7 +188,7 @@ class TwoCloudNodesTest {
                 .sign(
                         TestRecords.node(node),
                         TestRecords.scope(node),
-                        new Version(1, sequence),
+                        new RecordVersion(1, sequence),
                         new Payload.Observation(IpAddress.parse("10.99.2.2"), 4500, true));
     }
 
@@ -213,6 +215,9 @@ class TwoCloudNodesTest {
                         node < 2 ? TestKeys.signer(node).key() : template.recordKey(),
                         template.ikeKey());
         return AUTHORITY.sign(
-                TestRecords.node(node), TestRecords.scope(node), new Version(1, sequence), payload);
+                TestRecords.node(node),
+                TestRecords.scope(node),
+                new RecordVersion(1, sequence),
+                payload);
     }
 }

@@ -14,7 +14,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.CloudAccess;
 import io.selvedge.model.Payload.NodeGrant;
-import io.selvedge.model.Version;
+import io.selvedge.model.RecordVersion;
 import io.selvedge.pki.IkeKeys;
 import io.selvedge.replication.gossip.TestRecords;
 import io.selvedge.testing.TestKeys;
@@ -116,7 +116,7 @@ class ProofOfPossessionTest {
                         possession,
                         CloudAccess.PODS_ONLY,
                         0);
-        return writer.sign(node(2), TestRecords.scope(2), new Version(1, 1), grant);
+        return writer.sign(node(2), TestRecords.scope(2), new RecordVersion(1, 1), grant);
     }
 
     private static NodeGrant withProof(NodeGrant template, Bytes possession) {

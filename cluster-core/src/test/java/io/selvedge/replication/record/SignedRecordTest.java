@@ -9,9 +9,9 @@ import io.selvedge.model.Bytes;
 import io.selvedge.model.Payload;
 import io.selvedge.model.RecordKey;
 import io.selvedge.model.RecordType;
+import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
-import io.selvedge.model.Version;
 import io.selvedge.replication.gossip.SignedDatagram;
 import io.selvedge.replication.index.RecordSet;
 import io.selvedge.testing.TestKeys;
@@ -27,7 +27,7 @@ class SignedRecordTest {
     private static final RecordSigner SIGNER = TestKeys.signer(1);
     private static final Subject EDGE1 = new Subject("beijing", "edge1");
     private static final Scope FABRIC = new Scope.Fabric();
-    private static final Version VERSION = new Version(0, 1);
+    private static final RecordVersion VERSION = new RecordVersion(0, 1);
     private static final Payload ENDPOINT = new Payload.Endpoint(List.of(), 500, "userspace", 1);
 
     private final RecordVerifier verifier = new RecordVerifier();

@@ -7,15 +7,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Intent;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
-import io.selvedge.model.ServiceParts;
+import io.selvedge.model.ServiceRecordSplitter;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.Subject;
-import io.selvedge.model.Version;
 import io.selvedge.replication.gossip.TestRecords;
 import io.selvedge.replication.index.RecordSet;
 import io.selvedge.replication.record.RecordSigner;
-import io.selvedge.replication.trust.Trust;
+import io.selvedge.replication.trust.TrustedAuthorities;
 import io.selvedge.testing.TestKeys;
 import java.util.List;
 import java.util.Map;
@@ -39,8 +39,9 @@ class ServiceReaderTest {
 
     private final RecordSet stored = new RecordSet();
     private final ServiceReader reader = new ServiceReader();
-    private Trust trust = TestRecords.view(TestRecords.trusted(AUTHORITY.key())).trust();
-    private Services services = Services.NONE;
+    private TrustedAuthorities trust =
+            TestRecords.view(TestRecords.trusted(AUTHORITY.key())).trust();
+    private TrustedServices services = TrustedServices.NONE;
     private long sequence;
 
     @Test
@@ -129,15 +130,15 @@ class ServiceReaderTest {
     private void store(RecordSigner writer, String part, ServiceSpec spec) {
         var record =
                 writer.sign(
-                        ServiceParts.subject("beijing", part),
+                        ServiceRecordSplitter.subject("beijing", part),
                         Scope.OfService.of(part),
-                        new Version(1, ++sequence),
+                        new RecordVersion(1, ++sequence),
                         spec);
         stored.merge(record);
         reader.markChanged(record);
     }
 
-    private Services read() {
+    private TrustedServices read() {
         services = Objects.requireNonNullElse(reader.read(stored, trust), services);
         return services;
     }

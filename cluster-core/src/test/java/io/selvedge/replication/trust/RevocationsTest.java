@@ -11,9 +11,9 @@ import io.selvedge.model.Payload.Revocation;
 import io.selvedge.model.Payload.TrustBundle.Authority;
 import io.selvedge.model.RecordKey;
 import io.selvedge.model.RecordType;
+import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
-import io.selvedge.model.Version;
 import io.selvedge.replication.index.RecordSet;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.Signer;
@@ -39,7 +39,7 @@ class RevocationsTest {
                 ROOT.sign(
                         new Subject("beijing", "trust"),
                         new Scope.Fabric(),
-                        new Version(1, 1),
+                        new RecordVersion(1, 1),
                         new Payload.TrustBundle(
                                 List.of(
                                         new Authority(
@@ -70,7 +70,7 @@ class RevocationsTest {
                         RecordType.REVOCATION,
                         SUBJECT,
                         new Scope.Fabric(),
-                        new Version(1, 2),
+                        new RecordVersion(1, 2),
                         Bytes.of(new byte[] {-1})));
         assertThat(view().isRevoked(LOST)).isTrue();
     }
@@ -82,7 +82,7 @@ class RevocationsTest {
                         .sign(
                                 new Subject("beijing", "key:" + OTHER.hex()),
                                 new Scope.Fabric(),
-                                new Version(1, 1),
+                                new RecordVersion(1, 1),
                                 new Revocation(OTHER, "")));
         assertThat(view().isRevoked(OTHER)).isFalse();
     }
@@ -93,6 +93,9 @@ class RevocationsTest {
 
     private static SignedRecord revocation(long sequence, RecordKey key, String reason) {
         return AUTHORITY.sign(
-                SUBJECT, new Scope.Fabric(), new Version(1, sequence), new Revocation(key, reason));
+                SUBJECT,
+                new Scope.Fabric(),
+                new RecordVersion(1, sequence),
+                new Revocation(key, reason));
     }
 }

@@ -13,7 +13,7 @@ import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.gossip.TestRecords;
-import io.selvedge.replication.node.LanAudience;
+import io.selvedge.replication.node.LanAnnouncementRecipients;
 import java.util.List;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
@@ -79,7 +79,7 @@ class ScopeAclTest {
                         granted(FIRST, 16),
                         TestRecords.revoked(FIRST, TestRecords.key(3)));
 
-        assertThat(LanAudience.of(node(1), siteView))
+        assertThat(LanAnnouncementRecipients.of(node(1), siteView))
                 .containsExactly(TestRecords.grant(2).ikeKey());
     }
 

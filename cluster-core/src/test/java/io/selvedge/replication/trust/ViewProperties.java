@@ -19,9 +19,9 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
 import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordSlot;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.Scope;
-import io.selvedge.model.Slot;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.gossip.TestRecords;
 import io.selvedge.replication.record.DecodedRecord;
@@ -48,7 +48,7 @@ class ViewProperties {
     @Property(tries = 400)
     void incrementalUpdatesMatchFullRebuild(@ForAll long seed) {
         var random = new Random(seed);
-        var stored = new TreeMap<Slot, DecodedRecord>();
+        var stored = new TreeMap<RecordSlot, DecodedRecord>();
         var view = View.of(List.of(), ROOT);
         for (int step = 0; step < STEPS; step++) {
             var changed = new HashSet<Scope>();
@@ -113,8 +113,8 @@ class ViewProperties {
         }
     }
 
-    private static Map<Slot, DecodedRecord> randomRecords(Random random) {
-        var stored = new TreeMap<Slot, DecodedRecord>();
+    private static Map<RecordSlot, DecodedRecord> randomRecords(Random random) {
+        var stored = new TreeMap<RecordSlot, DecodedRecord>();
         for (int step = 0; step < STEPS; step++) {
             change(stored, step, random);
         }
@@ -122,7 +122,7 @@ class ViewProperties {
     }
 
     private static Map<Scope, List<DecodedRecord>> recordsIn(
-            Map<Slot, DecodedRecord> stored, Set<Scope> scopes) {
+            Map<RecordSlot, DecodedRecord> stored, Set<Scope> scopes) {
         var changed = new HashMap<Scope, List<DecodedRecord>>();
         scopes.forEach(scope -> changed.put(scope, new ArrayList<>()));
         stored.forEach((slot, record) ->
@@ -136,7 +136,7 @@ class ViewProperties {
     }
 
     /** Removes or adds one random record and returns its scope. */
-    private static Scope change(Map<Slot, DecodedRecord> stored, int step, Random random) {
+    private static Scope change(Map<RecordSlot, DecodedRecord> stored, int step, Random random) {
         if (!stored.isEmpty() && random.nextInt(5) == 0) {
             var slots = new ArrayList<>(stored.keySet());
             var slot = slots.get(random.nextInt(slots.size()));

@@ -447,7 +447,7 @@ class ViewTest {
                         granted(FIRST, 2),
                         granted(FIRST, 22));
 
-        assertThat(view.subscriptions(node(0))).isEqualTo(Subscriptions.ALL);
+        assertThat(view.subscriptions(node(0))).isEqualTo(ScopeSubscriptions.ALL);
         assertThat(view.subscriptions(node(1)).scopes())
                 .containsAll(Scope.OfService.SHARDS)
                 .filteredOn(scope -> !scope.isServiceShard())

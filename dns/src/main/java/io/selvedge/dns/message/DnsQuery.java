@@ -69,14 +69,17 @@ public final class DnsQuery {
      * A question with the flags that affect its answer: DNSSEC OK (RFC 3225) and Checking Disabled
      * (RFC 4035).
      */
-    public record Request(Question question, boolean dnssec, boolean checkingDisabled) {}
+    public record Request(DnsQuestion question, boolean dnssec, boolean checkingDisabled) {}
 
     public byte[] bytes() {
         return bytes;
     }
 
     /**
-     * Parses the first {@code length} bytes of the buffer, which may contain arbitrary data. Returns {@code NOERROR} for a valid query, or the error code to respond with. Returns null if the message must be dropped without a response, because it is too short or is itself a response.
+     * Parses the first {@code length} bytes of the buffer, which may contain arbitrary data.
+     * Returns {@code NOERROR} for a valid query, or the error code to respond with. Returns null if
+     * the message must be dropped without a response, because it is too short or is itself a
+     * response.
      */
     public @Nullable Rcode read(int length) {
         size = length;
@@ -165,12 +168,13 @@ public final class DnsQuery {
     }
 
     /** Returns the question, or null if it is missing or malformed. */
-    public @Nullable Question question() {
+    public @Nullable DnsQuestion question() {
         return questionEnd == DnsHeader.SIZE ? null : new DnsReader(bytes).question(DnsHeader.SIZE);
     }
 
     /**
-     * Returns the query's question and its DNSSEC flags. Call this method only after {@link #read} has returned {@code NOERROR}. The same applies to the methods that follow it.
+     * Returns the query's question and its DNSSEC flags. Call this method only after {@link #read}
+     * has returned {@code NOERROR}. The same applies to the methods that follow it.
      */
     public Request request() {
         return new Request(

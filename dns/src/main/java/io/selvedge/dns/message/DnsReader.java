@@ -28,9 +28,9 @@ final class DnsReader {
         return Stream.generate(reader::name).limit(names.count()).toList();
     }
 
-    Question question(int at) {
+    DnsQuestion question(int at) {
         in.position(at);
-        return new Question(name(), in.getChar());
+        return new DnsQuestion(name(), in.getChar());
     }
 
     DnsResponse response() {

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  *     non-recursive server is mapped to {@code REFUSED}
  */
 public record DnsResponse(
-        int id, boolean truncated, @Nullable Question question, DnsSections sections) {
+        int id, boolean truncated, @Nullable DnsQuestion question, DnsSections sections) {
     /** Parses arbitrary bytes, and returns null if they are not a valid DNS response. */
     public static @Nullable DnsResponse parse(byte[] bytes) {
         try {

@@ -15,7 +15,7 @@ public final class ResponseWriter {
     /** The EDNS option for the Extended DNS Error "Stale Answer" (RFC 8914). */
     private static final byte[] STALE_ANSWER_OPTION = {0, 15, 0, 2, 0, 3};
 
-    private static final WireAnswer EMPTY_ANSWER = WireAnswer.empty(Rcode.NOERROR);
+    private static final EncodedDnsAnswer EMPTY_ANSWER = EncodedDnsAnswer.empty(Rcode.NOERROR);
 
     private final byte[] out = new byte[SIZE_MAX + 1];
     private int rotationSeed;
@@ -50,7 +50,7 @@ public final class ResponseWriter {
      */
     public int write(
             DnsQuery query,
-            WireAnswer answer,
+            EncodedDnsAnswer answer,
             ServerFlags serverFlags,
             int limit,
             byte @Nullable [] cookie) {
@@ -96,7 +96,7 @@ public final class ResponseWriter {
         return size;
     }
 
-    private static int fitting(WireAnswer answer, int limit, int room) {
+    private static int fitting(EncodedDnsAnswer answer, int limit, int room) {
         int records = 0;
         while (records < limit && answer.end(records + 1) <= room) {
             records++;
@@ -104,7 +104,7 @@ public final class ResponseWriter {
         return records;
     }
 
-    private void copy(WireAnswer answer, int to) {
+    private void copy(EncodedDnsAnswer answer, int to) {
         System.arraycopy(answer.body, 0, out, to, answer.body.length);
         if (answer.rotatable > 1) {
             // Rotate pseudo-randomly. With plain round robin, a client that alternates between two
@@ -117,7 +117,7 @@ public final class ResponseWriter {
         }
     }
 
-    private int edns(int start, DnsQuery query, WireAnswer answer, byte @Nullable [] cookie) {
+    private int edns(int start, DnsQuery query, EncodedDnsAnswer answer, byte @Nullable [] cookie) {
         out[start] = 0;
         int at = DnsHeader.put(out, start + 1, DnsType.OPT);
         at = DnsHeader.put(out, at, DnsQuery.UDP_MAX);

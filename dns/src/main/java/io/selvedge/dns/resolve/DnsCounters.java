@@ -12,7 +12,7 @@ import java.util.Locale;
 public final class DnsCounters {
     private static final int RCODES = Rcode.values().length;
 
-    private final long[] responses = new long[ResponseOrigin.values().length * RCODES];
+    private final long[] responses = new long[DnsResponseSource.values().length * RCODES];
     private final long[] drops = new long[DropReason.values().length];
 
     /** The reasons why a query or connection was dropped or not fully answered. */
@@ -20,7 +20,8 @@ public final class DnsCounters {
         /** The message is not a DNS query. */
         MALFORMED,
         /**
-         * A client that is neither a local pod nor the host sent the query to an address that serves only local clients.
+         * A client that is neither a local pod nor the host sent the query to an address that
+         * serves only local clients.
          */
         EXTERNAL,
         RATE,
@@ -34,7 +35,7 @@ public final class DnsCounters {
         }
     }
 
-    void add(ResponseOrigin origin, Rcode rcode) {
+    void add(DnsResponseSource origin, Rcode rcode) {
         responses[index(origin, rcode)]++;
     }
 
@@ -43,7 +44,7 @@ public final class DnsCounters {
         drops[reason.ordinal()]++;
     }
 
-    public long of(ResponseOrigin origin, Rcode rcode) {
+    public long of(DnsResponseSource origin, Rcode rcode) {
         return responses[index(origin, rcode)];
     }
 
@@ -53,7 +54,7 @@ public final class DnsCounters {
     }
 
     @SuppressWarnings("EnumOrdinal") // used as an array index
-    private static int index(ResponseOrigin origin, Rcode rcode) {
+    private static int index(DnsResponseSource origin, Rcode rcode) {
         return origin.ordinal() * RCODES + rcode.ordinal();
     }
 }

@@ -4,8 +4,8 @@ package io.selvedge.dns.resolve;
 
 import io.selvedge.dns.message.DnsQuery.Request;
 import io.selvedge.dns.message.DnsSections;
+import io.selvedge.dns.message.EncodedDnsAnswer;
 import io.selvedge.dns.message.Rcode;
-import io.selvedge.dns.message.WireAnswer;
 import io.selvedge.dns.resolve.UpstreamCache.CachedAnswer;
 import io.selvedge.model.IpAddress;
 import io.selvedge.ratelimit.FloodLimits;
@@ -35,7 +35,7 @@ final class DnsForwarder {
      */
     static final long FAILURE_BACKOFF_MILLIS = 5_000;
 
-    private static final WireAnswer FAILURE = WireAnswer.empty(Rcode.SERVFAIL);
+    private static final EncodedDnsAnswer FAILURE = EncodedDnsAnswer.empty(Rcode.SERVFAIL);
 
     private final ResolveSettings settings;
     private final UpstreamServers upstreams;
@@ -52,7 +52,7 @@ final class DnsForwarder {
      */
     @FunctionalInterface
     interface Listener {
-        void onAnswer(WireAnswer answer, ResponseOrigin origin);
+        void onAnswer(EncodedDnsAnswer answer, DnsResponseSource origin);
     }
 
     private record Waiter(IpAddress client, Listener listener) {}
@@ -74,12 +74,12 @@ final class DnsForwarder {
         if (cached != null && now < cached.receivedAt + cached.ttlMillis) {
             listener.onAnswer(
                     cached.answer.aged((int) ((now - cached.receivedAt) / 1_000)),
-                    ResponseOrigin.CACHE);
+                    DnsResponseSource.CACHE);
             if (cached.positive && now - cached.receivedAt >= cached.ttlMillis * 9 / 10) {
                 refresh(request, cached);
             }
         } else if (cached != null && (now < cached.retryAt || areAllDown(request))) {
-            listener.onAnswer(cached.answer.stale(), ResponseOrigin.STALE);
+            listener.onAnswer(cached.answer.stale(), DnsResponseSource.STALE);
             refresh(request, cached);
         } else if (upstreams.detectLoop(request.question().name())
                 || upstreams.of(request.question().name()).isEmpty()) {
@@ -102,8 +102,12 @@ final class DnsForwarder {
     }
 
     /**
-     * Returns the cached answer if it is fresh or has expired recently enough to be served stale, and otherwise null.
-     * <p>Negative answers are also served stale. To resolve one name, a pod sends queries for both IP families and every search domain, most of which get negative answers. If any of these queries fails instead, the pod may abandon the whole lookup.
+     * Returns the cached answer if it is fresh or has expired recently enough to be served stale,
+     * and otherwise null.
+     *
+     * <p>Negative answers are also served stale. To resolve one name, a pod sends queries for both
+     * IP families and every search domain, most of which get negative answers. If any of these
+     * queries fails instead, the pod may abandon the whole lookup.
      */
     private @Nullable CachedAnswer usable(Request request) {
         var cached = cache.get(request);
@@ -135,7 +139,7 @@ final class DnsForwarder {
         return inFlight.computeIfAbsent(
                 request,
                 _ -> {
-                    new UpstreamExchange(
+                    new UpstreamDnsLookup(
                                     request,
                                     upstreams.of(request.question().name()),
                                     io,
@@ -161,7 +165,7 @@ final class DnsForwarder {
             notifyWaiters(waiters, each -> fail(null, each));
         } else {
             cache.put(request, fresh);
-            notifyWaiters(waiters, each -> each.onAnswer(fresh.answer, ResponseOrigin.UPSTREAM));
+            notifyWaiters(waiters, each -> each.onAnswer(fresh.answer, DnsResponseSource.UPSTREAM));
         }
     }
 
@@ -177,9 +181,9 @@ final class DnsForwarder {
 
     private static void fail(@Nullable CachedAnswer previous, Listener listener) {
         if (previous == null) {
-            listener.onAnswer(FAILURE, ResponseOrigin.UPSTREAM);
+            listener.onAnswer(FAILURE, DnsResponseSource.UPSTREAM);
         } else {
-            listener.onAnswer(previous.answer.stale(), ResponseOrigin.STALE);
+            listener.onAnswer(previous.answer.stale(), DnsResponseSource.STALE);
         }
     }
 }

@@ -4,16 +4,16 @@ package io.selvedge.dns.resolve;
 
 import io.selvedge.dns.message.DnsQuery;
 import io.selvedge.dns.message.DnsQuery.Request;
-import io.selvedge.dns.message.Question;
+import io.selvedge.dns.message.DnsQuestion;
+import io.selvedge.dns.message.EncodedDnsAnswer;
 import io.selvedge.dns.message.Rcode;
 import io.selvedge.dns.message.ResponseWriter;
 import io.selvedge.dns.message.ResponseWriter.ServerFlags;
-import io.selvedge.dns.message.WireAnswer;
-import io.selvedge.dns.zone.LocalZones;
-import io.selvedge.dns.zone.ZoneAnswer;
+import io.selvedge.dns.zone.DnsZoneAnswer;
+import io.selvedge.dns.zone.LocalDnsZones;
 import io.selvedge.dns.zone.ZoneSettings;
 import io.selvedge.model.IpAddress;
-import io.selvedge.plan.service.ServiceFacts;
+import io.selvedge.plan.service.ServiceDnsSnapshot;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * thread-safe.
  */
 public final class DnsResponder {
-    private static final WireAnswer REFUSED_ANSWER = WireAnswer.empty(Rcode.REFUSED);
+    private static final EncodedDnsAnswer REFUSED_ANSWER = EncodedDnsAnswer.empty(Rcode.REFUSED);
     private static final IpAddress HOST = IpAddress.parse("127.0.0.1");
 
     private final ResolveSettings settings;
@@ -39,10 +39,10 @@ public final class DnsResponder {
     private final QueryLog log;
     private final ZoneAnswerCache zoneCache = new ZoneAnswerCache();
     private final ResponseWriter writer = new ResponseWriter();
-    private LocalZones zones;
+    private LocalDnsZones zones;
 
     public DnsResponder(
-            ResolveSettings settings, ServiceFacts facts, ResolverIo io, DnsCounters counts) {
+            ResolveSettings settings, ServiceDnsSnapshot facts, ResolverIo io, DnsCounters counts) {
         this.settings = settings;
         this.counts = counts;
         this.upstreams = new UpstreamServers(settings.forwards(), io);
@@ -50,12 +50,12 @@ public final class DnsResponder {
         this.cookies = new ServerCookies(io);
         this.rates = new ResponseRateCounter(io);
         this.log = new QueryLog(io);
-        this.zones = new LocalZones(settings.zones(), facts);
+        this.zones = new LocalDnsZones(settings.zones(), facts);
     }
 
     /** Replaces the data from which the local zones are answered, starting with the next query. */
-    public void update(ServiceFacts facts) {
-        zones = new LocalZones(settings.zones(), facts);
+    public void update(ServiceDnsSnapshot facts) {
+        zones = new LocalDnsZones(settings.zones(), facts);
         zoneCache.clear();
     }
 
@@ -72,32 +72,35 @@ public final class DnsResponder {
      * Sends at most one response, either immediately or within a few seconds. The caller may reuse
      * the buffer as soon as this method returns.
      */
-    public void respond(DnsQuery query, int size, DnsClient requester) {
+    public void respond(DnsQuery query, int size, DnsQuerySender requester) {
         var fault = query.read(size);
         if (fault == null) {
             counts.add(DnsCounters.DropReason.MALFORMED);
         } else if (!isWithinRate(query, requester)) {
             counts.add(DnsCounters.DropReason.RATE);
         } else if (fault != Rcode.NOERROR) {
-            send(query, requester, WireAnswer.empty(fault), ResponseOrigin.SERVER);
+            send(query, requester, EncodedDnsAnswer.empty(fault), DnsResponseSource.SERVER);
         } else if (!query.isOrdinary()
                 || (!requester.client().local()
                         && !query.request().question().name().isIn(ZoneSettings.GLOBAL))) {
-            send(query, requester, REFUSED_ANSWER, ResponseOrigin.SERVER);
+            send(query, requester, REFUSED_ANSWER, DnsResponseSource.SERVER);
         } else {
             var known = zoneCache.get(query);
             if (known == null) {
                 lookUp(query, requester);
             } else {
-                send(query, requester, known, ResponseOrigin.ZONE);
+                send(query, requester, known, DnsResponseSource.ZONE);
             }
         }
     }
 
     /**
-     * Applies the response rate limit, and returns whether the query may be answered. Of an external client's queries above the limit, every second query gets an empty, truncated response. An attacker can exhaust a client's limit by spoofing its address, and the truncated response makes the real client retry over TCP, which is not limited.
+     * Applies the response rate limit, and returns whether the query may be answered. Of an
+     * external client's queries above the limit, every second query gets an empty, truncated
+     * response. An attacker can exhaust a client's limit by spoofing its address, and the truncated
+     * response makes the real client retry over TCP, which is not limited.
      */
-    private boolean isWithinRate(DnsQuery query, DnsClient requester) {
+    private boolean isWithinRate(DnsQuery query, DnsQuerySender requester) {
         var client = requester.client();
         int rate = client.local() ? settings.podRate() : settings.externalRate();
         if (rate == 0
@@ -112,17 +115,17 @@ public final class DnsResponder {
         return number <= rate;
     }
 
-    private void lookUp(DnsQuery query, DnsClient requester) {
+    private void lookUp(DnsQuery query, DnsQuerySender requester) {
         var request = query.request();
         var localAnswer = answerLocally(request.question());
         if (localAnswer != null && localAnswer.alias() == null) {
             var answer =
-                    new WireAnswer(
+                    new EncodedDnsAnswer(
                             request.question().name(),
                             localAnswer.sections(),
                             localAnswer.rotatable());
             zoneCache.put(query, answer);
-            send(query, requester, answer, ResponseOrigin.ZONE);
+            send(query, requester, answer, DnsResponseSource.ZONE);
         } else {
             var queryCopy = query.copy();
             forward(
@@ -133,7 +136,7 @@ public final class DnsResponder {
         }
     }
 
-    private @Nullable ZoneAnswer answerLocally(Question question) {
+    private @Nullable DnsZoneAnswer answerLocally(DnsQuestion question) {
         var answer = zones.answer(question);
         return answer != null || upstreams.hasZoneForward(question.name())
                 ? answer
@@ -146,7 +149,7 @@ public final class DnsResponder {
      */
     private void forward(
             Request request,
-            @Nullable ZoneAnswer localAnswer,
+            @Nullable DnsZoneAnswer localAnswer,
             IpAddress client,
             DnsForwarder.Listener listener) {
         var target = localAnswer == null ? null : localAnswer.alias();
@@ -155,7 +158,7 @@ public final class DnsResponder {
             return;
         }
         forwarder.resolve(
-                new Request(new Question(target, request.question().type()), false, false),
+                new Request(new DnsQuestion(target, request.question().type()), false, false),
                 client,
                 (answer, _) -> {
                     var whole =
@@ -164,13 +167,16 @@ public final class DnsResponder {
                                     : answer.sections(target)
                                             .withAliases(localAnswer.sections().answers());
                     listener.onAnswer(
-                            new WireAnswer(request.question().name(), whole, 0),
-                            ResponseOrigin.ZONE);
+                            new EncodedDnsAnswer(request.question().name(), whole, 0),
+                            DnsResponseSource.ZONE);
                 });
     }
 
     private void send(
-            DnsQuery query, DnsClient requester, WireAnswer answer, ResponseOrigin origin) {
+            DnsQuery query,
+            DnsQuerySender requester,
+            EncodedDnsAnswer answer,
+            DnsResponseSource origin) {
         var client = requester.client();
         var cookie = query.cookie();
         int limit =
@@ -180,7 +186,7 @@ public final class DnsResponder {
                                 ? query.udpLimit()
                                 : query.size();
         var serverFlags =
-                origin == ResponseOrigin.ZONE
+                origin == DnsResponseSource.ZONE
                         ? (client.local()
                                 ? ServerFlags.AUTHORITATIVE_RECURSIVE
                                 : ServerFlags.AUTHORITATIVE_ONLY)
@@ -198,10 +204,14 @@ public final class DnsResponder {
     }
 
     /**
-     * Resolves a name as it would be resolved for a local pod, and passes the answer with an explanation to the callback, immediately or within a few seconds.
-     * @param questions the questions that a pod would try along its DNS search path, in order; a question is skipped if its name does not exist in a local zone, unless it is the last question
+     * Resolves a name as it would be resolved for a local pod, and passes the answer with an
+     * explanation to the callback, immediately or within a few seconds.
+     *
+     * @param questions the questions that a pod would try along its DNS search path, in order; a
+     *     question is skipped if its name does not exist in a local zone, unless it is the last
+     *     question
      */
-    public void explain(List<Question> questions, Consumer<Resolution> callback) {
+    public void explain(List<DnsQuestion> questions, Consumer<DnsLookupResult> callback) {
         var question = questions.getFirst();
         var localAnswer = answerLocally(question);
         if (questions.size() > 1
@@ -211,10 +221,10 @@ public final class DnsResponder {
             explain(questions.subList(1, questions.size()), callback);
         } else if (localAnswer != null && localAnswer.alias() == null) {
             callback.accept(
-                    new Resolution(
+                    new DnsLookupResult(
                             question,
                             localAnswer.sections(),
-                            ResponseOrigin.ZONE,
+                            DnsResponseSource.ZONE,
                             localAnswer.rule(),
                             localAnswer.endpoints(),
                             Map.of()));
@@ -233,7 +243,7 @@ public final class DnsResponder {
                                                         : Objects.requireNonNull(
                                                                 localAnswer.alias())));
                         callback.accept(
-                                new Resolution(
+                                new DnsLookupResult(
                                         question,
                                         answer.sections(question.name()),
                                         origin,

@@ -3,7 +3,7 @@
 package io.selvedge.dns.resolve;
 
 import io.selvedge.dns.message.DnsQuery;
-import io.selvedge.dns.message.Question;
+import io.selvedge.dns.message.DnsQuestion;
 import io.selvedge.dns.message.Rcode;
 import io.selvedge.model.IpAddress;
 import java.util.ArrayDeque;
@@ -35,9 +35,9 @@ public final class QueryLog {
             long number,
             IpAddress client,
             boolean tcp,
-            @Nullable Question question,
+            @Nullable DnsQuestion question,
             Rcode rcode,
-            ResponseOrigin origin) {}
+            DnsResponseSource origin) {}
 
     QueryLog(ResolverIo io) {
         this.io = io;
@@ -54,7 +54,7 @@ public final class QueryLog {
         return entries.stream().filter(each -> each.number() >= number).toList();
     }
 
-    void add(DnsQuery query, DnsClient requester, Rcode rcode, ResponseOrigin origin) {
+    void add(DnsQuery query, DnsQuerySender requester, Rcode rcode, DnsResponseSource origin) {
         expire();
         if (watched) {
             entries.addLast(

@@ -3,12 +3,12 @@
 package io.selvedge.dns.resolve;
 
 import io.selvedge.dns.message.DnsQuery.Request;
+import io.selvedge.dns.message.DnsQuestion;
 import io.selvedge.dns.message.DnsSections;
 import io.selvedge.dns.message.DnsType;
-import io.selvedge.dns.message.Question;
+import io.selvedge.dns.message.EncodedDnsAnswer;
 import io.selvedge.dns.message.Rcode;
 import io.selvedge.dns.message.ResourceRecord;
-import io.selvedge.dns.message.WireAnswer;
 import java.util.LinkedHashMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -27,7 +27,7 @@ final class UpstreamCache {
 
     /** A cached answer with its arrival time and lifetime in milliseconds. */
     static final class CachedAnswer {
-        final WireAnswer answer;
+        final EncodedDnsAnswer answer;
         final boolean positive;
         final long receivedAt;
         final long ttlMillis;
@@ -35,7 +35,7 @@ final class UpstreamCache {
         /** The time before which the upstream servers are not queried for a fresh answer. */
         long retryAt = Long.MIN_VALUE;
 
-        CachedAnswer(WireAnswer answer, boolean positive, long receivedAt, long ttlMillis) {
+        CachedAnswer(EncodedDnsAnswer answer, boolean positive, long receivedAt, long ttlMillis) {
             this.answer = answer;
             this.positive = positive;
             this.receivedAt = receivedAt;
@@ -50,7 +50,7 @@ final class UpstreamCache {
          * Creates a cache entry with capped TTLs. A negative answer without an SOA record expires
          * immediately.
          */
-        static CachedAnswer of(Question question, DnsSections sections, long now) {
+        static CachedAnswer of(DnsQuestion question, DnsSections sections, long now) {
             boolean positive =
                     sections.rcode() == Rcode.NOERROR
                             && sections.answers().stream()
@@ -74,7 +74,10 @@ final class UpstreamCache {
                             .min()
                             .orElse(0);
             return new CachedAnswer(
-                    new WireAnswer(question.name(), bounded, 0), positive, now, 1_000L * seconds);
+                    new EncodedDnsAnswer(question.name(), bounded, 0),
+                    positive,
+                    now,
+                    1_000L * seconds);
         }
     }
 

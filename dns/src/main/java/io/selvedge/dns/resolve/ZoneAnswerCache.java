@@ -3,7 +3,7 @@
 package io.selvedge.dns.resolve;
 
 import io.selvedge.dns.message.DnsQuery;
-import io.selvedge.dns.message.WireAnswer;
+import io.selvedge.dns.message.EncodedDnsAnswer;
 import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -26,16 +26,16 @@ final class ZoneAnswerCache {
     private static final class Slot {
         final int hash;
         final byte[] key;
-        final WireAnswer answer;
+        final EncodedDnsAnswer answer;
 
-        Slot(DnsQuery query, WireAnswer answer) {
+        Slot(DnsQuery query, EncodedDnsAnswer answer) {
             this.hash = query.hash();
             this.key = query.key();
             this.answer = answer;
         }
     }
 
-    @Nullable WireAnswer get(DnsQuery query) {
+    @Nullable EncodedDnsAnswer get(DnsQuery query) {
         int hash = query.hash();
         for (int step = 0; step < MAX_PROBES; step++) {
             var slot = slots[index(hash, step)];
@@ -49,7 +49,7 @@ final class ZoneAnswerCache {
         return null;
     }
 
-    void put(DnsQuery query, WireAnswer answer) {
+    void put(DnsQuery query, EncodedDnsAnswer answer) {
         if (weight > WEIGHT_MAX) {
             clear();
         }

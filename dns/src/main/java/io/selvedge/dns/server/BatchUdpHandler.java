@@ -11,7 +11,7 @@ import io.netty.channel.epoll.LinuxSocket;
 import io.netty.channel.unix.FileDescriptor;
 import io.netty.channel.unix.Socket;
 import io.selvedge.dns.message.DnsQuery;
-import io.selvedge.dns.resolve.DnsClient;
+import io.selvedge.dns.resolve.DnsQuerySender;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -27,14 +27,14 @@ final class BatchUdpHandler implements EpollIoHandle, DnsSockets.Listener {
     private static final Logger LOG = LoggerFactory.getLogger(BatchUdpHandler.class);
 
     private final Socket socket;
-    private final ClientAdmission admission;
+    private final DnsClientAccessControl admission;
     private final boolean external;
     private final MmsgBuffer in = new MmsgBuffer(DnsQuery.SIZE_MAX);
     private final MmsgBuffer out = new MmsgBuffer(DnsQuery.UDP_MAX);
     private @Nullable IoRegistration registration;
     private boolean reading;
 
-    private BatchUdpHandler(Socket socket, ClientAdmission admission, boolean external) {
+    private BatchUdpHandler(Socket socket, DnsClientAccessControl admission, boolean external) {
         this.socket = socket;
         this.admission = admission;
         this.external = external;
@@ -47,7 +47,7 @@ final class BatchUdpHandler implements EpollIoHandle, DnsSockets.Listener {
     static BatchUdpHandler bind(
             DnsServer.ListenEndpoint endpoint,
             boolean shared,
-            ClientAdmission admission,
+            DnsClientAccessControl admission,
             IoEventLoop loop)
             throws IOException {
         var opened =
@@ -108,7 +108,7 @@ final class BatchUdpHandler implements EpollIoHandle, DnsSockets.Listener {
         stop();
     }
 
-    private final class Sender implements DnsClient {
+    private final class Sender implements DnsQuerySender {
         private final byte[] peer;
         private final Client client;
 

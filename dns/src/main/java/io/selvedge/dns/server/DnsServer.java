@@ -2,15 +2,15 @@
 // Copyright the Selvedge authors
 package io.selvedge.dns.server;
 
-import io.selvedge.dns.message.Question;
+import io.selvedge.dns.message.DnsQuestion;
 import io.selvedge.dns.resolve.DnsCounters;
+import io.selvedge.dns.resolve.DnsLookupResult;
 import io.selvedge.dns.resolve.DnsResponder;
 import io.selvedge.dns.resolve.QueryLog;
-import io.selvedge.dns.resolve.Resolution;
 import io.selvedge.dns.resolve.ResolveSettings;
 import io.selvedge.dns.resolve.UpstreamServers;
 import io.selvedge.model.IpAddress;
-import io.selvedge.plan.service.ServiceFacts;
+import io.selvedge.plan.service.ServiceDnsSnapshot;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -37,7 +37,7 @@ public final class DnsServer implements AutoCloseable {
     private final DnsSockets sockets;
     private final DnsCounters counts = new DnsCounters();
     private final DnsResponder responder;
-    private final ClientAdmission admission;
+    private final DnsClientAccessControl admission;
     private final Map<ListenEndpoint, List<DnsSockets.Listener>> listening = new HashMap<>();
     private Set<ListenEndpoint> desired = Set.of();
 
@@ -77,13 +77,14 @@ public final class DnsServer implements AutoCloseable {
      * @param watcher receives the status when the endpoints change and every five seconds; it must
      *     not block
      */
-    public DnsServer(Settings settings, ServiceFacts facts, BiConsumer<DnsServer, Status> watcher) {
+    public DnsServer(
+            Settings settings, ServiceDnsSnapshot facts, BiConsumer<DnsServer, Status> watcher) {
         this.settings = settings;
         this.watcher = watcher;
         this.sockets = new DnsSockets(settings.batching());
         this.responder =
                 new DnsResponder(settings.resolve(), facts, new SocketResolverIo(sockets), counts);
-        this.admission = new ClientAdmission(responder, counts);
+        this.admission = new DnsClientAccessControl(responder, counts);
         var _ =
                 sockets.loop()
                         .scheduleWithFixedDelay(
@@ -94,7 +95,7 @@ public final class DnsServer implements AutoCloseable {
      * Updates the data from which queries are answered, and listens on exactly the given endpoints.
      * The change is applied asynchronously.
      */
-    public void serve(ServiceFacts facts, Set<ListenEndpoint> endpoints) {
+    public void serve(ServiceDnsSnapshot facts, Set<ListenEndpoint> endpoints) {
         sockets.loop()
                 .execute(() -> {
                     responder.update(facts);
@@ -120,8 +121,8 @@ public final class DnsServer implements AutoCloseable {
     }
 
     /** Runs {@link DnsResponder#explain} on the server's thread. */
-    public CompletableFuture<Resolution> explain(List<Question> questions) {
-        var result = new CompletableFuture<Resolution>();
+    public CompletableFuture<DnsLookupResult> explain(List<DnsQuestion> questions) {
+        var result = new CompletableFuture<DnsLookupResult>();
         return CompletableFuture.runAsync(
                         () -> responder.explain(questions, result::complete), sockets.loop())
                 .thenCompose(_ -> result);

@@ -79,9 +79,10 @@ final class DnsSockets implements AutoCloseable {
     }
 
     /**
-     * Opens a UDP listener for DNS queries. Must be called on the event loop thread, as must all methods of this class that create sockets.
+     * Opens a UDP listener for DNS queries. Must be called on the event loop thread, as must all
+     * methods of this class that create sockets.
      */
-    Listener listenUdp(DnsServer.ListenEndpoint endpoint, ClientAdmission admission)
+    Listener listenUdp(DnsServer.ListenEndpoint endpoint, DnsClientAccessControl admission)
             throws IOException {
         var at = endpoint.address();
         // Share the port with a dnsmasq on the host that listens on all addresses. Do this only for

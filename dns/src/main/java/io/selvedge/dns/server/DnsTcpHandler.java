@@ -12,7 +12,7 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import io.netty.util.concurrent.ScheduledFuture;
-import io.selvedge.dns.resolve.DnsClient;
+import io.selvedge.dns.resolve.DnsQuerySender;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
@@ -27,11 +27,11 @@ import org.slf4j.LoggerFactory;
  * Answers DNS queries on one TCP connection (RFC 7766). Queries may be pipelined, and responses are
  * sent as they become ready. Reading pauses while the client does not read its responses.
  */
-final class DnsTcpHandler extends ByteToMessageDecoder implements DnsClient {
+final class DnsTcpHandler extends ByteToMessageDecoder implements DnsQuerySender {
     private static final Logger LOG = LoggerFactory.getLogger(DnsTcpHandler.class);
     private static final int QUERY_MAX = 4_096;
 
-    private final ClientAdmission admission;
+    private final DnsClientAccessControl admission;
     private final Channel channel;
     private final Client client;
     private final long idleNanos;
@@ -47,7 +47,7 @@ final class DnsTcpHandler extends ByteToMessageDecoder implements DnsClient {
      * @param idle the time without a complete query after which the connection is closed
      */
     private DnsTcpHandler(
-            ClientAdmission admission, Channel channel, Client client, Duration idle) {
+            DnsClientAccessControl admission, Channel channel, Client client, Duration idle) {
         this.admission = admission;
         this.channel = channel;
         this.client = client;
@@ -59,7 +59,7 @@ final class DnsTcpHandler extends ByteToMessageDecoder implements DnsClient {
      * closes the connection.
      */
     static ChannelHandler of(
-            ClientAdmission admission, Channel channel, boolean external, Duration idle) {
+            DnsClientAccessControl admission, Channel channel, boolean external, Duration idle) {
         var client =
                 channel.remoteAddress() instanceof InetSocketAddress peer
                         ? admission.client(peer.getAddress().getAddress(), external)

@@ -5,7 +5,7 @@ package io.selvedge.dns.server;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.channel.socket.DatagramPacket;
-import io.selvedge.dns.resolve.DnsClient;
+import io.selvedge.dns.resolve.DnsQuerySender;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import org.slf4j.Logger;
@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
 final class DnsUdpHandler extends SimpleChannelInboundHandler<DatagramPacket> {
     private static final Logger LOG = LoggerFactory.getLogger(DnsUdpHandler.class);
 
-    private final ClientAdmission admission;
+    private final DnsClientAccessControl admission;
     private final boolean external;
 
     /**
@@ -26,7 +26,7 @@ final class DnsUdpHandler extends SimpleChannelInboundHandler<DatagramPacket> {
      *
      * @param external whether the socket serves external clients
      */
-    DnsUdpHandler(ClientAdmission admission, boolean external) {
+    DnsUdpHandler(DnsClientAccessControl admission, boolean external) {
         this.admission = admission;
         this.external = external;
     }
@@ -51,8 +51,8 @@ final class DnsUdpHandler extends SimpleChannelInboundHandler<DatagramPacket> {
     }
 
     private record Sender(
-            ChannelHandlerContext context, InetSocketAddress address, DnsClient.Client client)
-            implements DnsClient {
+            ChannelHandlerContext context, InetSocketAddress address, DnsQuerySender.Client client)
+            implements DnsQuerySender {
         @Override
         public boolean isTcp() {
             return false;

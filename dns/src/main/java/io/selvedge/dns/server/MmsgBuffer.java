@@ -35,7 +35,9 @@ final class MmsgBuffer {
     private static final int RECEIVED = 56;
 
     /**
-     * The offset in bytes of the {@code iov_len} field within the memory area of one datagram. These areas follow the array of headers, and each contains an iovec, the peer address and the payload.
+     * The offset in bytes of the {@code iov_len} field within the memory area of one datagram.
+     * These areas follow the array of headers, and each contains an iovec, the peer address and the
+     * payload.
      */
     private static final int CAPACITY = 8;
 

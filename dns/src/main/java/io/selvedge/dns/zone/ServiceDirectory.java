@@ -6,7 +6,7 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.plan.service.DnsEndpoint;
 import io.selvedge.plan.service.FrontendTable;
-import io.selvedge.plan.service.ServiceFacts;
+import io.selvedge.plan.service.ServiceDnsSnapshot;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -32,11 +32,11 @@ final class ServiceDirectory {
 
     private static final Pattern ZEROS = Pattern.compile("(^|:)0(:0)+(:|$)");
 
-    private final ServiceFacts facts;
+    private final ServiceDnsSnapshot facts;
     private final Map<String, Entry> cache = new HashMap<>();
     private @Nullable FrontendTable frontendTable;
 
-    ServiceDirectory(ServiceFacts facts) {
+    ServiceDirectory(ServiceDnsSnapshot facts) {
         this.facts = facts;
     }
 
@@ -140,7 +140,9 @@ final class ServiceDirectory {
     }
 
     /**
-     * Returns the Services that may have the given address as a ClusterIP or an endpoint, for a reverse DNS lookup. The list can include Services that do not have the address, so the caller must check each Service.
+     * Returns the Services that may have the given address as a ClusterIP or an endpoint, for a
+     * reverse DNS lookup. The list can include Services that do not have the address, so the caller
+     * must check each Service.
      */
     List<Entry> candidatesAt(IpAddress address) {
         var ids = facts.services().candidatesAt(address);
@@ -150,7 +152,8 @@ final class ServiceDirectory {
     }
 
     /**
-     * Returns whether the address is in one of the cluster's pod or service CIDRs. Reverse lookups for such addresses are not forwarded, because no upstream server knows them.
+     * Returns whether the address is in one of the cluster's pod or service CIDRs. Reverse lookups
+     * for such addresses are not forwarded, because no upstream server knows them.
      */
     boolean isClusterAddress(IpAddress address) {
         var settings = facts.view().settings();

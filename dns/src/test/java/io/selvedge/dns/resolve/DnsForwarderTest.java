@@ -73,7 +73,7 @@ class DnsForwarderTest {
         var waited = io.ask(WWW);
         io.advanceMillis(DnsForwarder.STALE_AFTER_MILLIS - 1);
         assertThat(waited.summary()).isEqualTo("nothing");
-        io.advanceMillis(UpstreamExchange.TIMEOUT_MILLIS);
+        io.advanceMillis(UpstreamDnsLookup.TIMEOUT_MILLIS);
         assertThat(waited.summary()).isEqualTo("NOERROR, 30 192.0.2.80");
         assertThat(
                         io.ask(DnsJava.edns(DnsJava.query(WWW, DnsType.A), 512))
@@ -86,7 +86,7 @@ class DnsForwarderTest {
 
         io.advanceMillis(3_600_000);
         var late = io.ask(WWW);
-        io.advanceMillis(UpstreamExchange.TIMEOUT_MILLIS);
+        io.advanceMillis(UpstreamDnsLookup.TIMEOUT_MILLIS);
         assertThat(late.summary()).isEqualTo("SERVFAIL");
         assertThat(io.ask(WWW).summary()).as("a failure is cached briefly").isEqualTo("SERVFAIL");
     }
@@ -96,7 +96,7 @@ class DnsForwarderTest {
         primeCache();
         io.advanceMillis(200_000);
         List.of("a.org", "b.org").forEach(io::ask);
-        io.advanceMillis(2 * UpstreamExchange.TIMEOUT_MILLIS);
+        io.advanceMillis(2 * UpstreamDnsLookup.TIMEOUT_MILLIS);
 
         assertThat(io.ask(WWW).summary()).isEqualTo("NOERROR, 30 192.0.2.80");
         io.pending.getFirst().answer(0, NEW);
@@ -107,7 +107,7 @@ class DnsForwarderTest {
     void deprioritizesUnresponsiveUpstreamTemporarily() {
         for (var name : List.of("a.org", "b.org")) {
             var client = io.ask(name);
-            io.advanceMillis(UpstreamExchange.RETRY_MILLIS);
+            io.advanceMillis(UpstreamDnsLookup.RETRY_MILLIS);
             io.pending.getLast().answer(NXDOMAIN);
             assertThat(client.summary()).isEqualTo("NXDOMAIN");
         }
@@ -206,7 +206,7 @@ class DnsForwarderTest {
         firstUpstreamFor(WWW + ".lan");
         io.advanceMillis(200_000);
         var both = List.of(io.ask(aaaaQuery), io.ask(WWW + ".lan"));
-        io.advanceMillis(UpstreamExchange.TIMEOUT_MILLIS);
+        io.advanceMillis(UpstreamDnsLookup.TIMEOUT_MILLIS);
 
         assertThat(both)
                 .extracting(RecordingClient::summary)
@@ -225,7 +225,7 @@ class DnsForwarderTest {
         assertThat(client.summary()).isEqualTo("NOERROR, 0 192.0.2.81");
 
         var duringOutage = io.ask(WWW);
-        io.advanceMillis(UpstreamExchange.TIMEOUT_MILLIS);
+        io.advanceMillis(UpstreamDnsLookup.TIMEOUT_MILLIS);
         assertThat(duringOutage.summary()).isEqualTo("NOERROR, 30 192.0.2.80");
     }
 
@@ -251,7 +251,7 @@ class DnsForwarderTest {
         var client = io.ask("db.corp.example");
         var looped = io.ask(io.pending.getFirst().query());
         assertThat(io.pending).as("the looped query is not forwarded again").hasSize(1);
-        io.advanceMillis(UpstreamExchange.TIMEOUT_MILLIS);
+        io.advanceMillis(UpstreamDnsLookup.TIMEOUT_MILLIS);
         assertThat(List.of(client, looped))
                 .extracting(RecordingClient::summary)
                 .containsOnly("SERVFAIL");
@@ -270,13 +270,13 @@ class DnsForwarderTest {
         assertThat(io.pending).hasSize(FloodLimits.MAX_DNS_CLIENT_PENDING);
         var other =
                 io.ask(
-                        new DnsClient.Client(IpAddress.parse("10.244.1.8"), true),
+                        new DnsQuerySender.Client(IpAddress.parse("10.244.1.8"), true),
                         false,
                         DnsJava.query(WWW, DnsType.A).toWire());
         io.pending.getLast().answer(0, OLD);
         assertThat(other.summary()).contains("192.0.2.80");
 
-        io.advanceMillis(2 * UpstreamExchange.TIMEOUT_MILLIS);
+        io.advanceMillis(2 * UpstreamDnsLookup.TIMEOUT_MILLIS);
         assertThat(all).extracting(RecordingClient::summary).containsOnly("SERVFAIL");
         assertThat(io.pending).isEmpty();
         assertThat(io.ask("again.org").summary()).isEqualTo("nothing");
@@ -288,7 +288,7 @@ class DnsForwarderTest {
         io.addService(DnsFixtures.alias("db", "db.example.org"));
         primeCache();
         var unanswered = io.ask("db.shop.svc.cluster.local");
-        io.advanceMillis(UpstreamExchange.TIMEOUT_MILLIS);
+        io.advanceMillis(UpstreamDnsLookup.TIMEOUT_MILLIS);
 
         assertThat(io.ask("www.shop.svc.cluster.local").summary())
                 .isEqualTo("NOERROR, 30 www.example.org., 97 192.0.2.80");

@@ -195,7 +195,8 @@ class DnsResponderTest {
         }
         assertThat(
                         io.ask(
-                                        new DnsClient.Client(IpAddress.parse("192.0.2.8"), false),
+                                        new DnsQuerySender.Client(
+                                                IpAddress.parse("192.0.2.8"), false),
                                         false,
                                         withServerCookie)
                                 .summary())
@@ -208,8 +209,8 @@ class DnsResponderTest {
     @Test
     void rateLimitsExternalClientsPerSubnet() {
         var query = DnsJava.query(GLOBAL, DnsType.A).toWire();
-        IntFunction<DnsClient.Client> neighbour =
-                i -> new DnsClient.Client(IpAddress.parse("192.0.2." + i), false);
+        IntFunction<DnsQuerySender.Client> neighbour =
+                i -> new DnsQuerySender.Client(IpAddress.parse("192.0.2." + i), false);
 
         assertThat(
                         IntStream.range(0, 110)
@@ -220,7 +221,8 @@ class DnsResponderTest {
         assertThat(io.counts.of(DnsCounters.DropReason.RATE)).isEqualTo(100);
         assertThat(
                         io.ask(
-                                        new DnsClient.Client(IpAddress.parse("192.0.3.1"), false),
+                                        new DnsQuerySender.Client(
+                                                IpAddress.parse("192.0.3.1"), false),
                                         false,
                                         query)
                                 .summary())
@@ -238,7 +240,8 @@ class DnsResponderTest {
                 .containsExactly("NXDOMAIN", "NXDOMAIN", "nothing", "nothing");
         assertThat(
                         limited.ask(
-                                        new DnsClient.Client(IpAddress.parse("10.244.1.8"), true),
+                                        new DnsQuerySender.Client(
+                                                IpAddress.parse("10.244.1.8"), true),
                                         false,
                                         DnsJava.query(TILL, DnsType.A).toWire())
                                 .summary())

@@ -44,7 +44,7 @@ class HostileBytesProperties {
                             random);
             var client = random.nextBoolean() ? FakeResolverIo.POD : FakeResolverIo.EXTERNAL_CLIENT;
             var requester = io.ask(client, false, bytes);
-            io.advanceMillis(UpstreamExchange.TIMEOUT_MILLIS);
+            io.advanceMillis(UpstreamDnsLookup.TIMEOUT_MILLIS);
 
             assertThat(requester.responses())
                     .hasSizeLessThan(2)
@@ -77,7 +77,7 @@ class HostileBytesProperties {
                                                     "example.org. 9 IN SOA a.example.org. b.example.org. 1 1 1 1 1")
                                             .toWire(),
                                     random));
-            io.advanceMillis(UpstreamExchange.TIMEOUT_MILLIS);
+            io.advanceMillis(UpstreamDnsLookup.TIMEOUT_MILLIS);
 
             assertThat(requester.responses())
                     .singleElement()

@@ -11,8 +11,8 @@ import io.selvedge.dns.message.DomainName;
 import io.selvedge.dns.message.Rcode;
 import io.selvedge.dns.resolve.DnsCounters;
 import io.selvedge.dns.resolve.DnsJava;
+import io.selvedge.dns.resolve.DnsResponseSource;
 import io.selvedge.dns.resolve.ResolveSettings;
-import io.selvedge.dns.resolve.ResponseOrigin;
 import io.selvedge.dns.zone.DnsFixtures;
 import io.selvedge.plan.service.ServiceFixture;
 import io.selvedge.ratelimit.FloodLimits;
@@ -162,9 +162,9 @@ class DnsServerTest {
                         .limit(queries)
                         .toArray(Message[]::new));
         var counts = ((DnsServer) opened.getFirst()).counts();
-        await().until(() -> counts.of(ResponseOrigin.ZONE, Rcode.NOERROR) > 0);
+        await().until(() -> counts.of(DnsResponseSource.ZONE, Rcode.NOERROR) > 0);
         await().during(Duration.ofMillis(300))
-                .until(() -> counts.of(ResponseOrigin.ZONE, Rcode.NOERROR) < queries / 2);
+                .until(() -> counts.of(DnsResponseSource.ZONE, Rcode.NOERROR) < queries / 2);
 
         var in = new DataInputStream(connection.getInputStream());
         for (int i = 0; i < queries; i++) {

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.jr.ob.JSON;
 import io.selvedge.lab.Await;
-import io.selvedge.lab.NetworkCut;
+import io.selvedge.lab.NetworkPartition;
 import io.selvedge.lab.NodeStatusReply;
 import io.selvedge.testkit.ResetAfterFailure;
 import java.io.IOException;
@@ -112,7 +112,7 @@ class AuditIT {
         fabric.lab().process("cloud1").kill();
         var stoppedAt = Instant.now();
         long before = createdReports("edge1");
-        fabric.lab().cut(NetworkCut.of("edge1", "edge4"));
+        fabric.lab().cut(NetworkPartition.of("edge1", "edge4"));
         assertThat(Await.until(TIMEOUT, () -> fabric.path("edge1", "edge4").equals("relay")))
                 .isTrue();
         assertThat(Await.until(TIMEOUT, () -> createdReports("edge1") > before)).isTrue();
@@ -250,7 +250,7 @@ class AuditIT {
     @Order(7)
     void doesNotReportRelayToIsolatedEdge() {
         var cut = Instant.now();
-        fabric.lab().cut(NetworkCut.of("edge3", null));
+        fabric.lab().cut(NetworkPartition.of("edge3", null));
 
         assertThat(
                         Await.until(
@@ -332,7 +332,8 @@ class AuditIT {
 
     private void restore() throws IOException, InterruptedException {
         deleteJournal();
-        assertThat(backup("import")).contains("the authority republishes its records with higher version numbers");
+        assertThat(backup("import"))
+                .contains("the authority republishes its records with higher version numbers");
         fabric.lab().process("cloud1").start();
     }
 

@@ -5,7 +5,7 @@ package io.selvedge.acceptance;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.lab.Await;
-import io.selvedge.lab.NetworkCut;
+import io.selvedge.lab.NetworkPartition;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -97,7 +97,10 @@ class CloudAgentFailoverIT {
                                                             .matches("(?s).* dev ipsec[1-8] .*")))
                     .as("the edge uses an IKE worker exactly when workers are enabled")
                     .isTrue();
-            for (var cut : List.of(NetworkCut.of("edge1", first), NetworkCut.of(first, null))) {
+            for (var cut :
+                    List.of(
+                            NetworkPartition.of("edge1", first),
+                            NetworkPartition.of(first, null))) {
                 try (var pinger = fabric.ping("cloud2", "edge1");
                         var cloudPinger = fabric.ping("cloud2", second)) {
                     LabUnderTest.awaitAnswered(List.of(pinger, cloudPinger), TIMEOUT);

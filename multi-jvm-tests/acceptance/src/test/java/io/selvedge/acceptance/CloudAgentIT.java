@@ -7,10 +7,10 @@ import static org.awaitility.Awaitility.await;
 
 import io.selvedge.lab.Await;
 import io.selvedge.lab.ClearTextCounters;
-import io.selvedge.lab.Exec;
 import io.selvedge.lab.Lab;
-import io.selvedge.lab.NetworkCut;
+import io.selvedge.lab.NetworkPartition;
 import io.selvedge.lab.Pinger;
+import io.selvedge.lab.ProcessRunner;
 import io.selvedge.model.CloudAccess;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -184,7 +184,7 @@ table ip proxy {
     }
 
     private void checkRoutesFollowConnectorHealth() {
-        lab.cut(NetworkCut.of("cloud1", "cloud2"));
+        lab.cut(NetworkPartition.of("cloud1", "cloud2"));
         long start = System.nanoTime();
         awaitRoute("unreachable");
         fabric.logMeasurement(
@@ -212,8 +212,8 @@ table ip proxy {
         assertThat(routes.get()).contains(expected);
     }
 
-    private Exec.Result connectToNodePort(String from, String node, int seconds) {
-        return Exec.run(
+    private ProcessRunner.Result connectToNodePort(String from, String node, int seconds) {
+        return ProcessRunner.run(
                 lab.netns(from)
                         .command(
                                 List.of(

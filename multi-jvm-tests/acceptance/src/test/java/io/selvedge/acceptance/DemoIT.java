@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.jr.ob.JSON;
 import io.selvedge.lab.Await;
-import io.selvedge.lab.Exec;
+import io.selvedge.lab.ProcessRunner;
 import io.selvedge.node.testing.JsonSchemas;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -98,7 +98,7 @@ class DemoIT {
     }
 
     private static List<String> namespaces() {
-        return Exec.run(List.of("ip", "netns", "list"), "")
+        return ProcessRunner.run(List.of("ip", "netns", "list"), "")
                 .out()
                 .lines()
                 .filter(line -> line.startsWith("selv-demo-"))

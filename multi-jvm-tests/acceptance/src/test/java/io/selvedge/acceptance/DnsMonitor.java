@@ -5,10 +5,10 @@ package io.selvedge.acceptance;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.dns.message.DnsQuery;
+import io.selvedge.dns.message.DnsQuestion;
 import io.selvedge.dns.message.DnsResponse;
 import io.selvedge.dns.message.DnsType;
 import io.selvedge.dns.message.DomainName;
-import io.selvedge.dns.message.Question;
 import io.selvedge.dns.message.ResourceRecord;
 import io.selvedge.lab.Lab;
 import io.selvedge.lab.LabException;
@@ -76,7 +76,7 @@ final class DnsMonitor {
                 DnsQuery.write(
                         1,
                         new DnsQuery.Request(
-                                new Question(DomainName.parse(name), DnsType.A), false, false),
+                                new DnsQuestion(DomainName.parse(name), DnsType.A), false, false),
                         true);
         var packet = new DatagramPacket(new byte[DnsQuery.UDP_MAX], DnsQuery.UDP_MAX);
         try (var socket = edge.inside(DatagramSocket::new)) {

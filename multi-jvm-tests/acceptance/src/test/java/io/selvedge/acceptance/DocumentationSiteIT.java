@@ -4,7 +4,7 @@ package io.selvedge.acceptance;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.lab.Exec;
+import io.selvedge.lab.ProcessRunner;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,7 +27,7 @@ class DocumentationSiteIT {
 
     @BeforeAll
     static void buildSite() {
-        Exec.runOrThrow(List.of(BUILD), "");
+        ProcessRunner.runOrThrow(List.of(BUILD), "");
     }
 
     @Test
@@ -76,7 +76,8 @@ class DocumentationSiteIT {
                 project.resolve("NOTES.md"),
                 "# Notes\n[d](missing.md) [e](docs/index.md#no-heading) [f](mkdocs.yml)");
 
-        var result = Exec.run(List.of(BUILD, "--config-file", project + "/mkdocs.yml"), "");
+        var result =
+                ProcessRunner.run(List.of(BUILD, "--config-file", project + "/mkdocs.yml"), "");
 
         assertThat(result.code()).isNotZero();
         assertThat(result.out() + result.err())

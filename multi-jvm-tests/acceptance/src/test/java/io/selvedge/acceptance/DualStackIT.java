@@ -5,7 +5,7 @@ package io.selvedge.acceptance;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.lab.Await;
-import io.selvedge.lab.NetworkCut;
+import io.selvedge.lab.NetworkPartition;
 import io.selvedge.lab.Pinger;
 import io.selvedge.testkit.ResetAfterFailure;
 import java.io.IOException;
@@ -102,7 +102,7 @@ class DualStackIT {
                 .as("%s", fabric.lab().unhealthyNodes())
                 .isTrue();
 
-        fabric.lab().cut(NetworkCut.of("edge1", "edge4"));
+        fabric.lab().cut(NetworkPartition.of("edge1", "edge4"));
         LabUnderTest.awaitAnswered(pings, TIMEOUT);
         pings.forEach(Pinger::close);
     }

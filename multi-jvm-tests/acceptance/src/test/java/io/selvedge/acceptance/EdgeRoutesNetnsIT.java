@@ -9,10 +9,10 @@ import io.selvedge.driver.ip.ProbeNamespace;
 import io.selvedge.driver.testing.NetworkNamespace;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Scope;
-import io.selvedge.plan.Diff;
 import io.selvedge.plan.Fabrics;
 import io.selvedge.plan.FlannelFabric;
 import io.selvedge.plan.HostConfig;
+import io.selvedge.plan.HostResourceDiff;
 import io.selvedge.plan.IncrementalPlanner;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.trust.View;
@@ -77,8 +77,8 @@ class EdgeRoutesNetnsIT {
         node.exec("ip link set cni0 alias " + IpDriver.PODS_ALIAS);
         node.exec("ip address add 10.0.1.1/24 dev cni0");
         var plan = planner.next(FlannelFabric.view(1));
-        driver.apply(Diff.between(driver.observe(), plan.ip()));
-        assertThat(Diff.between(driver.observe(), plan.ip()).isEmpty()).isTrue();
+        driver.apply(HostResourceDiff.between(driver.observe(), plan.ip()));
+        assertThat(HostResourceDiff.between(driver.observe(), plan.ip()).isEmpty()).isTrue();
         assertThat(node.commands().run("", "ip", "address", "show", "cni0"))
                 .contains("10.0.1.1/24");
     }
@@ -94,7 +94,7 @@ class EdgeRoutesNetnsIT {
     private int reconcile(String label, View view, Set<IpAddress> unresponsive) throws IOException {
         long start = System.nanoTime();
         var diff =
-                Diff.between(
+                HostResourceDiff.between(
                         driver.observe(),
                         FlannelFabric.HOST.withEdgeRoutes(planner.next(view), unresponsive).ip());
         driver.apply(diff);

@@ -5,7 +5,7 @@ package io.selvedge.acceptance;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.lab.Await;
-import io.selvedge.lab.NetworkCut;
+import io.selvedge.lab.NetworkPartition;
 import io.selvedge.lab.PingReport;
 import io.selvedge.lab.Pinger;
 import io.selvedge.node.testing.JsonSchemas;
@@ -72,7 +72,7 @@ class FabricGuaranteesIT {
     void fallsBackToRelayWhenDirectPathFails() {
         var ping = fabric.ping("edge1", "edge4");
         Await.sleep(Duration.ofSeconds(1));
-        fabric.lab().cut(NetworkCut.of("edge1", "edge4"));
+        fabric.lab().cut(NetworkPartition.of("edge1", "edge4"));
         assertThat(Await.until(TIMEOUT, () -> fabric.path("edge1", "edge4").equals("relay")))
                 .isTrue();
         LabUnderTest.awaitAnswered(List.of(ping), TIMEOUT);
@@ -121,7 +121,7 @@ class FabricGuaranteesIT {
     @Test
     @Order(3)
     void deniesTrafficWhilePeersDisagreeOnMembership() throws IOException {
-        fabric.lab().cut(NetworkCut.of("edge4", null));
+        fabric.lab().cut(NetworkPartition.of("edge4", null));
         apply(COMMUNITIES.replace(", beijing.edge4]\n---", "]\n---"));
         assertThat(Await.until(TIMEOUT, () -> fabric.path("edge1", "edge4").equals("none")))
                 .isTrue();
@@ -129,9 +129,9 @@ class FabricGuaranteesIT {
                 .as("edge4 has not received the change")
                 .isNotEqualTo("none");
         for (var other : List.of("edge2", "edge3", "cloud1")) {
-            fabric.lab().cut(NetworkCut.of("edge4", other));
+            fabric.lab().cut(NetworkPartition.of("edge4", other));
         }
-        fabric.lab().heal(NetworkCut.of("edge4", null));
+        fabric.lab().heal(NetworkPartition.of("edge4", null));
         var pings = List.of(fabric.ping("edge1", "edge4"), fabric.ping("edge4", "edge1"));
         Await.sleep(Duration.ofSeconds(4));
         assertThat(Pinger.stop(pings))
@@ -382,7 +382,7 @@ class FabricGuaranteesIT {
         var digestsBefore = fabricDigests();
         Await.sleep(Duration.ofSeconds(1));
         // From now on, edge4 can learn of the removal only from other edges.
-        fabric.lab().cut(NetworkCut.of("edge4", "cloud1"));
+        fabric.lab().cut(NetworkPartition.of("edge4", "cloud1"));
         apply(COMMUNITIES.replace("beijing.edge3, ", ""));
         var nodes = Files.readString(LabUnderTest.examples().resolve("nodes.yaml")).split("---\n");
         var remaining = new ArrayList<>(List.of(nodes));

@@ -5,7 +5,7 @@ package io.selvedge.acceptance;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.lab.Await;
-import io.selvedge.lab.NetworkCut;
+import io.selvedge.lab.NetworkPartition;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -84,7 +84,9 @@ class ForeignFirewallsIT extends HostileHost {
             assertThat(
                             Await.until(
                                     TIMEOUT.multipliedBy(4),
-                                    () -> fault("edge1", "cloud1").contains("larger than 1000 bytes")))
+                                    () ->
+                                            fault("edge1", "cloud1")
+                                                    .contains("larger than 1000 bytes")))
                     .as(() -> tunnel("edge1", "cloud1").toString())
                     .isTrue();
             assertThat(tunnel("edge1", "cloud1").health()).isEqualTo("degraded");
@@ -99,7 +101,7 @@ class ForeignFirewallsIT extends HostileHost {
     void reportsWhenConnectorFirewallDropsRelayedPackets() {
         var drop = "iptables -%s FORWARD -i ipsec0 -o ipsec0 -j DROP";
         try (var _ = applyForeignChange("cloud1", drop.formatted("A"), drop.formatted("D"))) {
-            fabric.lab().cut(NetworkCut.of("edge3", "edge4"));
+            fabric.lab().cut(NetworkPartition.of("edge3", "edge4"));
             assertThat(
                             Await.until(
                                     TIMEOUT.multipliedBy(3),

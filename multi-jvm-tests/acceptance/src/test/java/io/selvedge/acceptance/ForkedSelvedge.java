@@ -3,8 +3,8 @@
 package io.selvedge.acceptance;
 
 import io.selvedge.devtools.DevTools;
-import io.selvedge.lab.Exec;
 import io.selvedge.lab.JvmCommand;
+import io.selvedge.lab.ProcessRunner;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -47,7 +47,7 @@ record ForkedSelvedge(Process process, Path output) {
 
     /** Sends SIGINT to the process, as Ctrl-C does. */
     void interrupt() {
-        Exec.run(List.of("kill", "-INT", Long.toString(process.pid())), "");
+        ProcessRunner.run(List.of("kill", "-INT", Long.toString(process.pid())), "");
     }
 
     String readOutput() {

@@ -9,10 +9,10 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import io.selvedge.cli.Selvedge;
 import io.selvedge.devtools.DevTools;
 import io.selvedge.lab.Await;
-import io.selvedge.lab.Exec;
 import io.selvedge.lab.HelmInstaller;
 import io.selvedge.lab.JvmCommand;
 import io.selvedge.lab.LabSession;
+import io.selvedge.lab.ProcessRunner;
 import io.selvedge.lab.ProgressPrinter;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -72,7 +72,8 @@ class GettingStartedIT {
     @Test
     void cliAcceptsTheCommandsOfTheKubernetesPage() throws IOException {
         var lines = String.join("", scripts("install-on-kubernetes.md")).lines().toList();
-        var commands = lines.stream().filter(line -> line.matches("(kubectl )?selvedge .*")).toList();
+        var commands =
+                lines.stream().filter(line -> line.matches("(kubectl )?selvedge .*")).toList();
         assertThat(commands).contains("kubectl selvedge doctor");
         for (var command : commands) {
             var arguments = command.replaceFirst("(kubectl )?selvedge ", "").split(" ", -1);
@@ -85,7 +86,7 @@ class GettingStartedIT {
                 .filteredOn(line -> line.startsWith("./selvedge"))
                 .containsExactly("./selvedge images");
         var help = JvmCommand.of(DevTools.class.getName(), List.of("images", "--help"));
-        assertThat(Exec.runOrThrow(help, "")).contains("Usage: selvedge images");
+        assertThat(ProcessRunner.runOrThrow(help, "")).contains("Usage: selvedge images");
     }
 
     @Test
@@ -108,12 +109,12 @@ class GettingStartedIT {
     private void runAndCheck(TutorialStep step) {
         var script = "exec 2>&1\n" + step.script();
         var command = List.of("env", "--chdir=" + directory, "bash", "-ec", script);
-        var results = new ArrayList<>(List.of(Exec.run(command, "")));
+        var results = new ArrayList<>(List.of(ProcessRunner.run(command, "")));
         if (!isAsShown(step, results.getLast()) && READ_ONLY.matcher(step.script()).lookingAt()) {
             Await.until(
                     RETRY_TIMEOUT,
                     () -> {
-                        results.add(Exec.run(command, ""));
+                        results.add(ProcessRunner.run(command, ""));
                         return isAsShown(step, results.getLast());
                     });
         }
@@ -126,7 +127,7 @@ class GettingStartedIT {
                 .isEmpty();
     }
 
-    private static boolean isAsShown(TutorialStep step, Exec.Result result) {
+    private static boolean isAsShown(TutorialStep step, ProcessRunner.Result result) {
         return result.code() == step.exitCode() && step.missingLines(result.out()).isEmpty();
     }
 

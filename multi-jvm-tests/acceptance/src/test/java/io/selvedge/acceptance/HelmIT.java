@@ -10,14 +10,14 @@ import io.selvedge.devtools.DevTools;
 import io.selvedge.lab.Await;
 import io.selvedge.lab.ClearTextCounters;
 import io.selvedge.lab.DigResult;
-import io.selvedge.lab.Exec;
 import io.selvedge.lab.HelmInstaller;
 import io.selvedge.lab.JvmCommand;
 import io.selvedge.lab.Lab;
 import io.selvedge.lab.LabSession;
-import io.selvedge.lab.NetworkCut;
+import io.selvedge.lab.NetworkPartition;
 import io.selvedge.lab.NodeStatusReply;
 import io.selvedge.lab.Pinger;
+import io.selvedge.lab.ProcessRunner;
 import io.selvedge.lab.ProgressPrinter;
 import io.selvedge.node.testing.JsonSchemas;
 import io.selvedge.socket.LineClient;
@@ -92,7 +92,7 @@ class HelmIT {
 
     private void setUpFabEdge(Lab lab) {
         runOnHost("edge3", "source " + FABEDGE.resolve("host.sh"));
-        Exec.runOrThrow(
+        ProcessRunner.runOrThrow(
                 lab.kubectl(List.of("apply", "-f", FABEDGE.resolve("objects.yaml").toString())),
                 "");
         assertThat(migrate("inspect"))
@@ -144,7 +144,7 @@ class HelmIT {
                 .until(() -> !sh("kubectl -n selvedge get secrets -o name").contains("authority"));
         for (var node : List.of("cloud1", "edge1")) {
             assertThat(
-                            Exec.runOrThrow(
+                            ProcessRunner.runOrThrow(
                                     lab().netns(node).command(List.of("nft", "list", "ruleset")),
                                     ""))
                     .as("the host's older nft can list the ruleset")
@@ -249,12 +249,13 @@ class HelmIT {
                                         "-u",
                                         "TCP:10.96.0.77:80,connect-timeout=2",
                                         "-"));
-        await().atMost(TIMEOUT).until(() -> Exec.run(callService, "").out().startsWith("edge"));
+        await().atMost(TIMEOUT)
+                .until(() -> ProcessRunner.run(callService, "").out().startsWith("edge"));
         try (var meta = new FakeMetaServer(lab().netns("edge1"))) {
-            lab().cut(NetworkCut.of("plant-a", null));
+            lab().cut(NetworkPartition.of("plant-a", null));
             var stale =
                     CompletableFuture.supplyAsync(() ->
-                            Exec.runOrThrow(
+                            ProcessRunner.runOrThrow(
                                     lab().netns("edge1")
                                             .command(
                                                     List.of(
@@ -327,7 +328,9 @@ class HelmIT {
                 .hasMessageContaining("FabEdge never managed this node");
         assertThat(migrate("inspect"))
                 .containsPattern("edge3 +fabedge +10.244.3.0/24 +beijing.connector +differs")
-                .contains("edge3: it would lose its tunnel to tianjin.edge1", "the connector would lose its tunnel to tianjin.connector");
+                .contains(
+                        "edge3: it would lose its tunnel to tianjin.edge1",
+                        "the connector would lose its tunnel to tianjin.connector");
         assertThat(
                         JsonSchemas.violations(
                                 "migration.schema.json", migrate("inspect", "-o", "json")))
@@ -349,12 +352,12 @@ class HelmIT {
         assertThat(HostState.difference(before.get("edge3"), state("edge3")))
                 .as("only the files of Selvedge, such as keys, remain")
                 .allMatch(line -> line.matches("\\+ file: .*/(etc|lib|run)/selvedge.*"));
-        Exec.runOrThrow(lab().netns("edge3").command(List.of("fping", pod)), "");
+        ProcessRunner.runOrThrow(lab().netns("edge3").command(List.of("fping", pod)), "");
     }
 
     private void checkUninstallRestoresHosts() {
         assertThat(ClearTextCounters.total(lab().counters().read())).isZero();
-        lab().cut(NetworkCut.of("edge2", null));
+        lab().cut(NetworkPartition.of("edge2", null));
         sh(
                 "kubectl label node edge1 node-role.kubernetes.io/edge- && helm uninstall selvedge -n selvedge");
         List.of("edge1", "edge3").forEach(this::awaitOriginalState);
@@ -401,7 +404,7 @@ class HelmIT {
     }
 
     private String kubelet(String node) {
-        return Exec.runOrThrow(
+        return ProcessRunner.runOrThrow(
                         List.of(
                                 "sh",
                                 "-c",
@@ -414,7 +417,7 @@ class HelmIT {
     }
 
     private void runOnHost(String node, String line) {
-        Exec.runOrThrow(
+        ProcessRunner.runOrThrow(
                 List.of(
                         "nsenter",
                         "--mount",
@@ -457,13 +460,13 @@ class HelmIT {
                                 "--kubeconfig="
                                         + lab().files().resolve("kubernetes/admin.kubeconfig")));
         command.addAll(List.of(arguments));
-        return Exec.runOrThrow(
+        return ProcessRunner.runOrThrow(
                 lab().netns("cloud1").command(JvmCommand.of(DevTools.class.getName(), command)),
                 "");
     }
 
     private String sh(String line) {
-        return Exec.runOrThrow(lab().shellCommand("set -o pipefail; " + line), "");
+        return ProcessRunner.runOrThrow(lab().shellCommand("set -o pipefail; " + line), "");
     }
 
     private Lab lab() {

@@ -4,8 +4,8 @@ package io.selvedge.acceptance;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.lab.Exec;
 import io.selvedge.lab.Netns;
+import io.selvedge.lab.ProcessRunner;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -48,7 +48,7 @@ final class HostState {
     static List<String> of(Netns host, List<Path> directories) {
         var command = new ArrayList<>(List.of("bash", "-c", SNAPSHOT_SCRIPT, host.name()));
         directories.forEach(directory -> command.add(directory.toString()));
-        var lines = Exec.run(host.command(command), "").out().lines().sorted().toList();
+        var lines = ProcessRunner.run(host.command(command), "").out().lines().sorted().toList();
         assertThat(lines)
                 .anyMatch(line -> line.startsWith("link: eth0"))
                 .anyMatch(line -> line.contains("ip_forward"));

@@ -5,8 +5,8 @@ package io.selvedge.acceptance;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.lab.Await;
-import io.selvedge.lab.Exec;
 import io.selvedge.lab.NodeStatusReply;
+import io.selvedge.lab.ProcessRunner;
 import io.selvedge.testkit.ResetAfterFailure;
 import java.time.Duration;
 import java.util.List;
@@ -89,7 +89,8 @@ abstract class HostileHost {
     }
 
     boolean succeeds(String from, String... command) {
-        return Exec.run(fabric.lab().netns(from).command(List.of(command)), "").code() == 0;
+        return ProcessRunner.run(fabric.lab().netns(from).command(List.of(command)), "").code()
+                == 0;
     }
 
     Stream<String> faults(String node) {

@@ -5,7 +5,7 @@ package io.selvedge.acceptance;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.lab.Await;
-import io.selvedge.lab.NetworkCut;
+import io.selvedge.lab.NetworkPartition;
 import io.selvedge.testkit.ResetAfterFailure;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -104,7 +104,7 @@ class IkeWorkersIT {
     @Order(4)
     void removesDisabledWorkersAndReconnectsOfflineEdge() throws IOException {
         enableWorkers();
-        fabric.lab().cut(NetworkCut.of("edge2", null));
+        fabric.lab().cut(NetworkPartition.of("edge2", null));
         fabric.lab().applyManifests(EXAMPLE.resolve("fabric.yaml"));
         until("all workers are removed", () -> CONNECTORS.stream().allMatch(this::hasNoWorker));
         fabric.lab().healAll();

@@ -4,12 +4,12 @@ package io.selvedge.acceptance;
 
 import io.selvedge.lab.Await;
 import io.selvedge.lab.ClearTextCounters;
-import io.selvedge.lab.Exec;
 import io.selvedge.lab.Lab;
 import io.selvedge.lab.LabSession;
 import io.selvedge.lab.NodeStatusReply;
 import io.selvedge.lab.PingReport;
 import io.selvedge.lab.Pinger;
+import io.selvedge.lab.ProcessRunner;
 import io.selvedge.lab.ProgressPrinter;
 import io.selvedge.socket.LineClient;
 import java.io.IOException;
@@ -304,7 +304,7 @@ final class LabUnderTest implements AutoCloseable {
      * fails.
      */
     String run(String namespace, String... command) {
-        var result = Exec.run(lab.netns(namespace).command(List.of(command)), "");
+        var result = ProcessRunner.run(lab.netns(namespace).command(List.of(command)), "");
         if (result.code() != 0) {
             throw new AssertionError(String.join(" ", command) + ": " + result.err());
         }

@@ -8,7 +8,7 @@ import static org.awaitility.Awaitility.await;
 import io.selvedge.lab.Await;
 import io.selvedge.lab.LabSession;
 import io.selvedge.lab.LabTopology;
-import io.selvedge.lab.NetworkCut;
+import io.selvedge.lab.NetworkPartition;
 import io.selvedge.lab.Pinger;
 import io.selvedge.testkit.ResetAfterFailure;
 import java.io.IOException;
@@ -84,7 +84,7 @@ class LanIT {
         LabUnderTest.awaitAnswered(communityPings, TIMEOUT);
         communityPings.forEach(Pinger::close);
 
-        fabric.lab().cut(NetworkCut.of("edge5", null));
+        fabric.lab().cut(NetworkPartition.of("edge5", null));
         assertThat(selvedge("revoke", "edge5")).containsPattern("revoked key \\w+ of edge5");
         assertThat(Await.until(TIMEOUT, () -> peersOf("edge5").isEmpty())).isTrue();
         fabric.lab().healAll();
@@ -143,7 +143,7 @@ class LanIT {
         await().atMost(LONG_TIMEOUT).until(() -> Files.exists(renewed));
         fabric.resetAndAwaitStable();
         var pings = List.of(fabric.ping("edge1", "edge2"), fabric.ping("edge3", "cloud1"));
-        lab.cut(NetworkCut.of("plant-a", null));
+        lab.cut(NetworkPartition.of("plant-a", null));
         await().atMost(LONG_TIMEOUT)
                 .until(() -> fabric.query("edge1", "status").contains("certificate expired at"));
         lab.healAll();
@@ -166,7 +166,7 @@ class LanIT {
     @Test
     @Order(3)
     void findsNeighborsAtNewAddressesByLanAnnouncements() throws IOException {
-        fabric.lab().cut(NetworkCut.of("plant-a", null));
+        fabric.lab().cut(NetworkPartition.of("plant-a", null));
         for (var edge : ADDRESS_CHANGES.keySet()) {
             powerOff(edge);
             changeAddress(edge);

@@ -8,10 +8,10 @@ import static org.awaitility.Awaitility.await;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.selvedge.cli.support.DurationArgument;
 import io.selvedge.devtools.DevTools;
-import io.selvedge.lab.Exec;
 import io.selvedge.lab.JvmCommand;
 import io.selvedge.lab.Lab;
-import io.selvedge.lab.NetworkCut;
+import io.selvedge.lab.NetworkPartition;
+import io.selvedge.lab.ProcessRunner;
 import io.selvedge.node.testing.JsonSchemas;
 import io.selvedge.pki.CertificateAuthority;
 import io.selvedge.testkit.ResetAfterFailure;
@@ -139,7 +139,7 @@ class OperationsIT {
                 StandardOpenOption.APPEND);
         var zip = directory.resolve(node + ".zip").toString();
         runOnNode(node, "support-bundle", "--to", zip);
-        var all = Exec.runOrThrow(List.of("unzip", "-p", zip), "");
+        var all = ProcessRunner.runOrThrow(List.of("unzip", "-p", zip), "");
         assertThat(all)
                 .contains(
                         "table inet selvedge",
@@ -180,7 +180,7 @@ class OperationsIT {
             await().atMost(TIMEOUT).untilAsserted(() -> assertThat(prometheus.firing()).isEmpty());
 
             Files.writeString(files("edge2").resolve("cni/net.d/00-other.conflist"), "{}");
-            fabric.lab().cut(NetworkCut.of("edge3", null));
+            fabric.lab().cut(NetworkPartition.of("edge3", null));
             runIgnoringFailure(
                     "edge1",
                     "ip route add default via 192.168.50.1 table 99; ip rule add priority 209 to 10.244.4.99 table 99");
@@ -302,7 +302,7 @@ class OperationsIT {
     }
 
     private static List<String> state(Lab lab, String node) {
-        Exec.runOrThrow(
+        ProcessRunner.runOrThrow(
                 List.of(
                         "mkdir",
                         "-p",
@@ -335,7 +335,7 @@ class OperationsIT {
      * Runs a {@code selvedge} command on a node's host, with the systemd and tmpfiles directories
      * bind-mounted from the test directory.
      */
-    private static Exec.Result selvedge(String node, String... arguments) {
+    private static ProcessRunner.Result selvedge(String node, String... arguments) {
         var command =
                 new ArrayList<>(
                         List.of(
@@ -354,11 +354,11 @@ exec "$@"
 """,
                                 directory.resolve(node).toString()));
         command.addAll(JvmCommand.of(DevTools.class.getName(), List.of(arguments)));
-        return Exec.run(command, "");
+        return ProcessRunner.run(command, "");
     }
 
     private static void runIgnoringFailure(String namespace, String line) {
-        Exec.run(fabric.lab().netns(namespace).command(List.of("sh", "-c", line)), "");
+        ProcessRunner.run(fabric.lab().netns(namespace).command(List.of("sh", "-c", line)), "");
     }
 
     private static String address(String node) {

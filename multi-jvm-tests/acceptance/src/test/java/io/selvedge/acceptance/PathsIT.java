@@ -5,12 +5,12 @@ package io.selvedge.acceptance;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.lab.Await;
-import io.selvedge.lab.Exec;
 import io.selvedge.lab.HostOutage;
-import io.selvedge.lab.NetworkCut;
+import io.selvedge.lab.NetworkPartition;
 import io.selvedge.lab.NodeProcess;
 import io.selvedge.lab.NodeStatusReply;
 import io.selvedge.lab.Pinger;
+import io.selvedge.lab.ProcessRunner;
 import io.selvedge.testkit.ResetAfterFailure;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -181,8 +181,8 @@ class PathsIT {
         try (var relayed = fabric.ping("edge1", "edge3");
                 var fromConnector = fabric.ping("cloud1", "edge1")) {
             LabUnderTest.awaitAnswered(List.of(relayed, fromConnector), FAILOVER_TIMEOUT);
-            lab.cut(NetworkCut.of("edge1", "cloud1"));
-            lab.cut(NetworkCut.of("edge3", "cloud2"));
+            lab.cut(NetworkPartition.of("edge1", "cloud1"));
+            lab.cut(NetworkPartition.of("edge3", "cloud2"));
             assertThat(
                             Await.until(
                                     FAILOVER_TIMEOUT,
@@ -293,8 +293,8 @@ class PathsIT {
         var lab = fabric.lab();
         try (var pinger = fabric.ping("edge1", "edge3")) {
             LabUnderTest.awaitAnswered(List.of(pinger), FAILOVER_TIMEOUT);
-            lab.cut(NetworkCut.of("cloud1", null));
-            lab.cut(NetworkCut.of("cloud2", null));
+            lab.cut(NetworkPartition.of("cloud1", null));
+            lab.cut(NetworkPartition.of("cloud2", null));
             until(
                     "edge4 relays",
                     () ->
@@ -305,7 +305,7 @@ class PathsIT {
             var unauthorizedPing =
                     lab.netns("edge1-a")
                             .command(List.of("ping", "-c1", "-W1", lab.podAddress("edge6-a")));
-            assertThat(Exec.run(unauthorizedPing, "").code()).isNotZero();
+            assertThat(ProcessRunner.run(unauthorizedPing, "").code()).isNotZero();
             remapEdge2(16_500);
             checkRelayAfterDirectTunnelFails();
         } finally {
@@ -320,10 +320,11 @@ class PathsIT {
     @Order(8)
     void flightRecordContainsBothEndsOfFailure() {
         var flights = fabric.lab().files().resolve("nodes/edge1/data/flights").toString();
-        var failover = "edge1   terminate: .*does not respond to probes, but another connector does";
-        if (Exec.run(List.of("grep", "-rq", failover, flights), "").code() != 0) {
+        var failover =
+                "edge1   terminate: .*does not respond to probes, but another connector does";
+        if (ProcessRunner.run(List.of("grep", "-rq", failover, flights), "").code() != 0) {
             var first = activeConnector("edge1");
-            fabric.lab().cut(NetworkCut.of("edge1", first));
+            fabric.lab().cut(NetworkPartition.of("edge1", first));
             until(
                     "edge1 has failed over from " + first,
                     () -> !activeConnector("edge1").equals(first));
@@ -332,7 +333,7 @@ class PathsIT {
         until(
                 "a flight record contains events from both ends",
                 () ->
-                        Exec.run(
+                        ProcessRunner.run(
                                                 List.of(
                                                         "grep",
                                                         "-rE",
@@ -341,7 +342,7 @@ class PathsIT {
                                                 "")
                                         .code()
                                 == 0);
-        assertThat(Exec.runOrThrow(List.of("grep", "-rh", "", flights), ""))
+        assertThat(ProcessRunner.runOrThrow(List.of("grep", "-rh", "", flights), ""))
                 .containsPattern(failover)
                 .contains("packets: ");
     }
@@ -380,7 +381,7 @@ class PathsIT {
     private void checkRelayAfterDirectTunnelFails() {
         try (var pinger = fabric.ping("edge1", "edge2")) {
             LabUnderTest.awaitAnswered(List.of(pinger), FAILOVER_TIMEOUT);
-            fabric.lab().cut(NetworkCut.of("edge1", "edge2"));
+            fabric.lab().cut(NetworkPartition.of("edge1", "edge2"));
             until(
                     "edge4 relays between edge1 and edge2",
                     () ->
@@ -391,7 +392,8 @@ class PathsIT {
                     "direct tunnel fails without a connector: " + LabUnderTest.stop(pinger));
         }
         assertThat(Stream.of("edge1", "edge2").map(fabric::log))
-                .allMatch(log -> log.contains("the tunnel is unresponsive, but a relay edge responds"));
+                .allMatch(log ->
+                        log.contains("the tunnel is unresponsive, but a relay edge responds"));
     }
 
     /**
@@ -400,7 +402,7 @@ class PathsIT {
      */
     private void remapEdge2(int port) {
         // Switching to a new conntrack zone makes the NAT forget all existing mappings.
-        Exec.runOrThrow(
+        ProcessRunner.runOrThrow(
                 List.of("ip", "netns", "exec", "selv-paths-box-carrier-outer", "nft", "-f", "-"),
                 """
                 insert rule inet box postrouting oifname "wan" udp sport 4500 masquerade to :%1$d
@@ -423,7 +425,7 @@ class PathsIT {
     /** Sends one ping from pod to pod and returns the output of ping(8). */
     private String ping(String from, String to) {
         var lab = fabric.lab();
-        return Exec.run(
+        return ProcessRunner.run(
                         lab.netns(from + "-a")
                                 .command(List.of("ping", "-c1", "-W5", lab.podAddress(to + "-a"))),
                         "")

@@ -7,10 +7,10 @@ import static org.awaitility.Awaitility.await;
 
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.lab.DigResult;
-import io.selvedge.lab.NetworkCut;
+import io.selvedge.lab.NetworkPartition;
 import io.selvedge.lab.ServiceCall;
 import io.selvedge.lab.ServiceManifest;
-import io.selvedge.node.status.OperationLedger;
+import io.selvedge.node.status.DriverOperationCounter;
 import io.selvedge.testkit.ResetAfterFailure;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -200,14 +200,14 @@ class ServicesIT {
         assertServedBy("edge1-a", TILL_IP, "edge2-a");
         await().untilAsserted(() ->
                 assertThat(fabric.operations().get("edge1 services"))
-                        .contains(OperationLedger.DRIFT_PREFIX));
+                        .contains(DriverOperationCounter.DRIFT_PREFIX));
     }
 
     @Test
     @Order(3)
     void removesUnreachableEndpointAndRestoresItOnRecovery() {
         var before = fabric.run("edge1", "nft", "list map inet selvedge-services to_tcp4");
-        fabric.lab().cut(NetworkCut.of("edge2", null));
+        fabric.lab().cut(NetworkPartition.of("edge2", null));
         await().atMost(TIMEOUT)
                 .until(() ->
                         !Objects.requireNonNull(fabric.status("edge1").tunnel("edge2"))
@@ -234,7 +234,7 @@ class ServicesIT {
     @Order(4)
     void routesClusterIpsToNewPodAddressesAfterOfflineReboot() {
         var lab = fabric.lab();
-        lab.cut(NetworkCut.of("plant-a", null));
+        lab.cut(NetworkPartition.of("plant-a", null));
         var address = lab.podAddress("edge2-a");
         var unchangedAddresses = List.of(lab.podAddress("edge1-a"), lab.podAddress("edge1-b"));
         Stream.of("edge1", "edge2").forEach(lab.faultInjector()::powerOff);
@@ -261,7 +261,7 @@ class ServicesIT {
     @Order(5)
     void followsPodMovedOfflineAndResyncsWithApiWithoutGap()
             throws IOException, InterruptedException {
-        fabric.lab().cut(NetworkCut.of("plant-a", null));
+        fabric.lab().cut(NetworkPartition.of("plant-a", null));
         fabric.lab().faultInjector().restart("edge2-a", "edge1", false);
         fabric.reload();
         assertServedBy("edge2", DESK_IP, "edge2-a");
@@ -287,7 +287,9 @@ class ServicesIT {
             new ServiceManifest("desk", DESK_IP, "", "", List.of("edge2-a")).apply(fabric.lab());
             await().atMost(TIMEOUT)
                     .until(() ->
-                            !API_OUTDATED.matcher(selvedge(0, "service", "desk", "--from", "edge1")).find());
+                            !API_OUTDATED
+                                    .matcher(selvedge(0, "service", "desk", "--from", "edge1"))
+                                    .find());
         } finally {
             done.set(true);
             caller.join();

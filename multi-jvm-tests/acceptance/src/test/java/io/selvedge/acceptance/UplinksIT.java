@@ -5,8 +5,8 @@ package io.selvedge.acceptance;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.lab.Await;
-import io.selvedge.lab.Exec;
 import io.selvedge.lab.Pinger;
+import io.selvedge.lab.ProcessRunner;
 import io.selvedge.testkit.ResetAfterFailure;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -329,7 +329,8 @@ class UplinksIT {
     }
 
     private void sh(String namespace, String script) {
-        Exec.runOrThrow(fabric.lab().netns(namespace).command(List.of("sh", "-e")), script);
+        ProcessRunner.runOrThrow(
+                fabric.lab().netns(namespace).command(List.of("sh", "-e")), script);
     }
 
     private void until(String description, BooleanSupplier condition) {

@@ -10,7 +10,9 @@ import java.util.List;
  */
 public interface Benchmark {
     /**
-     * Runs the benchmark once against a build and returns the measurements. The build may be an earlier commit with different classes, so implementations must start it through its {@code ./selvedge} launcher script.
+     * Runs the benchmark once against a build and returns the measurements. The build may be an
+     * earlier commit with different classes, so implementations must start it through its {@code
+     * ./selvedge} launcher script.
      */
     List<Measurement> measure(GitCheckout build);
 }

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.bench;
 
-import io.selvedge.cli.support.Table;
+import io.selvedge.cli.support.TextTable;
 import io.selvedge.lab.ProgressPrinter;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -48,13 +48,13 @@ record BuildComparison(MeasurementSeries current, @Nullable MeasurementSeries ba
     }
 
     private static String table(MeasurementSeries series) {
-        var table = new Table("", series.build());
+        var table = new TextTable("", series.build());
         series.medians().forEach(measurement -> table.row(measurement.label(), measurement.text()));
         return table.toString();
     }
 
     private static String table(MeasurementSeries current, MeasurementSeries baseline) {
-        var table = new Table("", baseline.build(), current.build(), "RATIO");
+        var table = new TextTable("", baseline.build(), current.build(), "RATIO");
         var now = current.medians();
         var before = baseline.medians();
         for (int i = 0; i < now.size(); i++) {

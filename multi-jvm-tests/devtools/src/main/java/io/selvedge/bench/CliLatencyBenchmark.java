@@ -5,9 +5,9 @@ package io.selvedge.bench;
 import io.selvedge.bench.Measurement.Unit;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.lab.Await;
-import io.selvedge.lab.Exec;
 import io.selvedge.lab.LabException;
 import io.selvedge.lab.LabSession;
+import io.selvedge.lab.ProcessRunner;
 import io.selvedge.lab.ProgressPrinter;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -16,14 +16,18 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Measures the latency of diagnostic CLI commands, such as {@code status}, against a test fabric (lab). Each round also times a JVM that exits immediately, and subtracts that time to exclude JVM startup. The commands locate their node through its configuration file, as on a real host.
+ * Measures the latency of diagnostic CLI commands, such as {@code status}, against a test fabric
+ * (lab). Each round also times a JVM that exits immediately, and subtracts that time to exclude JVM
+ * startup. The commands locate their node through its configuration file, as on a real host.
+ *
  * @param manifests the lab's manifests, which are the same for every build
  */
 record CliLatencyBenchmark(Path manifests, ProgressPrinter progress) implements Benchmark {
     private static final int REPETITIONS = 15;
 
     /**
-     * The delay between starting the lab and measuring. The lab's five node JVMs fully load two CPUs just after they start, which would distort the results.
+     * The delay between starting the lab and measuring. The lab's five node JVMs fully load two
+     * CPUs just after they start, which would distort the results.
      */
     private static final Duration SETTLE_TIME = Duration.ofSeconds(30);
 
@@ -44,7 +48,8 @@ record CliLatencyBenchmark(Path manifests, ProgressPrinter progress) implements 
                             ExitCode.UNREACHABLE));
 
     /**
-     * The CLI commands that are timed while the JVM of node edge2 is suspended. The {@code --no-wait} option makes each command exit after printing its first result.
+     * The CLI commands that are timed while the JVM of node edge2 is suspended. The {@code
+     * --no-wait} option makes each command exit after printing its first result.
      */
     private static final List<Query> UNRESPONSIVE_QUERIES =
             List.of(
@@ -88,11 +93,11 @@ record CliLatencyBenchmark(Path manifests, ProgressPrinter progress) implements 
                                     .pid()
                                     .orElseThrow());
             progress.print("suspending the JVM of edge2");
-            Exec.runOrThrow(List.of("kill", "-STOP", edge), "");
+            ProcessRunner.runOrThrow(List.of("kill", "-STOP", edge), "");
             try {
                 medians(build, UNRESPONSIVE_QUERIES).stream().skip(1).forEach(results::add);
             } finally {
-                Exec.runOrThrow(List.of("kill", "-CONT", edge), "");
+                ProcessRunner.runOrThrow(List.of("kill", "-CONT", edge), "");
             }
             return results;
         } finally {
@@ -108,7 +113,9 @@ record CliLatencyBenchmark(Path manifests, ProgressPrinter progress) implements 
     }
 
     /**
-     * Returns whether every benchmarked CLI command already exits with its expected code. This takes a while after the lab starts, because the commands query edges through the Akka cluster, which edges join only after their tunnels are established.
+     * Returns whether every benchmarked CLI command already exits with its expected code. This
+     * takes a while after the lab starts, because the commands query edges through the Akka
+     * cluster, which edges join only after their tunnels are established.
      */
     private static boolean isReady(GitCheckout build) {
         try {
@@ -121,7 +128,7 @@ record CliLatencyBenchmark(Path manifests, ProgressPrinter progress) implements 
 
     private static List<Measurement> run(GitCheckout build, List<Query> queries) {
         var results = new ArrayList<Measurement>();
-        double jvm = seconds(() -> Exec.run(EMPTY_JVM_COMMAND, ""));
+        double jvm = seconds(() -> ProcessRunner.run(EMPTY_JVM_COMMAND, ""));
         results.add(new Measurement("jvm", "JVM start and exit", Unit.SECONDS, jvm));
         for (var query : queries) {
             double total = seconds(() -> run(build, query));
@@ -136,7 +143,7 @@ record CliLatencyBenchmark(Path manifests, ProgressPrinter progress) implements 
         var command = new ArrayList<>(List.of(build.file("selvedge").toString()));
         command.addAll(List.of(query.commandLine().split(" ")));
         command.addAll(List.of("--config", LabSession.authorityConfig(GitCheckout.LAB).toString()));
-        var result = Exec.run(command, "");
+        var result = ProcessRunner.run(command, "");
         if (result.code() != query.expectedCode().code()) {
             throw new LabException(
                     "command '%s' exited with unexpected code %d: %s"

@@ -12,8 +12,8 @@ import akka.cluster.JoinConfigCompatChecker$;
 import akka.pattern.Patterns;
 import com.typesafe.config.ConfigFactory;
 import io.selvedge.lab.Await;
+import io.selvedge.membership.AkkaAddressConverter;
 import io.selvedge.membership.AkkaClusterManager;
-import io.selvedge.membership.AkkaHost;
 import io.selvedge.membership.ClusterComponent;
 import io.selvedge.membership.ClusterConfig;
 import io.selvedge.membership.ClusterSettings;
@@ -29,22 +29,26 @@ import javax.net.ssl.SSLSocket;
 import scala.jdk.javaapi.CollectionConverters;
 
 /**
- * Creates the senders with which a {@link Flooder} floods a connector's Akka cluster port. The benchmark first kills the node agent on the attacking node, and the senders then use that node's identity.
+ * Creates the senders with which a {@link FloodGenerator} floods a connector's Akka cluster port.
+ * The benchmark first kills the node agent on the attacking node, and the senders then use that
+ * node's identity.
  */
 record ClusterFlooder(NodeSettings settings, NodeGrant self, NodeGrant connector) {
     /**
-     * The name of the remote query that is used to flood a connector. Every node is authorized to send this query.
+     * The name of the remote query that is used to flood a connector. Every node is authorized to
+     * send this query.
      */
     private static final String QUERY = "flight";
 
     /**
-     * The longest time to wait for a reply from the flooded connector. The flood is then aborted, because the benchmark is valid only while the connector processes the messages.
+     * The longest time to wait for a reply from the flooded connector. The flood is then aborted,
+     * because the benchmark is valid only while the connector processes the messages.
      */
     private static final int TIMEOUT_MILLIS = 8_000;
 
-    Flooder.Sender of(Flooder.Kind kind) throws IOException {
+    FloodGenerator.Sender of(FloodGenerator.Kind kind) throws IOException {
         var stores = TlsStores.in(settings.enrollment());
-        if (kind == Flooder.Kind.HANDSHAKE) {
+        if (kind == FloodGenerator.Kind.HANDSHAKE) {
             return handshakes(stores);
         }
         var config =
@@ -60,15 +64,15 @@ record ClusterFlooder(NodeSettings settings, NodeGrant self, NodeGrant connector
                 new Address(
                         "akka",
                         AkkaClusterManager.SYSTEM,
-                        AkkaHost.of(connector.fabricAddress()),
+                        AkkaAddressConverter.of(connector.fabricAddress()),
                         settings.clusterPort());
         var to =
                 system.actorSelection(
                         remote
-                                + (kind == Flooder.Kind.JOIN
+                                + (kind == FloodGenerator.Kind.JOIN
                                         ? "/system/cluster/core/daemon"
                                         : "/user/answers"));
-        Object message = kind == Flooder.Kind.JOIN ? join(system) : QUERY;
+        Object message = kind == FloodGenerator.Kind.JOIN ? join(system) : QUERY;
         if (!Await.until(
                 Duration.ofMinutes(1),
                 () ->
@@ -112,9 +116,11 @@ record ClusterFlooder(NodeSettings settings, NodeGrant self, NodeGrant connector
     }
 
     /**
-     * Returns a flood sender that performs a full TLS handshake with the connector on each call. Each handshake must finish before the next starts, so the flood may not reach the requested rate.
+     * Returns a flood sender that performs a full TLS handshake with the connector on each call.
+     * Each handshake must finish before the next starts, so the flood may not reach the requested
+     * rate.
      */
-    private Flooder.Sender handshakes(TlsStores stores) throws IOException {
+    private FloodGenerator.Sender handshakes(TlsStores stores) throws IOException {
         var sockets = TlsContexts.of(stores).getSocketFactory();
         var to =
                 new InetSocketAddress(

@@ -4,7 +4,7 @@ package io.selvedge.bench;
 
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.OutputOption;
-import io.selvedge.cli.support.Table;
+import io.selvedge.cli.support.TextTable;
 import io.selvedge.lab.InterruptGuard;
 import java.io.PrintWriter;
 import java.util.LinkedHashMap;
@@ -39,7 +39,7 @@ final class ComparisonBenchmark {
                     results.stream()
                             .collect(Collectors.toMap(Measurement::name, Measurement::value));
             var ratios = new LinkedHashMap<String, Object>();
-            var table = new Table("", "RATIO");
+            var table = new TextTable("", "RATIO");
             for (var ratio : ratioSpecs) {
                 double value =
                         Math.round(

@@ -4,9 +4,9 @@ package io.selvedge.bench;
 
 import io.selvedge.bench.Measurement.Unit;
 import io.selvedge.lab.Await;
-import io.selvedge.lab.Exec;
 import io.selvedge.lab.Lab;
 import io.selvedge.lab.LabException;
+import io.selvedge.lab.ProcessRunner;
 import io.selvedge.lab.ProgressPrinter;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -19,7 +19,10 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Measures the time from the start of the first edge process until all pairs of pods in a Community have answered each other's pings. The benchmark sends the pings itself instead of reading the nodes' status, so that all builds are measured in the same way.
+ * Measures the time from the start of the first edge process until all pairs of pods in a Community
+ * have answered each other's pings. The benchmark sends the pings itself instead of reading the
+ * nodes' status, so that all builds are measured in the same way.
+ *
  * @param busy the number of busy-loop processes that generate background CPU load
  */
 record ConvergenceBenchmark(int edges, int busy, ProgressPrinter progress) implements Benchmark {
@@ -146,6 +149,6 @@ record ConvergenceBenchmark(int edges, int busy, ProgressPrinter progress) imple
     }
 
     private static String run(String... command) {
-        return Exec.run(List.of(command), "").out();
+        return ProcessRunner.run(List.of(command), "").out();
     }
 }

@@ -4,10 +4,10 @@ package io.selvedge.bench;
 
 import io.selvedge.bench.Measurement.Unit;
 import io.selvedge.dns.message.DnsQuery;
+import io.selvedge.dns.message.DnsQuestion;
 import io.selvedge.dns.message.DnsResponse;
 import io.selvedge.dns.message.DnsType;
 import io.selvedge.dns.message.DomainName;
-import io.selvedge.dns.message.Question;
 import io.selvedge.lab.Await;
 import io.selvedge.lab.CoreDns;
 import io.selvedge.lab.DigResult;
@@ -81,7 +81,7 @@ record DnsBenchmark(ProgressPrinter progress) implements Benchmark {
         double rssWithoutDns = edge.settledRss();
         Files.delete(options);
         edge.stop().start(); // Restart the edge with DNS enabled, because the compared DNS servers
-                             // also bind to the edge's DNS address.
+        // also bind to the edge's DNS address.
         progress.print("creating the same services in the API server for CoreDNS");
         SERVICES.create(lab, 0);
         try (var coreDns = CoreDns.start(lab, EDGE, programs, "127.0.0.1:9")) {
@@ -134,7 +134,7 @@ record DnsBenchmark(ProgressPrinter progress) implements Benchmark {
                 DnsQuery.write(
                         1,
                         new DnsQuery.Request(
-                                new Question(DomainName.parse(name(last)), DnsType.A),
+                                new DnsQuestion(DomainName.parse(name(last)), DnsType.A),
                                 false,
                                 false),
                         false);

@@ -2,9 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.bench;
 
-import io.selvedge.lab.Exec;
 import io.selvedge.lab.LabException;
 import io.selvedge.lab.Netns;
+import io.selvedge.lab.ProcessRunner;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -29,7 +29,7 @@ record DnsPerf(
     private static final Pattern LOST_PATTERN = Pattern.compile("Queries lost: +(\\d+)");
 
     DnsPerf {
-        Exec.runOrThrow(
+        ProcessRunner.runOrThrow(
                 List.of("taskset", "-a", "-p", "-c", "0", String.valueOf(process.id())), "");
     }
 
@@ -101,6 +101,6 @@ record DnsPerf(
                                 "-p",
                                 "" + address.getPort()));
         command.addAll(List.of(options));
-        return Exec.runOrThrow(netns.command(command), "");
+        return ProcessRunner.runOrThrow(netns.command(command), "");
     }
 }

@@ -7,13 +7,13 @@ import io.selvedge.driver.nft.service.NftServiceTable;
 import io.selvedge.lab.Await;
 import io.selvedge.lab.Lab;
 import io.selvedge.lab.LabException;
+import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
-import io.selvedge.model.ServiceParts;
+import io.selvedge.model.ServiceRecordSplitter;
 import io.selvedge.model.ServiceSpec;
-import io.selvedge.model.Version;
-import io.selvedge.node.settings.Identity;
+import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.settings.NodeSettings;
-import io.selvedge.node.store.RecordFile;
+import io.selvedge.node.store.FileRecordStore;
 import io.selvedge.replication.gossip.SignedDatagram;
 import io.selvedge.replication.record.RecordVerifier;
 import io.selvedge.replication.record.SignedRecord;
@@ -34,7 +34,10 @@ import java.util.stream.DoubleStream;
 import java.util.stream.IntStream;
 
 /**
- * Controls the real edge node that the service and DNS benchmarks measure. The benchmark replaces the cloud: it signs service records with the authority's key and sends them to the edge through the connector's tunnel. The latency of a change is measured from the moment when the update is sent.
+ * Controls the real edge node that the service and DNS benchmarks measure. The benchmark replaces
+ * the cloud: it signs service records with the authority's key and sends them to the edge through
+ * the connector's tunnel. The latency of a change is measured from the moment when the update is
+ * sent.
  */
 final class EdgeUnderTest implements AutoCloseable {
     private static final String EDGE = "edge1";
@@ -52,7 +55,7 @@ final class EdgeUnderTest implements AutoCloseable {
 
     private final Lab lab;
     private final Signer authority;
-    private final Identity connector;
+    private final NodeIdentity connector;
     private final NodeSettings settings;
     private final DatagramChannel socket;
     private final NftCommitCounter commits;
@@ -69,7 +72,7 @@ final class EdgeUnderTest implements AutoCloseable {
                 RecordKeyFile.read(
                         nodes.resolve("cloud1/authority/authority.key"),
                         "the lab has no authority");
-        this.connector = Identity.load(nodes.resolve("cloud1/enrolment"));
+        this.connector = NodeIdentity.load(nodes.resolve("cloud1/enrolment"));
         this.cluster = connector.subject().cluster();
         this.settings = NodeSettings.load(nodes.resolve(EDGE, "node.conf"));
         this.socket =
@@ -101,7 +104,7 @@ final class EdgeUnderTest implements AutoCloseable {
      */
     EdgeUnderTest preload(SyntheticServices services) throws IOException {
         try (var file =
-                RecordFile.open(
+                FileRecordStore.open(
                         settings.dataDir().resolve("records"),
                         new SecureRandom(),
                         new RecordVerifier())) {
@@ -152,7 +155,8 @@ final class EdgeUnderTest implements AutoCloseable {
     }
 
     /**
-     * Waits until the edge's CPU usage is below 10%. Otherwise follow-up work, such as rechecking the nftables service table, would be included in the next measurement.
+     * Waits until the edge's CPU usage is below 10%. Otherwise follow-up work, such as rechecking
+     * the nftables service table, would be included in the next measurement.
      */
     private void awaitIdle() {
         await(() -> {
@@ -208,9 +212,9 @@ final class EdgeUnderTest implements AutoCloseable {
 
     private SignedRecord sign(ServiceSpec spec) {
         return authority.sign(
-                ServiceParts.subject(cluster, spec.id()),
+                ServiceRecordSplitter.subject(cluster, spec.id()),
                 Scope.OfService.of(spec.id()),
-                new Version(1, ++sequence),
+                new RecordVersion(1, ++sequence),
                 spec);
     }
 

@@ -6,17 +6,17 @@ import io.selvedge.driver.ipsec.CharonDaemon;
 import io.selvedge.driver.ipsec.CharonIpsec;
 import io.selvedge.driver.ipsec.CharonSettings;
 import io.selvedge.driver.ipsec.EspBackend;
-import io.selvedge.driver.ipsec.OwnIkeKey;
-import io.selvedge.lab.Exec;
+import io.selvedge.driver.ipsec.LocalIkeKeyPair;
 import io.selvedge.lab.Lab;
 import io.selvedge.lab.Netns;
+import io.selvedge.lab.ProcessRunner;
 import io.selvedge.model.IpAddress;
 import io.selvedge.paths.IkeSa;
-import io.selvedge.plan.Diff;
+import io.selvedge.plan.HostResourceDiff;
 import io.selvedge.plan.IpsecResource;
 import io.selvedge.plan.IpsecResource.Connection;
-import io.selvedge.plan.Planned;
-import io.selvedge.plan.Reason;
+import io.selvedge.plan.PlanReason;
+import io.selvedge.plan.PlannedResource;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -26,7 +26,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Emulates a group of edge nodes for the tunnel benchmark. The edges share one IP address and one IKE daemon, but each has its own key. The kernel answers health probes to their addresses. A group is small because the daemon's CPU cost per tunnel grows with its number of tunnels.
+ * Emulates a group of edge nodes for the tunnel benchmark. The edges share one IP address and one
+ * IKE daemon, but each has its own key. The kernel answers health probes to their addresses. A
+ * group is small because the daemon's CPU cost per tunnel grows with its number of tunnels.
  */
 final class EmulatedSite implements AutoCloseable {
     static final int EDGES = 50;
@@ -36,7 +38,7 @@ final class EmulatedSite implements AutoCloseable {
     /** The maximum number of IKE negotiations in progress at the same time. */
     private static final int MAX_PENDING = 5;
 
-    private final List<OwnIkeKey> keys;
+    private final List<LocalIkeKeyPair> keys;
     private final List<Connection> connections;
     private final CharonDaemon charon;
     private final CharonIpsec daemon;
@@ -54,7 +56,7 @@ final class EmulatedSite implements AutoCloseable {
             Netns lanNetns,
             IpAddress lanAddress,
             List<Connection> connections,
-            List<OwnIkeKey> keys) {
+            List<LocalIkeKeyPair> keys) {
         this.keys = keys;
         // Set each tunnel's local address explicitly. Otherwise the IKE daemon would scan the whole
         // routing table once per tunnel to choose a source address.
@@ -63,8 +65,8 @@ final class EmulatedSite implements AutoCloseable {
                         .map(each -> each.withAddresses(lanAddress, each.remoteAddresses()))
                         .toList();
         var host = new Netns(lanNetns.name() + "-" + name);
-        Exec.runOrThrow(List.of("ip", "netns", "add", host.name()), "");
-        Exec.runOrThrow(
+        ProcessRunner.runOrThrow(List.of("ip", "netns", "add", host.name()), "");
+        ProcessRunner.runOrThrow(
                 List.of("ip", "-n", lanNetns.name(), "-batch", "-"),
                 "link add %s master lan up type veth peer name eth0 netns %s\n"
                         .formatted(name, host.name()));
@@ -74,7 +76,7 @@ final class EmulatedSite implements AutoCloseable {
                         .map(cidr -> Objects.requireNonNullElse(cidr.probeAddress(), cidr.base()))
                         .map(address -> "address add " + address + "/32 dev own\n")
                         .collect(Collectors.joining());
-        Exec.runOrThrow(
+        ProcessRunner.runOrThrow(
                 List.of("ip", "-n", host.name(), "-batch", "-"),
                 "link set lo up\nlink set eth0 up\naddress add %s/24 dev eth0\nlink add own up type bridge\n%s"
                         .formatted(lanAddress, addresses));
@@ -89,15 +91,16 @@ final class EmulatedSite implements AutoCloseable {
     /** Starts a new IKE daemon without any tunnels, and loads the keys and connections into it. */
     void restartDaemon() throws IOException {
         charon.stop();
-        var desired = new TreeMap<String, Planned<IpsecResource>>();
+        var desired = new TreeMap<String, PlannedResource<IpsecResource>>();
         Stream.<IpsecResource>concat(
                         keys.stream().map(key -> new IpsecResource.OwnKey(key.publicKey())),
                         connections.stream())
                 .forEach(resource ->
                         desired.put(
                                 resource.key(),
-                                new Planned<>(resource, new Reason("emulated", List.of()))));
-        daemon.apply(Diff.between(daemon.observe(), desired));
+                                new PlannedResource<>(
+                                        resource, new PlanReason("emulated", List.of()))));
+        daemon.apply(HostResourceDiff.between(daemon.observe(), desired));
     }
 
     /**

@@ -29,7 +29,8 @@ record FailoverBenchmark(Path manifests, int times, ProgressPrinter progress) im
     private static final long TARGET_MILLIS = 1_500;
 
     /**
-     * The minimum wait between two simulated connector outages. If a connector failed again sooner, the edges would treat it as flapping and delay switching back to it.
+     * The minimum wait between two simulated connector outages. If a connector failed again sooner,
+     * the edges would treat it as flapping and delay switching back to it.
      */
     private static final Duration FLAP_WINDOW = Duration.ofSeconds(6);
 

@@ -11,7 +11,7 @@ import io.selvedge.lab.LabException;
 import io.selvedge.lab.LabSession;
 import io.selvedge.lab.ProgressPrinter;
 import io.selvedge.model.Scope;
-import io.selvedge.node.settings.Identity;
+import io.selvedge.node.settings.NodeIdentity;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,8 +25,12 @@ import java.util.Objects;
 import java.util.stream.DoubleStream;
 
 /**
- * Measures the effect of a message flood from a hostile node (see {@link Flooder}) on a connector. Reports the additional CPU time of the connector's processes, and the additional delay until an edge receives a configuration change.
- * @param first the message kind that is sent first, before the connector has throttled the sender; the other kinds that the same connector component handles follow
+ * Measures the effect of a message flood from a hostile node (see {@link FloodGenerator}) on a
+ * connector. Reports the additional CPU time of the connector's processes, and the additional delay
+ * until an edge receives a configuration change.
+ *
+ * @param first the message kind that is sent first, before the connector has throttled the sender;
+ *     the other kinds that the same connector component handles follow
  * @param oneMinute whether to send only the first kind, for one minute
  */
 record FloodBenchmark(
@@ -34,7 +38,7 @@ record FloodBenchmark(
         String hostile,
         String flooded,
         int rate,
-        Flooder.Kind first,
+        FloodGenerator.Kind first,
         boolean oneMinute,
         ProgressPrinter progress)
         implements Benchmark {
@@ -58,7 +62,7 @@ record FloodBenchmark(
     private List<Measurement> measure(Lab lab) throws IOException {
         var connector = NetnsProcesses.of(lab.netns(flooded));
         double baseDelay = changeDelays(lab).getFirst();
-        if (first.component() != Flooder.Component.FABRIC) {
+        if (first.component() != FloodGenerator.Component.FABRIC) {
             lab.process(hostile).kill();
         }
         Await.sleep(SETTLE_TIME);
@@ -142,7 +146,7 @@ record FloodBenchmark(
         }
     }
 
-    private double cpuUsage(Lab lab, NetnsProcesses connector, Flooder.Kind kind)
+    private double cpuUsage(Lab lab, NetnsProcesses connector, FloodGenerator.Kind kind)
             throws IOException {
         var flooder = startFlooder(lab, kind);
         try {
@@ -152,15 +156,15 @@ record FloodBenchmark(
         }
     }
 
-    private static String name(Flooder.Kind kind) {
+    private static String name(FloodGenerator.Kind kind) {
         return kind.name().toLowerCase(Locale.ROOT);
     }
 
-    private Process startFlooder(Lab lab, Flooder.Kind kind) throws IOException {
+    private Process startFlooder(Lab lab, FloodGenerator.Kind kind) throws IOException {
         progress.print("sending %d messages per second: %s".formatted(rate, name(kind)));
         var command =
                 JvmCommand.of(
-                        Flooder.class.getName(),
+                        FloodGenerator.class.getName(),
                         List.of(
                                 lab.files().resolve("nodes", hostile, "node.conf").toString(),
                                 kind.name(),
@@ -191,13 +195,14 @@ record FloodBenchmark(
     }
 
     /**
-     * Changes the connector's Node manifest several times and measures how long each change takes to reach edge1. Returns the delays in seconds, in ascending order.
+     * Changes the connector's Node manifest several times and measures how long each change takes
+     * to reach edge1. Returns the delays in seconds, in ascending order.
      */
     private static List<Double> changeDelays(Lab lab) throws IOException {
         var file = lab.intentDirectory().resolve("nodes.yaml");
         var scope =
                 new Scope.OfNode(
-                        Identity.load(lab.files().resolve("nodes/cloud1/enrolment")).subject());
+                        NodeIdentity.load(lab.files().resolve("nodes/cloud1/enrolment")).subject());
         var seconds = new ArrayList<Double>();
         for (int i = 0; i < CHANGES; i++) {
             var before = digestOf(lab, scope);

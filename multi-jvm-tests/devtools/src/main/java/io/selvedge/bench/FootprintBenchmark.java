@@ -25,7 +25,8 @@ record FootprintBenchmark(Path manifests, ProgressPrinter progress) implements B
     private static final Duration SETTLE_TIME = Duration.ofMinutes(1);
 
     /**
-     * The period over which the CPU time of an idle edge is measured. It is long enough for every periodic task except path MTU discovery to run at least once.
+     * The period over which the CPU time of an idle edge is measured. It is long enough for every
+     * periodic task except path MTU discovery to run at least once.
      */
     private static final Duration MEASURE_TIME = Duration.ofMinutes(1);
 

@@ -2,9 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.bench;
 
-import io.selvedge.lab.Exec;
 import io.selvedge.lab.InterruptGuard;
 import io.selvedge.lab.LabException;
+import io.selvedge.lab.ProcessRunner;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -100,7 +100,7 @@ public final class GitCheckout implements AutoCloseable {
     public String selvedge(String... arguments) {
         var command = new ArrayList<>(List.of(file("selvedge").toString()));
         command.addAll(List.of(arguments));
-        var result = Exec.run(command, "");
+        var result = ProcessRunner.run(command, "");
         if (result.code() == 0) {
             return result.out();
         }
@@ -134,7 +134,7 @@ public final class GitCheckout implements AutoCloseable {
         selvedge("version");
         // Ignore the exit code. The launcher of an older commit has no 'build' command, but has
         // already created its CDS archives during 'version' above.
-        Exec.run(List.of(file("selvedge").toString(), "build"), "");
+        ProcessRunner.run(List.of(file("selvedge").toString(), "build"), "");
     }
 
     /**
@@ -152,7 +152,7 @@ public final class GitCheckout implements AutoCloseable {
     private static String git(Path directory, String... arguments) {
         var command = new ArrayList<>(List.of("git", "-C", directory.toString()));
         command.addAll(List.of(arguments));
-        var result = Exec.run(command, "");
+        var result = ProcessRunner.run(command, "");
         if (result.code() != 0) {
             throw new LabException(
                     "git failed in %s: %s".formatted(directory, result.err().strip()));

@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.bench;
 
-import io.selvedge.lab.Exec;
 import io.selvedge.lab.Netns;
+import io.selvedge.lab.ProcessRunner;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.IntStream;
@@ -63,7 +63,7 @@ record IptablesBaseline(Netns netns) {
     private double restore(CharSequence chains, CharSequence rules) {
         var text = "*nat\n" + chains + rules + "COMMIT\n";
         long start = System.nanoTime();
-        Exec.runOrThrow(netns.command(List.of("iptables-restore", "--noflush")), text);
+        ProcessRunner.runOrThrow(netns.command(List.of("iptables-restore", "--noflush")), text);
         return (System.nanoTime() - start) / 1e9;
     }
 }

@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.bench;
 
-import io.selvedge.lab.Exec;
 import io.selvedge.lab.LabException;
+import io.selvedge.lab.ProcessRunner;
 import java.io.File;
 import java.io.IOException;
 import java.io.StringReader;
@@ -34,7 +34,8 @@ record JarSizes(long own, long libraries) {
      */
     static JarSizes of(long jvm) {
         var jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd").toString();
-        var answer = Exec.run(List.of(jcmd, Long.toString(jvm), "VM.system_properties"), "");
+        var answer =
+                ProcessRunner.run(List.of(jcmd, Long.toString(jvm), "VM.system_properties"), "");
         try {
             var properties = new Properties();
             properties.load(new StringReader(answer.out()));

@@ -3,10 +3,10 @@
 package io.selvedge.bench;
 
 import io.selvedge.lab.Await;
-import io.selvedge.lab.Exec;
 import io.selvedge.lab.Lab;
 import io.selvedge.lab.LabException;
 import io.selvedge.lab.Netns;
+import io.selvedge.lab.ProcessRunner;
 import io.selvedge.lab.kubernetes.KubernetesBinaries;
 import java.io.IOException;
 import java.net.URI;
@@ -19,7 +19,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the real kube-proxy in nftables mode against the lab's API server, so that the service benchmark can compare Selvedge with it. kube-proxy is configured to sync immediately after each change, and its periodic sync interval is longer than the benchmark.
+ * Runs the real kube-proxy in nftables mode against the lab's API server, so that the service
+ * benchmark can compare Selvedge with it. kube-proxy is configured to sync immediately after each
+ * change, and its periodic sync interval is longer than the benchmark.
  */
 final class KubeProxyBaseline implements AutoCloseable {
     private static final Duration TIMEOUT = Duration.ofMinutes(10);
@@ -47,7 +49,9 @@ final class KubeProxyBaseline implements AutoCloseable {
     }
 
     /**
-     * Starts kube-proxy and measures two times: from process start until all service rules are installed, and the first full rule sync alone. The sync time comes from kube-proxy's own metric.
+     * Starts kube-proxy and measures two times: from process start until all service rules are
+     * installed, and the first full rule sync alone. The sync time comes from kube-proxy's own
+     * metric.
      */
     List<Measurement> start(SyntheticServices services) throws IOException {
         services.create(lab, createdServices);
@@ -73,7 +77,8 @@ conntrack: { maxPerCore: 0, min: 0, tcpEstablishedTimeout: 0s, tcpCloseWaitTimeo
         var started = process;
         if (!Await.until(TIMEOUT, () -> !started.isAlive() || fullSyncSeconds() > 0)
                 || !started.isAlive()) {
-            throw new LabException("kube-proxy did not install its rules; its log:\n" + Files.readString(log));
+            throw new LabException(
+                    "kube-proxy did not install its rules; its log:\n" + Files.readString(log));
         }
         var results =
                 List.of(
@@ -130,7 +135,7 @@ conntrack: { maxPerCore: 0, min: 0, tcpEstablishedTimeout: 0s, tcpCloseWaitTimeo
         double seconds =
                 commits.untilNext(() -> {
                     long start = System.nanoTime();
-                    Exec.runOrThrow(patch, "");
+                    ProcessRunner.runOrThrow(patch, "");
                     requestSeconds[0] = (System.nanoTime() - start) / 1e9;
                 });
         awaitIdle();

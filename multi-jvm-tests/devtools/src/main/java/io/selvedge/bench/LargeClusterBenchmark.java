@@ -27,8 +27,13 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Measures the startup time and memory of the cloud node in a cluster with many {@link SyntheticNodes}. The manifests are read first from a real API server and then from a directory. With the API server, the benchmark also measures the time from running kubectl until a change takes effect.
- * @param withEdges whether the JVMs of the four real edges run on the same CPUs while the cloud node starts
+ * Measures the startup time and memory of the cloud node in a cluster with many {@link
+ * SyntheticNodes}. The manifests are read first from a real API server and then from a directory.
+ * With the API server, the benchmark also measures the time from running kubectl until a change
+ * takes effect.
+ *
+ * @param withEdges whether the JVMs of the four real edges run on the same CPUs while the cloud
+ *     node starts
  */
 record LargeClusterBenchmark(
         Path manifests, SyntheticNodes synthetic, boolean withEdges, ProgressPrinter progress)
@@ -39,7 +44,8 @@ record LargeClusterBenchmark(
     private static final Duration SETTLE_TIME = Duration.ofSeconds(30);
 
     /**
-     * The pause between removing a node from a Community and adding it again. The pause lets the removal finish, so that it does not inflate the measured time of the addition.
+     * The pause between removing a node from a Community and adding it again. The pause lets the
+     * removal finish, so that it does not inflate the measured time of the addition.
      */
     private static final Duration REJOIN_DELAY = Duration.ofSeconds(3);
 
@@ -117,10 +123,12 @@ record LargeClusterBenchmark(
                 seconds(
                         () -> build.lab("start", CLOUD),
                         () -> {
-                            Await.sleep(Duration.ofSeconds(1)); // Poll only once per second. Each metrics
-                                                                // request makes the node read its nftables
-                                                                // state, which would slow down the
-                                                                // measured startup.
+                            Await.sleep(
+                                    Duration.ofSeconds(
+                                            1)); // Poll only once per second. Each metrics
+                            // request makes the node read its nftables
+                            // state, which would slow down the
+                            // measured startup.
                             return records(CLOUD) >= all;
                         });
         progress.print("all records signed after %.0f s".formatted(seconds));

@@ -38,7 +38,10 @@ record NftCommitCounter(Netlink netlink) implements AutoCloseable {
     }
 
     /**
-     * Runs an action and returns the seconds until the nftables chain {@code services} exists, which the node creates last when it loads its service rules. Waiting for the next nftables transaction would return too early, because the node also writes other tables during the load.
+     * Runs an action and returns the seconds until the nftables chain {@code services} exists,
+     * which the node creates last when it loads its service rules. Waiting for the next nftables
+     * transaction would return too early, because the node also writes other tables during the
+     * load.
      */
     double untilServing(Runnable action) {
         try {

@@ -7,7 +7,7 @@ import io.selvedge.lab.Await;
 import io.selvedge.lab.Lab;
 import io.selvedge.lab.LabException;
 import io.selvedge.lab.LabSession;
-import io.selvedge.lab.NetworkCut;
+import io.selvedge.lab.NetworkPartition;
 import io.selvedge.lab.ProgressPrinter;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -29,7 +29,8 @@ record ProbeBenchmark(Path manifests, int times, ProgressPrinter progress) imple
     private static final Duration MEASURE_TIME = Duration.ofMinutes(3);
 
     /**
-     * The minimum wait between two simulated path failures. Nodes probe faster for a few seconds after a path changes, so an earlier failure would be detected unrealistically quickly.
+     * The minimum wait between two simulated path failures. Nodes probe faster for a few seconds
+     * after a path changes, so an earlier failure would be detected unrealistically quickly.
      */
     private static final Duration COOL_DOWN = Duration.ofSeconds(8);
 
@@ -86,7 +87,10 @@ record ProbeBenchmark(Path manifests, int times, ProgressPrinter progress) imple
     }
 
     /**
-     * Returns nftables rules that count the probe traffic and the total traffic on a tunnel interface. Pings larger than 200 bytes are MTU probes and are not counted. The table name starts with {@code selvedge}, because the node would send extra probes if it detected another program's table.
+     * Returns nftables rules that count the probe traffic and the total traffic on a tunnel
+     * interface. Pings larger than 200 bytes are MTU probes and are not counted. The table name
+     * starts with {@code selvedge}, because the node would send extra probes if it detected another
+     * program's table.
      */
     private static String counterRules(String device) {
         return """
@@ -129,7 +133,7 @@ record ProbeBenchmark(Path manifests, int times, ProgressPrinter progress) imple
         var both = new ArrayList<Double>();
         for (int round = 0; round < times; round++) {
             var peer = PEERS.get(round % PEERS.size());
-            lab.cut(NetworkCut.of(EDGE, peer));
+            lab.cut(NetworkPartition.of(EDGE, peer));
             long cut = System.nanoTime();
             await(lab, peer, "relay", 1);
             first.add((System.nanoTime() - cut) / 1e9);

@@ -10,7 +10,9 @@ import java.time.Duration;
 import java.util.stream.Stream;
 
 /**
- * Reads the statistics of a process from proc(5). For a process that has exited, the CPU time and the write count are zero, because the kernel has added them to the parent process.
+ * Reads the statistics of a process from proc(5). For a process that has exited, the CPU time and
+ * the write count are zero, because the kernel has added them to the parent process.
+ *
  * @param directory the directory {@code /proc/PID}
  */
 record ProcessStats(Path directory) {
@@ -21,7 +23,8 @@ record ProcessStats(Path directory) {
     private static final int TICKS_PER_SECOND = 100;
 
     /**
-     * The index of the utime field in {@code /proc/PID/stat}, counted from the first field after the command name. Counting starts there because the command name may itself contain spaces.
+     * The index of the utime field in {@code /proc/PID/stat}, counted from the first field after
+     * the command name. Counting starts there because the command name may itself contain spaces.
      */
     private static final int UTIME_INDEX = 11;
 
@@ -29,9 +32,7 @@ record ProcessStats(Path directory) {
         return Long.parseLong(String.valueOf(directory.getFileName()));
     }
 
-    /**
-     * Returns a reader for the {@code /proc} statistics of the process with the given ID.
-     */
+    /** Returns a reader for the {@code /proc} statistics of the process with the given ID. */
     static ProcessStats of(long pid) {
         return new ProcessStats(Path.of("/proc/" + pid));
     }

@@ -4,8 +4,8 @@ package io.selvedge.bench;
 
 import io.selvedge.bench.Measurement.Unit;
 import io.selvedge.lab.Await;
-import io.selvedge.lab.Exec;
 import io.selvedge.lab.LabException;
+import io.selvedge.lab.ProcessRunner;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -25,7 +25,8 @@ record RebootBenchmark(Path manifests, int busy) implements Benchmark {
     private static final Duration SETTLE_TIME = Duration.ofSeconds(20);
 
     /**
-     * The time between the simulated power-off of the edge and its restart. A real host takes longer than this to boot.
+     * The time between the simulated power-off of the edge and its restart. A real host takes
+     * longer than this to boot.
      */
     private static final Duration DOWNTIME = Duration.ofSeconds(10);
 
@@ -45,11 +46,11 @@ record RebootBenchmark(Path manifests, int busy) implements Benchmark {
             build.lab("up", "-f", manifests.toString());
             Await.sleep(SETTLE_TIME);
             build.lab("kill", EDGE);
-            Exec.runOrThrow(List.of("ip", "netns", "pids", NETNS_PREFIX + EDGE), "")
+            ProcessRunner.runOrThrow(List.of("ip", "netns", "pids", NETNS_PREFIX + EDGE), "")
                     .lines()
                     .flatMap(pid -> ProcessHandle.of(Long.parseLong(pid)).stream())
                     .forEach(ProcessHandle::destroyForcibly);
-            Exec.runOrThrow(
+            ProcessRunner.runOrThrow(
                     List.of("ip", "netns", "exec", NETNS_PREFIX + EDGE, "sh"), POWER_OFF_SCRIPT);
             Await.sleep(DOWNTIME);
             return boot(build);
@@ -82,7 +83,7 @@ record RebootBenchmark(Path manifests, int busy) implements Benchmark {
         Await.require(
                 SETTLE_TIME,
                 EDGE + " did not start before the timeout",
-                () -> !Exec.runOrThrow(pids, "").isBlank());
+                () -> !ProcessRunner.runOrThrow(pids, "").isBlank());
         return System.nanoTime();
     }
 
@@ -97,7 +98,7 @@ record RebootBenchmark(Path manifests, int busy) implements Benchmark {
                         "-r0",
                         "-t100",
                         POD_ADDRESS);
-        if (!Await.until(Duration.ofMinutes(3), () -> Exec.run(ping, "").code() == 0)) {
+        if (!Await.until(Duration.ofMinutes(3), () -> ProcessRunner.run(ping, "").code() == 0)) {
             throw new LabException(
                     ("the pod on %s did not answer pings from the pod on %s within"
                                     + " three minutes")

@@ -4,11 +4,11 @@ package io.selvedge.bench;
 
 import io.selvedge.bench.Measurement.Unit;
 import io.selvedge.lab.Await;
-import io.selvedge.lab.Exec;
 import io.selvedge.lab.Lab;
 import io.selvedge.lab.LabException;
 import io.selvedge.lab.LabSession;
-import io.selvedge.lab.NetworkCut;
+import io.selvedge.lab.NetworkPartition;
+import io.selvedge.lab.ProcessRunner;
 import io.selvedge.lab.ProgressPrinter;
 import io.selvedge.lab.ServiceCall;
 import io.selvedge.lab.ServiceManifest;
@@ -41,7 +41,8 @@ record ServiceBenchmark(ProgressPrinter progress) implements Benchmark {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
     /**
-     * The manifests of fake cloud Nodes, which exist only in the API server. The benchmark's synthetic pods are assigned to these Nodes.
+     * The manifests of fake cloud Nodes, which exist only in the API server. The benchmark's
+     * synthetic pods are assigned to these Nodes.
      */
     private static final String SYNTHETIC_NODES =
             IntStream.range(0, SyntheticServices.PODS)
@@ -55,7 +56,7 @@ record ServiceBenchmark(ProgressPrinter progress) implements Benchmark {
         try {
             var programs = KubernetesBinaries.find(build.file("."), "kube-proxy");
             var lab = up(build, PODS, progress);
-            Exec.runOrThrow(lab.kubectl(List.of("create", "-f", "-")), SYNTHETIC_NODES);
+            ProcessRunner.runOrThrow(lab.kubectl(List.of("create", "-f", "-")), SYNTHETIC_NODES);
             var results = new ArrayList<>(List.of(reboot(lab)));
             lab.faultInjector().powerOff("edge2");
             lab.process("cloud1").kill();
@@ -77,7 +78,7 @@ record ServiceBenchmark(ProgressPrinter progress) implements Benchmark {
                                     new IptablesBaseline(lab.netns("cloud1-iptables"))));
                 }
                 progress.print("measuring connections while endpoints change");
-                results.addAll(new ConnectionLoad(lab, edge).measure());
+                results.addAll(new ConnectionLoadGenerator(lab, edge).measure());
             }
             return results;
         } catch (IOException | KubernetesBinaries.Unavailable failed) {
@@ -146,7 +147,7 @@ record ServiceBenchmark(ProgressPrinter progress) implements Benchmark {
                             }
                         });
         awaitAllPods.run();
-        lab.cut(NetworkCut.of("plant", null));
+        lab.cut(NetworkPartition.of("plant", null));
         lab.faultInjector().powerOff("edge2");
         long start = System.nanoTime();
         lab.faultInjector().powerOn("edge2", true);

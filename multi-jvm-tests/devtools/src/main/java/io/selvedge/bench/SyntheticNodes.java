@@ -39,7 +39,9 @@ record SyntheticNodes(int size) {
     }
 
     /**
-     * Returns the number of records that the authority signs for the synthetic nodes. There are three per node: its grant (identity and addresses), its roster (list of live records) and its Service.
+     * Returns the number of records that the authority signs for the synthetic nodes. There are
+     * three per node: its grant (identity and addresses), its roster (list of live records) and its
+     * Service.
      */
     int records() {
         return 3 * size;

@@ -3,8 +3,8 @@
 package io.selvedge.bench;
 
 import io.selvedge.bench.Measurement.Unit;
-import io.selvedge.lab.Exec;
 import io.selvedge.lab.Lab;
+import io.selvedge.lab.ProcessRunner;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.Subject;
@@ -37,7 +37,9 @@ record SyntheticServices(int size) {
     }
 
     /**
-     * Returns the IP address of one pod of a synthetic service. Increasing {@code generation} changes the address of pod 0, which simulates a pod restart; the other pods have fixed addresses.
+     * Returns the IP address of one pod of a synthetic service. Increasing {@code generation}
+     * changes the address of pod 0, which simulates a pod restart; the other pods have fixed
+     * addresses.
      */
     static String address(int service, int pod, int generation) {
         int index = service + (pod == 0 ? generation : 0);
@@ -86,7 +88,7 @@ record SyntheticServices(int size) {
                                     .collect(Collectors.joining()))
                     .map(text ->
                             CompletableFuture.supplyAsync(
-                                    () -> Exec.runOrThrow(kubectl, text), writers))
+                                    () -> ProcessRunner.runOrThrow(kubectl, text), writers))
                     .toList()
                     .forEach(CompletableFuture::join);
         }

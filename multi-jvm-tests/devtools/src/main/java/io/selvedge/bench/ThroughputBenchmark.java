@@ -5,10 +5,10 @@ package io.selvedge.bench;
 import com.fasterxml.jackson.jr.ob.JSON;
 import io.selvedge.bench.Measurement.Unit;
 import io.selvedge.lab.Await;
-import io.selvedge.lab.Exec;
 import io.selvedge.lab.Lab;
 import io.selvedge.lab.LabException;
 import io.selvedge.lab.LabSession;
+import io.selvedge.lab.ProcessRunner;
 import io.selvedge.lab.ProgressPrinter;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -91,7 +91,7 @@ record ThroughputBenchmark(Path manifests, ProgressPrinter progress) implements 
         signal(lab, "-STOP");
         for (var end : TUNNEL_ENDS) {
             lab.netns(end).runOrThrow("nft", "flush ruleset");
-            Exec.runOrThrow(
+            ProcessRunner.runOrThrow(
                     List.of("chrt", "--all-tasks", "--other", "--pid", "0", daemon(lab, end)), "");
         }
         var run = run(lab);
@@ -112,7 +112,8 @@ record ThroughputBenchmark(Path manifests, ProgressPrinter progress) implements 
 
     private static void signal(Lab lab, String signal) {
         for (var end : TUNNEL_ENDS) {
-            Exec.runOrThrow(List.of("kill", signal, "" + lab.process(end).pid().orElseThrow()), "");
+            ProcessRunner.runOrThrow(
+                    List.of("kill", signal, "" + lab.process(end).pid().orElseThrow()), "");
         }
     }
 

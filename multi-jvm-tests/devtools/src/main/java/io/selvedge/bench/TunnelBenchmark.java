@@ -7,7 +7,7 @@ import io.selvedge.disk.AtomicFile;
 import io.selvedge.driver.ipsec.CharonDaemon;
 import io.selvedge.driver.ipsec.CharonSettings;
 import io.selvedge.driver.ipsec.EspBackend;
-import io.selvedge.driver.ipsec.OwnIkeKey;
+import io.selvedge.driver.ipsec.LocalIkeKeyPair;
 import io.selvedge.lab.Await;
 import io.selvedge.lab.Lab;
 import io.selvedge.lab.LabException;
@@ -17,7 +17,7 @@ import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.NodeGrant;
-import io.selvedge.node.store.RecordFile;
+import io.selvedge.node.store.FileRecordStore;
 import io.selvedge.plan.IkeWorker;
 import io.selvedge.plan.IpsecResource.Connection;
 import io.selvedge.replication.record.DecodedRecord;
@@ -33,7 +33,9 @@ import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 
 /**
- * Measures the time, CPU and memory that a connector needs to re-establish tunnels with many edges, which {@link EmulatedSite}s emulate. The measured connector does not run the authority, so its resource usage comes only from the tunnels.
+ * Measures the time, CPU and memory that a connector needs to re-establish tunnels with many edges,
+ * which {@link EmulatedSite}s emulate. The measured connector does not run the authority, so its
+ * resource usage comes only from the tunnels.
  */
 record TunnelBenchmark(
         Path manifests, SyntheticNodes synthetic, boolean workers, ProgressPrinter progress)
@@ -66,7 +68,7 @@ record TunnelBenchmark(
         var keys =
                 synthetic.register().stream()
                         .map(each ->
-                                new OwnIkeKey(
+                                new LocalIkeKeyPair(
                                         each.ikeKey(), Bytes.of(each.privateKey().getEncoded())))
                         .toList();
         synthetic.writeNodes(lab.intentDirectory());
@@ -89,8 +91,8 @@ record TunnelBenchmark(
             oldDaemons.forEach(ProcessHandle::destroyForcibly);
             oldDaemons.forEach(each ->
                     each.onExit().join()); // Wait for the killed daemons to exit. The kernel then
-                                           // adds their CPU time to the parent JVM, which must
-                                           // happen before the measurement starts.
+            // adds their CPU time to the parent JVM, which must
+            // happen before the measurement starts.
             var before = jvm.cpuTime();
             double seconds = connect(sites);
             return List.of(
@@ -126,7 +128,8 @@ record TunnelBenchmark(
     }
 
     /**
-     * Waits until the connector has received the grant (the authority's signed identity record) of every synthetic node. Returns the payloads of all records that the connector stores.
+     * Waits until the connector has received the grant (the authority's signed identity record) of
+     * every synthetic node. Returns the payloads of all records that the connector stores.
      */
     private List<Payload> awaitGrants(Path data) throws IOException {
         progress.print("waiting for the grants of " + synthetic.size() + " nodes");
@@ -134,7 +137,7 @@ record TunnelBenchmark(
                 System.nanoTime() - start < TIMEOUT.toNanos();
                 Await.sleep(POLL_INTERVAL.multipliedBy(5))) {
             var payloads =
-                    RecordFile.peek(data.resolve("records"), _ -> true).stream()
+                    FileRecordStore.peek(data.resolve("records"), _ -> true).stream()
                             .flatMap(record -> record.decode().stream())
                             .map(DecodedRecord::payload)
                             .toList();
@@ -185,7 +188,7 @@ record TunnelBenchmark(
     }
 
     private static List<EmulatedSite> sites(
-            Lab lab, List<Connection> connections, List<OwnIkeKey> keys) {
+            Lab lab, List<Connection> connections, List<LocalIkeKeyPair> keys) {
         var sites = new ArrayList<EmulatedSite>();
         for (var group :
                 connections.stream().gather(Gatherers.windowFixed(EmulatedSite.EDGES)).toList()) {

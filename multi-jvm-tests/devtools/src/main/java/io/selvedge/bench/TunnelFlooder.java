@@ -22,7 +22,9 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Creates the senders with which a {@link Flooder} floods a connector with IKE, STUN and ICMP traffic. The benchmark first kills the node agent on the attacking node, and the senders then use that node's IKE daemon.
+ * Creates the senders with which a {@link FloodGenerator} floods a connector with IKE, STUN and
+ * ICMP traffic. The benchmark first kills the node agent on the attacking node, and the senders
+ * then use that node's IKE daemon.
  */
 final class TunnelFlooder {
     private static final Duration TIMEOUT = Duration.ofSeconds(15);
@@ -55,12 +57,12 @@ final class TunnelFlooder {
         if (daemon.stream("list-sas", "list-sa", ikeRequest().build()).stream()
                 .allMatch(each -> "DELETING".equals(each.section(connection).text("state")))) {
             initiate(); // Re-create the tunnel, because an earlier flood process may have been
-                        // killed just after it deleted the tunnel.
+            // killed just after it deleted the tunnel.
         }
         awaitNewerSa(0);
     }
 
-    Flooder.Sender of(Flooder.Kind kind, int rate) throws IOException {
+    FloodGenerator.Sender of(FloodGenerator.Kind kind, int rate) throws IOException {
         return switch (kind) {
             case ECHO -> echoes(rate);
             case STUN -> datagrams(settings.stunPort(), 8, "0001 0000 2112a442" + "00".repeat(12));
@@ -76,7 +78,7 @@ final class TunnelFlooder {
      * Returns a sender that floods with ICMP echo requests. The fping process controls the rate and
      * prints one line per request.
      */
-    private Flooder.Sender echoes(int rate) throws IOException {
+    private FloodGenerator.Sender echoes(int rate) throws IOException {
         var fping =
                 ChildProcess.start(
                         new CommandRunner(List.of()),
@@ -114,7 +116,7 @@ final class TunnelFlooder {
      *
      * @param idOffset the offset of the eight-byte ID in the datagram
      */
-    private Flooder.Sender datagrams(int port, int idOffset, String hex) throws IOException {
+    private FloodGenerator.Sender datagrams(int port, int idOffset, String hex) throws IOException {
         var message = ByteBuffer.wrap(HexFormat.of().parseHex(hex.replace(" ", "")));
         var to = new InetSocketAddress(connectionConfig.texts("remote_addrs").getFirst(), port);
         var socket = DatagramChannel.open();
@@ -125,7 +127,8 @@ final class TunnelFlooder {
     }
 
     /**
-     * Rekeys the IKE SA with the connector and waits until the new SA is established. Because each call waits, a rekey flood may not reach the requested rate.
+     * Rekeys the IKE SA with the connector and waits until the new SA is established. Because each
+     * call waits, a rekey flood may not reach the requested rate.
      */
     private void rekey() throws IOException {
         long previousId = awaitNewerSa(0);

@@ -8,7 +8,9 @@ import io.selvedge.lab.LabSession;
 import java.io.IOException;
 
 /**
- * Runs the CLI's class-loading warm-up ({@link CliCdsTraining}) with the developer tools installed. The JVM's ahead-of-time (AOT) cache records the loaded classes, so commands with {@code --lab} also start quickly.
+ * Runs the CLI's class-loading warm-up ({@link CliCdsTraining}) with the developer tools installed.
+ * The JVM's ahead-of-time (AOT) cache records the loaded classes, so commands with {@code --lab}
+ * also start quickly.
  */
 final class DevCdsTraining {
     private DevCdsTraining() {}

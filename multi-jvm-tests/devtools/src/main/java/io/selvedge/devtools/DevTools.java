@@ -9,7 +9,7 @@ import io.selvedge.cli.LabSelector;
 import io.selvedge.cli.Selvedge;
 import io.selvedge.cli.node.HelpGroups;
 import io.selvedge.cli.node.HelpGroups.Group;
-import io.selvedge.cli.node.NamedCommands;
+import io.selvedge.cli.node.LazySubcommands;
 import io.selvedge.lab.LabCommand;
 import io.selvedge.lab.demo.DemoCommand;
 import io.selvedge.sim.SimulateCommand;
@@ -40,9 +40,9 @@ public final class DevTools implements CliExtension {
     }
 
     @Override
-    public NamedCommands commands() {
+    public LazySubcommands commands() {
         var names = (LAB_COMMANDS + " " + DEVELOPMENT_COMMANDS).split(" ", -1);
-        return new NamedCommands(List.of(names), DevTools::create);
+        return new LazySubcommands(List.of(names), DevTools::create);
     }
 
     @Override
@@ -81,7 +81,7 @@ public final class DevTools implements CliExtension {
             case "package" -> new LauncherCommand.BuildPackage();
             case "simulate" -> new SimulateCommand();
             case "test" -> new LauncherCommand.RunTests();
-            default -> throw NamedCommands.unknown(name);
+            default -> throw LazySubcommands.unknown(name);
         };
     }
 }

@@ -13,7 +13,9 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /**
- * A placeholder that provides help text and shell completion for a developer command, such as {@code selvedge test}. The {@code ./selvedge} launcher script intercepts these commands and runs them itself, so the placeholder contains no implementation.
+ * A placeholder that provides help text and shell completion for a developer command, such as
+ * {@code selvedge test}. The {@code ./selvedge} launcher script intercepts these commands and runs
+ * them itself, so the placeholder contains no implementation.
  */
 abstract sealed class LauncherCommand implements Runnable {
     @Spec private CommandSpec spec = CommandSpec.create();
@@ -49,7 +51,7 @@ abstract sealed class LauncherCommand implements Runnable {
                 "  selvedge test --only ViewProperties --seed 42"
             })
     @SuppressWarnings("UnusedVariable") // picocli reads the fields by reflection for help and shell
-                                        // completion
+    // completion
     static final class RunTests extends LauncherCommand {
         @Option(names = "--full", description = "Run all test groups with a new random seed.")
         private boolean full;
@@ -92,7 +94,7 @@ abstract sealed class LauncherCommand implements Runnable {
             },
             footer = {"  selvedge images", "  selvedge images --arch amd64"})
     @SuppressWarnings("UnusedVariable") // picocli reads the fields by reflection for help and shell
-                                        // completion
+    // completion
     static final class BuildImages extends LauncherCommand {
         @Option(
                 names = "--arch",
@@ -133,7 +135,7 @@ abstract sealed class LauncherCommand implements Runnable {
                 paramLabel = "SECONDS",
                 description = "How long to fuzz each target, in seconds (default: 60).")
         @SuppressWarnings("UnusedVariable") // picocli reads the field by reflection for help and
-                                            // shell completion
+        // shell completion
         private int seconds = 60;
 
         @Parameters(
@@ -143,7 +145,7 @@ abstract sealed class LauncherCommand implements Runnable {
                 description =
                         "Regular expression that selects fuzz targets by name (default: all).")
         @SuppressWarnings("UnusedVariable") // picocli reads the field by reflection for help and
-                                            // shell completion
+        // shell completion
         private String target = ".*";
     }
 
@@ -160,7 +162,7 @@ abstract sealed class LauncherCommand implements Runnable {
                 paramLabel = "PATTERN",
                 description = "Regular expression that selects mutants by name (default: all).")
         @SuppressWarnings("UnusedVariable") // picocli reads the field by reflection for help and
-                                            // shell completion
+        // shell completion
         private String pattern = ".*";
     }
 }

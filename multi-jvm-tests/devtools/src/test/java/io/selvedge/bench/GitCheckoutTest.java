@@ -5,8 +5,8 @@ package io.selvedge.bench;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.selvedge.lab.Exec;
 import io.selvedge.lab.LabException;
+import io.selvedge.lab.ProcessRunner;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -78,7 +78,7 @@ class GitCheckoutTest {
     private String git(String... arguments) {
         var command = new ArrayList<>(List.of("git", "-C", directory.toString()));
         command.addAll(List.of(arguments));
-        var result = Exec.run(command, "");
+        var result = ProcessRunner.run(command, "");
         assertThat(result.code()).as(result.err()).isZero();
         return result.out();
     }

@@ -20,7 +20,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Checks the exit codes and JSON schemas documented in {@code docs/reference/cli.md} against the CLI.
+ * Checks the exit codes and JSON schemas documented in {@code docs/reference/cli.md} against the
+ * CLI.
  */
 class CommandsPageTest {
     static {

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
 import io.selvedge.cli.Selvedge;
-import io.selvedge.cli.node.NamedCommands;
+import io.selvedge.cli.node.LazySubcommands;
 import io.selvedge.cli.node.NodeMain;
 import io.selvedge.cli.support.ExitCode;
 import java.io.PrintWriter;
@@ -40,7 +40,7 @@ class CommandsTest {
      * Returns the names of all commands, both of the full CLI and of the CLI installed on nodes.
      */
     static Stream<String> commands() {
-        return Stream.of(Selvedge.commandLine(), NodeMain.commandLine(NamedCommands.NONE))
+        return Stream.of(Selvedge.commandLine(), NodeMain.commandLine(LazySubcommands.NONE))
                 .flatMap(CommandsTest::withSubcommands)
                 .map(line -> line.getCommandSpec().qualifiedName())
                 .distinct();

@@ -5,7 +5,7 @@ package io.selvedge.devtools;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.cli.Selvedge;
-import io.selvedge.cli.node.FastPathArgs;
+import io.selvedge.cli.node.FastCliArguments;
 import io.selvedge.socket.LineServer;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -69,7 +69,7 @@ class FastPathParsingTest {
                 Path.of(socket() + ".settings"),
                 "selvedge.node { name = a, data-dir = \"%s\" }".formatted(directory));
         var words = words(typed);
-        var fastPath = Objects.requireNonNull(FastPathArgs.of(words));
+        var fastPath = Objects.requireNonNull(FastCliArguments.of(words));
         for (var answer : List.of(BROKEN, NOT_FOUND)) {
             var byFastPath =
                     runAgainst(
@@ -122,12 +122,12 @@ class FastPathParsingTest {
                 "status --api https://a --enrolment b"
             })
     void leavesOtherArgumentsToPicocli(String typed) {
-        assertThat(FastPathArgs.of(words(typed))).isNull();
+        assertThat(FastCliArguments.of(words(typed))).isNull();
     }
 
     @Test
     void leavesInvalidPathToPicocli() {
-        var fastPath = Objects.requireNonNull(FastPathArgs.of("status", "--config", "a\0b"));
+        var fastPath = Objects.requireNonNull(FastCliArguments.of("status", "--config", "a\0b"));
 
         assertThat(fastPath.answer(Selvedge::answer)).isNull();
     }

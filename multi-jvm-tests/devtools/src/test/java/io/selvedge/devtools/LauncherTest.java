@@ -4,7 +4,7 @@ package io.selvedge.devtools;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.lab.Exec;
+import io.selvedge.lab.ProcessRunner;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -132,7 +132,7 @@ class LauncherTest {
                 .orElseThrow();
     }
 
-    private Exec.Result selvedge(String... arguments) {
+    private ProcessRunner.Result selvedge(String... arguments) {
         var command =
                 new ArrayList<>(
                         List.of(
@@ -141,7 +141,7 @@ class LauncherTest {
                                 "PATH=" + checkout.resolve("bin") + ":" + System.getenv("PATH"),
                                 checkout.resolve("selvedge").toString()));
         command.addAll(List.of(arguments));
-        return Exec.run(command, "");
+        return ProcessRunner.run(command, "");
     }
 
     private void write(String name, String text) throws IOException {

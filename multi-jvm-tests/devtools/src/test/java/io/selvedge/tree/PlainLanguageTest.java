@@ -62,7 +62,10 @@ class PlainLanguageTest {
     void noJavadocOpensWithAQuestionWord() {
         var findings = new ArrayList<String>();
         FILES.forEach((path, text) ->
-                QUESTION_OPENING.matcher(text).results().forEach(found -> findings.add(path + ": " + found.group())));
+                QUESTION_OPENING
+                        .matcher(text)
+                        .results()
+                        .forEach(found -> findings.add(path + ": " + found.group())));
         assertThat(findings).as("start with a verb or with the kind of thing").isEmpty();
     }
 
@@ -70,9 +73,10 @@ class PlainLanguageTest {
     void everyAllowedUseStillOccurs() {
         for (var allowed : RULES.getConfigList("allowed")) {
             var text = Pattern.compile(allowed.getString("text"));
-            assertThat(FILES.keySet().stream()
-                            .filter(path -> path.matches(allowed.getString("path")))
-                            .anyMatch(path -> text.matcher(FILES.get(path)).find()))
+            assertThat(
+                            FILES.keySet().stream()
+                                    .filter(path -> path.matches(allowed.getString("path")))
+                                    .anyMatch(path -> text.matcher(FILES.get(path)).find()))
                     .as("%s occurs; otherwise remove it from the allowed uses", text)
                     .isTrue();
         }
@@ -100,7 +104,8 @@ class PlainLanguageTest {
             var word = words.group();
             if (RETIRED_WORD.matcher(word).matches()) {
                 long line = checked.substring(0, words.end()).lines().count();
-                findings.add("%s:%d: replace '%s' with %s".formatted(path, line, word, advice(word)));
+                findings.add(
+                        "%s:%d: replace '%s' with %s".formatted(path, line, word, advice(word)));
             }
         }
         return findings;

@@ -35,10 +35,12 @@ final class SourceTree {
 
     private static Stream<Path> filesBelow(Path directory) {
         try (var entries = Files.list(directory)) {
-            return entries.filter(entry -> !SKIPPED.matcher(entry.getFileName().toString()).matches())
+            return entries
+                    .filter(entry -> !SKIPPED.matcher(entry.getFileName().toString()).matches())
                     .toList()
                     .stream()
-                    .flatMap(entry -> Files.isDirectory(entry) ? filesBelow(entry) : Stream.of(entry));
+                    .flatMap(entry ->
+                            Files.isDirectory(entry) ? filesBelow(entry) : Stream.of(entry));
         } catch (IOException unreadable) {
             throw new UncheckedIOException(unreadable);
         }
@@ -46,6 +48,8 @@ final class SourceTree {
 
     private static boolean isType(Path file) {
         var path = ROOT.relativize(file).toString();
-        return path.endsWith(".java") && path.contains("/src/") && !path.endsWith("package-info.java");
+        return path.endsWith(".java")
+                && path.contains("/src/")
+                && !path.endsWith("package-info.java");
     }
 }

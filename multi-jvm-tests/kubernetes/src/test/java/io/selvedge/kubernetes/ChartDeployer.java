@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.kubernetes;
 
-import io.selvedge.kube.client.ApiAccess;
+import io.selvedge.kube.client.KubeApiConnectionConfig;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -54,7 +54,7 @@ final class ChartDeployer {
     }
 
     /** Returns API access with exactly the permissions of the cloud node that reads the intent. */
-    static ApiAccess cloudNodeAccess(ControlPlane kubernetes) throws IOException {
-        return new ApiAccess(kubernetes.kubeconfigOf("selvedge", "cloud"));
+    static KubeApiConnectionConfig cloudNodeAccess(ControlPlane kubernetes) throws IOException {
+        return new KubeApiConnectionConfig(kubernetes.kubeconfigOf("selvedge", "cloud"));
     }
 }

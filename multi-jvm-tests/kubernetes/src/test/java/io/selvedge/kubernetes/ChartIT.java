@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.selvedge.lab.Exec;
+import io.selvedge.lab.ProcessRunner;
 import io.selvedge.lab.kubernetes.KubernetesBinaries;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -221,13 +221,13 @@ class ChartIT {
         return result.out();
     }
 
-    private static Exec.Result helm(String program, String... arguments) throws Exception {
+    private static ProcessRunner.Result helm(String program, String... arguments) throws Exception {
         var command =
                 new ArrayList<>(
                         List.of(
                                 KubernetesBinaries.find(Path.of("../.."), program).path(program),
                                 "--namespace=selvedge"));
         command.addAll(List.of(arguments));
-        return Exec.run(command, "");
+        return ProcessRunner.run(command, "");
     }
 }

@@ -7,9 +7,9 @@ import static org.awaitility.Awaitility.await;
 
 import io.selvedge.lab.CoreDns;
 import io.selvedge.lab.DigResult;
-import io.selvedge.lab.Exec;
 import io.selvedge.lab.Lab;
 import io.selvedge.lab.LabSession;
+import io.selvedge.lab.ProcessRunner;
 import io.selvedge.lab.ProgressPrinter;
 import io.selvedge.lab.kubernetes.KubernetesBinaries;
 import java.io.IOException;
@@ -78,9 +78,9 @@ server:
   local-data-ptr: "192.0.2.80 30 www.example.org"
 """
                                 .formatted(UPSTREAM));
-        Exec.runOrThrow(
+        ProcessRunner.runOrThrow(
                 lab.netns("edge1").command(List.of("unbound", "-c", settings.toString())), "");
-        Exec.runOrThrow(
+        ProcessRunner.runOrThrow(
                 lab.kubectl(List.of("create", "-f", "-")),
                 Files.readString(RESOURCES.resolve("objects.yaml")));
         var _ = CoreDns.start(lab, "edge1", programs, UPSTREAM);
@@ -150,7 +150,7 @@ server:
     @Test
     void podResolverFindsShortAndExternalNames() {
         assertThat(
-                        Exec.runOrThrow(
+                        ProcessRunner.runOrThrow(
                                 lab.netns("edge1-a")
                                         .command(
                                                 List.of(
@@ -196,7 +196,7 @@ shanghai.till.default.svc.global A     | NXDOMAIN global
 
     @Test
     void ignoresQueriesFromLanNeighbors() {
-        Exec.runOrThrow(
+        ProcessRunner.runOrThrow(
                 lab.netns("box-plant")
                         .command(
                                 List.of(

@@ -14,7 +14,7 @@ import io.selvedge.intent.kubernetes.KubernetesIntentSource;
 import io.selvedge.intent.kubernetes.ObjectListener;
 import io.selvedge.intent.manifest.IntentSourceContract;
 import io.selvedge.intent.manifest.SampleManifests;
-import io.selvedge.kube.client.ApiAccess;
+import io.selvedge.kube.client.KubeApiConnectionConfig;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -78,7 +78,7 @@ class KubernetesIntentSourceIT extends IntentSourceContract {
         return source(ChartDeployer.cloudNodeAccess(KUBERNETES.get()));
     }
 
-    private IntentSource source(ApiAccess access) {
+    private IntentSource source(KubeApiConnectionConfig access) {
         var version = new ClusterVersionFile(state.resolve("version"));
         return new KubernetesIntentSource(
                 access,
@@ -140,7 +140,9 @@ class KubernetesIntentSourceIT extends IntentSourceContract {
             KUBERNETES.get().rotateCa();
             await().untilAsserted(() ->
                     assertThat(last().toString())
-                            .contains("lost contact with the API server", "the server certificate is not trusted"));
+                            .contains(
+                                    "lost contact with the API server",
+                                    "the server certificate is not trusted"));
             ChartDeployer.cloudNodeAccess(KUBERNETES.get());
         });
     }
@@ -254,7 +256,7 @@ class KubernetesIntentSourceIT extends IntentSourceContract {
     @Test
     void reportsForbiddenForUnauthorizedServiceAccount() throws Exception {
         var unauthorized = KUBERNETES.get().kubeconfigOf("default", "default");
-        try (var source = source(new ApiAccess(unauthorized))) {
+        try (var source = source(new KubeApiConnectionConfig(unauthorized))) {
             source.start(updates::add);
             await().until(() -> last().toString().contains("forbidden"));
         }

@@ -12,8 +12,8 @@ import io.fabric8.kubernetes.client.KubernetesClientBuilder;
 import io.selvedge.intent.IntentKind;
 import io.selvedge.intent.kubernetes.ClusterVersionFile;
 import io.selvedge.intent.kubernetes.KubernetesIntentSource;
-import io.selvedge.kube.client.ApiAccess;
-import io.selvedge.kube.model.ApiWrite;
+import io.selvedge.kube.client.KubeApiConnectionConfig;
+import io.selvedge.kube.model.KubeWriteRequest;
 import io.selvedge.kube.operator.ClusterObjects;
 import io.selvedge.kube.operator.Operator;
 import io.selvedge.kube.resource.ResourceApi;
@@ -49,7 +49,7 @@ class OperatorIT {
     private final ControlPlane kubernetes = KUBERNETES.get();
     private final KubernetesClient admin =
             new KubernetesClientBuilder()
-                    .withConfig(new ApiAccess(kubernetes.kubeconfig()).config())
+                    .withConfig(new KubeApiConnectionConfig(kubernetes.kubeconfig()).config())
                     .build();
     private final FakeNodes nodes = new FakeNodes(admin);
     private final ClusterObjects objects = new ClusterObjects();
@@ -57,7 +57,7 @@ class OperatorIT {
     /** The nodes that have had a running pod. */
     private final Set<String> startedNodes = new HashSet<>();
 
-    private ApiAccess access = new ApiAccess(null);
+    private KubeApiConnectionConfig access = new KubeApiConnectionConfig(null);
     private int operatorRestarts;
 
     @TempDir private Path directory = Path.of("");
@@ -141,7 +141,10 @@ class OperatorIT {
         nodes.unreachable().clear();
         settle(() -> images().equals("{cloud1=one, cloud2=broken, edge1=one, edge2=one}"));
         assertThat(get("configmap/operator", "{.data.state}"))
-                .contains("cloud2", "waiting for that node to become healthy", "the new pod is starting");
+                .contains(
+                        "cloud2",
+                        "waiting for that node to become healthy",
+                        "the new pod is starting");
         nodes.unreachable().add("edge1");
         release("two");
         settle(() -> images().equals("{cloud1=two, cloud2=two, edge1=one, edge2=two}"));
@@ -247,7 +250,7 @@ class OperatorIT {
         var facts = operator.facts();
         var writes =
                 facts == null
-                        ? List.<ApiWrite>of()
+                        ? List.<KubeWriteRequest>of()
                         : operator.reconcile(facts, api.list(facts.kinds())).writes();
         if (!writes.isEmpty()) {
             api.write(writes.getFirst());

@@ -10,18 +10,18 @@ import io.selvedge.enrollment.AuthorityDirectory;
 import io.selvedge.enrollment.GrantIssuer;
 import io.selvedge.enrollment.InvitationIssuer;
 import io.selvedge.enrollment.NodeEnrollment;
-import io.selvedge.enrollment.OfflineAuthority;
+import io.selvedge.enrollment.OfflineGrantIssuer;
 import io.selvedge.enrollment.RootKeyDirectory;
 import io.selvedge.membership.AkkaClusterManager;
 import io.selvedge.membership.ClusterSettings;
 import io.selvedge.membership.ClusterTimings;
 import io.selvedge.membership.TlsStores;
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.Slot;
+import io.selvedge.model.RecordSlot;
 import io.selvedge.node.NodeAuthority;
-import io.selvedge.node.settings.Identity;
+import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.settings.NodeSettings;
-import io.selvedge.node.status.Faults;
+import io.selvedge.node.status.ActiveFaults;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.View;
 import java.io.IOException;
@@ -44,8 +44,8 @@ import java.util.function.BinaryOperator;
  * Records are stored in a map instead of being replicated by a node agent.
  */
 final class StandaloneAuthority implements AutoCloseable {
-    private final Map<Slot, SignedRecord> storedRecords = new ConcurrentHashMap<>();
-    private final Identity identity;
+    private final Map<RecordSlot, SignedRecord> storedRecords = new ConcurrentHashMap<>();
+    private final NodeIdentity identity;
     private final NodeAuthority authority;
     private final AkkaClusterManager akkaCluster;
     private final InvitationIssuer invitationIssuer;
@@ -68,7 +68,7 @@ final class StandaloneAuthority implements AutoCloseable {
                                 }
                                 """
                                         .formatted(state.path(), directory, kubeconfig, port)));
-        identity = Identity.load(settings.enrollment());
+        identity = NodeIdentity.load(settings.enrollment());
         publish(identity.records());
         authority =
                 NodeAuthority.Provider.find()
@@ -78,7 +78,7 @@ final class StandaloneAuthority implements AutoCloseable {
                                 new NodeAuthority.Host(
                                         identity,
                                         this::view,
-                                        new Faults(),
+                                        new ActiveFaults(),
                                         (_, _) ->
                                                 CompletableFuture.failedStage(
                                                         new TimeoutException()),
@@ -132,7 +132,7 @@ final class StandaloneAuthority implements AutoCloseable {
                         random);
         AtomicFile.write(directory.resolve("intent/all.yaml"), manifests);
         var offline =
-                new OfflineAuthority(
+                new OfflineGrantIssuer(
                         JournalSettings.parse("h2", "", state.path()), new TreeSet<>());
         new NodeEnrollment(state, directory.resolve("intent"), offline)
                 .enroll(new TreeMap<>(Map.of("node0", directory.resolve("node0"))));

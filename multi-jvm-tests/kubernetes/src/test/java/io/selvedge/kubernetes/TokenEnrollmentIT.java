@@ -107,7 +107,8 @@ class TokenEnrollmentIT {
         assertRejected(
                 token("cloud", AUDIENCE, "Node", "node2"),
                 "use a token of the service account selvedge:agent");
-        assertRejected(tokenOf("node0"), "node0 cannot join with a token because it is neither an edge");
+        assertRejected(
+                tokenOf("node0"), "node0 cannot join with a token because it is neither an edge");
         assertRejected(
                 signed(
                         good,
@@ -126,7 +127,8 @@ class TokenEnrollmentIT {
                 .hasMessageContaining("does not contain a token that is bound to a Node");
         assertThatThrownBy(() -> joinAs("node2", unbound)).hasMessageContaining("has no node-name");
         assertThatThrownBy(() -> joinAs("node3", good))
-                .hasMessage("this token is bound to node node2 and cannot be used to join as node3");
+                .hasMessage(
+                        "this token is bound to node node2 and cannot be used to join as node3");
         var now = cloud.invitationIssuer().endpoint();
         var outdated =
                 new JoinEndpoint(

@@ -21,7 +21,10 @@ public final class Await {
     private Await() {}
 
     /**
-     * Polls a condition every 100 ms on the calling thread until it is true or the timeout expires, and returns whether it became true. If the system property {@code selvedge.lab.stretch} is set, the timeout grows with the host's load, up to that factor.
+     * Polls a condition every 100 ms on the calling thread until it is true or the timeout expires,
+     * and returns whether it became true. If the system property {@code selvedge.lab.stretch} is
+     * set, the timeout grows with the host's load, up to that factor.
+     *
      * @throws LabException if the thread is interrupted; the interrupt flag stays set
      */
     public static boolean until(Duration timeout, BooleanSupplier condition) {
@@ -65,7 +68,8 @@ public final class Await {
     }
 
     /**
-     * Returns the factor by which timeouts are currently extended. It is the host's one-minute load average per CPU, limited to the range from 1 to {@code MAX_TIMEOUT_FACTOR}.
+     * Returns the factor by which timeouts are currently extended. It is the host's one-minute load
+     * average per CPU, limited to the range from 1 to {@code MAX_TIMEOUT_FACTOR}.
      */
     private static double loadFactor() {
         if (MAX_TIMEOUT_FACTOR <= 1) {

@@ -83,9 +83,9 @@ public final class ClearTextCounters {
                 .anyMatch(site ->
                         site.gatewayName().equals(router) && site.natType() == NatType.DOUBLE)) {
             return List.of("frames", "from-lan"); // With double NAT, the outer NAT drops test
-                                                  // packets from the WAN before they reach the
-                                                  // gateway. The gateway's from-wan counter
-                                                  // therefore cannot be verified and is omitted.
+            // packets from the WAN before they reach the
+            // gateway. The gateway's from-wan counter
+            // therefore cannot be verified and is omitted.
         }
         return router.equals(LabTopology.WAN)
                 ? List.of("router")
@@ -121,7 +121,9 @@ public final class ClearTextCounters {
     }
 
     /**
-     * Tests the clear-text counters by sending unencrypted pings to each IPv4 cluster, service and fabric CIDR, both from each LAN and from the WAN router. Returns the names of the counters that missed some of these pings.
+     * Tests the clear-text counters by sending unencrypted pings to each IPv4 cluster, service and
+     * fabric CIDR, both from each LAN and from the WAN router. Returns the names of the counters
+     * that missed some of these pings.
      */
     private List<String> sendTestPackets() {
         var v4 = protectedCidrs.stream().filter(cidr -> !cidr.isV6()).toList();
@@ -141,7 +143,7 @@ public final class ClearTextCounters {
         // uplinks.
         wan.ip(routes.stream().map(route -> "route add " + route).toList());
         try (var all = java.util.concurrent.Executors.newVirtualThreadPerTaskExecutor()) {
-            pings.forEach(ping -> all.execute(() -> Exec.run(ping, "")));
+            pings.forEach(ping -> all.execute(() -> ProcessRunner.run(ping, "")));
         }
         wan.ip(routes.stream().map(route -> "route del " + route).toList());
         return read().entrySet().stream()

@@ -29,7 +29,7 @@ public record DigResult(
     public static DigResult query(Netns netns, String... arguments) {
         var command = new ArrayList<>(List.of("dig", "+tries=1", "+time=4"));
         command.addAll(List.of(arguments));
-        var output = Exec.run(netns.command(command), "").out();
+        var output = ProcessRunner.run(netns.command(command), "").out();
         var header = HEADER.matcher(output);
         return header.find()
                 ? new DigResult(

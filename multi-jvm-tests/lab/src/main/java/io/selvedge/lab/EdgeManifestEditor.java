@@ -6,12 +6,12 @@ import io.selvedge.apply.ManifestLocation;
 import io.selvedge.apply.ManifestText;
 import io.selvedge.apply.ProposedChange;
 import io.selvedge.cli.support.ExitCode;
-import io.selvedge.intent.Declaration;
-import io.selvedge.intent.Declaration.OfCommunity;
-import io.selvedge.intent.Declaration.OfNode;
+import io.selvedge.intent.DeclaredObject;
+import io.selvedge.intent.DeclaredObject.OfCommunity;
+import io.selvedge.intent.DeclaredObject.OfNode;
 import io.selvedge.intent.IntentResult;
-import io.selvedge.intent.LocatedValue;
 import io.selvedge.intent.SourceLocation;
+import io.selvedge.intent.ValueWithLocation;
 import io.selvedge.intent.directory.DirectorySnapshot;
 import io.selvedge.intent.directory.ManifestChange;
 import io.selvedge.intent.manifest.ManifestWriter;
@@ -93,7 +93,7 @@ record EdgeManifestEditor(DirectorySnapshot.Whole files, Intent intent) {
         var pods = podCidrs();
         var node =
                 new NodeIntent(edge, "", roles, site, "", "", pods, List.copyOf(publicAddresses));
-        var cidrs = pods.stream().map(cidr -> new LocatedValue<>(cidr, location)).toList();
+        var cidrs = pods.stream().map(cidr -> new ValueWithLocation<>(cidr, location)).toList();
         var put = new TreeMap<>(change.put());
         put.put(
                 location.file(),
@@ -104,7 +104,7 @@ record EdgeManifestEditor(DirectorySnapshot.Whole files, Intent intent) {
                                         location,
                                         cidrs,
                                         List.of(),
-                                        Declaration.CniMetadata.NONE))));
+                                        DeclaredObject.CniMetadata.NONE))));
         return new ManifestChange(put, change.removed());
     }
 
@@ -129,7 +129,7 @@ record EdgeManifestEditor(DirectorySnapshot.Whole files, Intent intent) {
             return community;
         }
         var members = new ArrayList<>(community.members());
-        members.add(new LocatedValue<>(member, community.location()));
+        members.add(new ValueWithLocation<>(member, community.location()));
         return new OfCommunity(community.name(), community.location(), members);
     }
 
@@ -179,13 +179,13 @@ record EdgeManifestEditor(DirectorySnapshot.Whole files, Intent intent) {
      *
      * @param edit returns the new declaration, or null to remove the declaration
      */
-    private ManifestChange edited(Function<Declaration, @Nullable Declaration> edit) {
+    private ManifestChange edited(Function<DeclaredObject, @Nullable DeclaredObject> edit) {
         var put = new TreeMap<String, byte[]>();
         var removed = new TreeSet<String>();
         for (var file : files.files().keySet()) {
             var text = ManifestText.of(files, file);
             var read = text.read();
-            var desired = new ArrayList<Declaration>();
+            var desired = new ArrayList<DeclaredObject>();
             for (var declared : read.declarations()) {
                 var updated = edit.apply(declared);
                 if (updated != null) {
@@ -219,8 +219,8 @@ record EdgeManifestEditor(DirectorySnapshot.Whole files, Intent intent) {
      */
     private static ManifestText edited(
             ManifestText text,
-            List<Declaration> declared,
-            Function<Declaration, @Nullable Declaration> edit) {
+            List<DeclaredObject> declared,
+            Function<DeclaredObject, @Nullable DeclaredObject> edit) {
         var after = text;
         for (var before : declared.reversed()) {
             var updated = edit.apply(before);
@@ -249,13 +249,13 @@ record EdgeManifestEditor(DirectorySnapshot.Whole files, Intent intent) {
         return list.text();
     }
 
-    private static List<Object> contents(List<Declaration> declarations) {
+    private static List<Object> contents(List<DeclaredObject> declarations) {
         return declarations.stream()
                 .<Object>map(each -> List.of(each.key(), each.content()))
                 .toList();
     }
 
-    private static byte[] text(List<? extends Declaration> declarations) {
+    private static byte[] text(List<? extends DeclaredObject> declarations) {
         return ManifestWriter.text(declarations).getBytes(StandardCharsets.UTF_8);
     }
 }

@@ -15,7 +15,10 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * Emulates Flannel or Calico on the lab's cloud nodes, if the Fabric specifies one of these CNIs. It creates the devices, routes, masquerade rules and CNI conflist of an IPv4 VXLAN overlay. Flannel's masquerade rules are used for both CNIs, because they apply source NAT to more traffic and so are the harder case.
+ * Emulates Flannel or Calico on the lab's cloud nodes, if the Fabric specifies one of these CNIs.
+ * It creates the devices, routes, masquerade rules and CNI conflist of an IPv4 VXLAN overlay.
+ * Flannel's masquerade rules are used for both CNIs, because they apply source NAT to more traffic
+ * and so are the harder case.
  */
 record FakeCloudCni(LabPaths paths, LabTopology topology, Intent intent) {
 

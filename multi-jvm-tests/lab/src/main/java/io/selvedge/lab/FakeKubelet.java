@@ -16,8 +16,13 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Emulates the kubelet of a lab host. While a Selvedge pod is scheduled on the host, this class runs the node agent as a plain process from the current build, instead of the pod's container image.
- * <p>It connects to the API server with the Node's identity and over the lab's network, so simulated network partitions affect it too. An agent joins the fabric with a service account token bound to its pod.
+ * Emulates the kubelet of a lab host. While a Selvedge pod is scheduled on the host, this class
+ * runs the node agent as a plain process from the current build, instead of the pod's container
+ * image.
+ *
+ * <p>It connects to the API server with the Node's identity and over the lab's network, so
+ * simulated network partitions affect it too. An agent joins the fabric with a service account
+ * token bound to its pod.
  */
 final class FakeKubelet {
     private static final String READY =
@@ -120,7 +125,9 @@ final class FakeKubelet {
     }
 
     /**
-     * Watches the node's pods and reconciles each change, until the request times out after ten seconds. Without the timeout, a watch whose connection was broken by a network partition would hang and never be restarted.
+     * Watches the node's pods and reconciles each change, until the request times out after ten
+     * seconds. Without the timeout, a watch whose connection was broken by a network partition
+     * would hang and never be restarted.
      */
     private void watch() throws IOException {
         var watch =
@@ -218,12 +225,12 @@ final class FakeKubelet {
                             pod.invitation(),
                             "--template={{.data.invitation | base64decode}}");
         }
-        Exec.runOrThrow(
+        ProcessRunner.runOrThrow(
                 paths.netns(node).enter(JvmCommand.of(NodeMain.class.getName(), join)), joinInput);
     }
 
     private String runKubectl(String... arguments) {
-        return Exec.runOrThrow(kubectl(arguments), "");
+        return ProcessRunner.runOrThrow(kubectl(arguments), "");
     }
 
     private List<String> kubectl(String... arguments) {

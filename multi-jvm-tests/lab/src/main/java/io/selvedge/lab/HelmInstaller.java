@@ -63,7 +63,7 @@ public final class HelmInstaller {
                         .lines()
                         .toList()) {
             progress.print(command);
-            Exec.runOrThrow(shellCommand(command), "");
+            ProcessRunner.runOrThrow(shellCommand(command), "");
         }
         kubernetes.apply(
                 paths,

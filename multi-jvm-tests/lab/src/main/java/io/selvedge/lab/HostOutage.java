@@ -60,7 +60,7 @@ public enum HostOutage {
      * have exited.
      */
     private static void signal(String signal, List<Long> processes) {
-        Exec.run(
+        ProcessRunner.run(
                 Stream.concat(Stream.of("kill", signal), processes.stream().map(String::valueOf))
                         .toList(),
                 "");

@@ -57,7 +57,7 @@ record JoiningHost(LabPaths paths, String authority, String name) {
     private String runJoin(String invitation) {
         var directory = paths.enrollment(name).toString();
         var command = selvedge(paths.netns(name), List.of("join", "-", "--folder", directory));
-        var joined = Exec.run(command, invitation);
+        var joined = ProcessRunner.run(command, invitation);
         if (joined.code() != 0) {
             throw new LabException(
                     "%s failed to join: %s".formatted(name, (joined.err() + joined.out()).strip()));

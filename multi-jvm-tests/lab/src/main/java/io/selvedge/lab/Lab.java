@@ -246,11 +246,12 @@ public final class Lab {
         return topology.node(name);
     }
 
-    public SortedSet<NetworkCut> cuts() {
+    public SortedSet<NetworkPartition> cuts() {
         try {
-            var cuts = new TreeSet<NetworkCut>();
+            var cuts = new TreeSet<NetworkPartition>();
             if (Files.exists(paths.cuts())) {
-                Files.readAllLines(paths.cuts()).forEach(line -> cuts.add(NetworkCut.parse(line)));
+                Files.readAllLines(paths.cuts())
+                        .forEach(line -> cuts.add(NetworkPartition.parse(line)));
             }
             return cuts;
         } catch (IOException unreadable) {
@@ -259,11 +260,13 @@ public final class Lab {
     }
 
     /**
-     * Disconnects the nodes or sites of the given cut, until {@link #heal} or {@link #healAll} is called.
+     * Disconnects the nodes or sites of the given cut, until {@link #heal} or {@link #healAll} is
+     * called.
+     *
      * @throws LabException if the cut refers to an unknown node or site
      */
-    public void cut(NetworkCut cut) {
-        CutRuleset.check(topology, cut);
+    public void cut(NetworkPartition cut) {
+        NetworkPartitionRules.check(topology, cut);
         var cuts = new TreeSet<>(cuts());
         cuts.add(cut);
         apply(cuts);
@@ -274,7 +277,7 @@ public final class Lab {
      *
      * @throws LabException if the cut is not active
      */
-    public void heal(NetworkCut cut) {
+    public void heal(NetworkPartition cut) {
         var cuts = new TreeSet<>(cuts());
         if (!cuts.remove(cut)) {
             throw new LabException(
@@ -289,11 +292,13 @@ public final class Lab {
     }
 
     /**
-     * Saves the set of simulated network partitions (cuts) to a file and then installs their nftables rules. If the process crashes in between, the next call installs the rules for all saved cuts.
+     * Saves the set of simulated network partitions (cuts) to a file and then installs their
+     * nftables rules. If the process crashes in between, the next call installs the rules for all
+     * saved cuts.
      */
-    private void apply(SortedSet<NetworkCut> cuts) {
+    private void apply(SortedSet<NetworkPartition> cuts) {
         try {
-            Files.write(paths.cuts(), cuts.stream().map(NetworkCut::toString).toList());
+            Files.write(paths.cuts(), cuts.stream().map(NetworkPartition::toString).toList());
         } catch (IOException e) {
             throw new LabException("failed to write " + paths.cuts(), e);
         }
@@ -387,7 +392,7 @@ public final class Lab {
      * Runs kubectl against the lab's API server and returns its output. Throws if kubectl fails.
      */
     public String runKubectl(String... arguments) {
-        return Exec.runOrThrow(kubectl(List.of(arguments)), "");
+        return ProcessRunner.runOrThrow(kubectl(List.of(arguments)), "");
     }
 
     /**
@@ -417,7 +422,8 @@ public final class Lab {
     }
 
     /**
-     * Prevents the authority from reading the manifests, by killing the API server or by renaming the manifest directory.
+     * Prevents the authority from reading the manifests, by killing the API server or by renaming
+     * the manifest directory.
      */
     public void disableIntentSource() {
         try {
@@ -432,7 +438,9 @@ public final class Lab {
     }
 
     /**
-     * Lets the authority read the manifests again after {@link #disableIntentSource}, by restarting the API server or by restoring the manifest directory. Does not wait for the API server, which needs a few seconds to start.
+     * Lets the authority read the manifests again after {@link #disableIntentSource}, by restarting
+     * the API server or by restoring the manifest directory. Does not wait for the API server,
+     * which needs a few seconds to start.
      */
     public void restoreIntentSource() {
         try {

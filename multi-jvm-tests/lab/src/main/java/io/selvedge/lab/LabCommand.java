@@ -342,7 +342,7 @@ public final class LabCommand extends CommandGroup {
                                     "Node or site to disconnect A from (default: the whole"
                                             + " network).")
                     @Nullable String b) {
-        lab().cut(NetworkCut.of(a, b));
+        lab().cut(NetworkPartition.of(a, b));
         return printSummary(
                 "disconnected %s from %s".formatted(a, b == null ? "the whole network" : b),
                 "to see the effect on the tunnels: selvedge lab status",
@@ -368,7 +368,7 @@ public final class LabCommand extends CommandGroup {
         if (a == null) {
             lab.healAll();
         } else {
-            lab.heal(NetworkCut.of(a, b));
+            lab.heal(NetworkPartition.of(a, b));
         }
         if (cut.isEmpty()) {
             return printSummary("nothing to reconnect: the lab has no network cuts");

@@ -3,8 +3,8 @@
 package io.selvedge.lab;
 
 import com.fasterxml.jackson.jr.ob.JSON;
-import io.selvedge.intent.LocatedValue;
 import io.selvedge.intent.ManifestError;
+import io.selvedge.intent.ValueWithLocation;
 import io.selvedge.intent.manifest.ManifestException;
 import io.selvedge.intent.manifest.ManifestLiterals;
 import io.selvedge.intent.manifest.YamlField;
@@ -323,7 +323,7 @@ final class LabDocument {
     }
 
     private static IpAddress address(YamlField field) throws ManifestException {
-        return ManifestLiterals.address(new LocatedValue<>(field.text(), field.location()));
+        return ManifestLiterals.address(new ValueWithLocation<>(field.text(), field.location()));
     }
 
     private static String requireValue(YamlField document, String name, String expected)

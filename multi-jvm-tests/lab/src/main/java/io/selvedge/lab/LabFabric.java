@@ -17,9 +17,13 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Describes the fabric that runs in a lab: its authority node, address ranges and enrolled nodes. It is derived from the manifests during enrollment.
- * @param authority the name of the cloud node that reads the manifests and signs the configuration for all nodes
- * @param protectedCidrs the cluster, service and fabric CIDRs; traffic to them must always be encrypted with ESP
+ * Describes the fabric that runs in a lab: its authority node, address ranges and enrolled nodes.
+ * It is derived from the manifests during enrollment.
+ *
+ * @param authority the name of the cloud node that reads the manifests and signs the configuration
+ *     for all nodes
+ * @param protectedCidrs the cluster, service and fabric CIDRs; traffic to them must always be
+ *     encrypted with ESP
  */
 public record LabFabric(
         String authority, List<Cidr> protectedCidrs, SortedMap<String, Member> members) {
@@ -29,7 +33,8 @@ public record LabFabric(
     }
 
     /**
-     * A node that is enrolled in the lab's fabric, with its roles, site, overlay (fabric) address and Communities.
+     * A node that is enrolled in the lab's fabric, with its roles, site, overlay (fabric) address
+     * and Communities.
      */
     public record Member(
             String name,
@@ -72,7 +77,8 @@ public record LabFabric(
     }
 
     /**
-     * Returns whether the pods of two nodes are allowed to communicate. Two different edge nodes must share a Community; all other pairs are always allowed.
+     * Returns whether the pods of two nodes are allowed to communicate. Two different edge nodes
+     * must share a Community; all other pairs are always allowed.
      */
     public boolean allows(String first, String second) {
         var a = member(first);
@@ -105,7 +111,8 @@ public record LabFabric(
     }
 
     /**
-     * Reads only the name of the authority node from the lab's {@code fabric.json}. Skipping the other fields shortens the startup of CLI commands. Returns empty if the file cannot be read.
+     * Reads only the name of the authority node from the lab's {@code fabric.json}. Skipping the
+     * other fields shortens the startup of CLI commands. Returns empty if the file cannot be read.
      */
     static Optional<String> readAuthority(Path file) {
         try {

@@ -88,7 +88,10 @@ public final class LabFaultInjector {
     }
 
     /**
-     * Boots a lab host: first the boot-time firewall, then the pods, and the node agent last. This is the worst-case order that the systemd units allow, because the pods run before the agent has configured the network.
+     * Boots a lab host: first the boot-time firewall, then the pods, and the node agent last. This
+     * is the worst-case order that the systemd units allow, because the pods run before the agent
+     * has configured the network.
+     *
      * @param newAddresses whether the pods get new IP addresses instead of their previous ones
      */
     public void powerOn(String node, boolean newAddresses) {

@@ -9,7 +9,7 @@ import io.selvedge.apply.RolloutObserver;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.enrollment.AuthorityDirectory;
 import io.selvedge.enrollment.NodeEnrollment;
-import io.selvedge.enrollment.RunningAuthority;
+import io.selvedge.enrollment.OnlineGrantIssuer;
 import io.selvedge.intent.directory.ManifestChange;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -99,7 +99,9 @@ final class LabHostManager {
     }
 
     /**
-     * Returns a description of each tunnel to or from the named node that is not healthy yet. No expected tunnel is missed, because the peers receive the new node's configuration before that node starts.
+     * Returns a description of each tunnel to or from the named node that is not healthy yet. No
+     * expected tunnel is missed, because the peers receive the new node's configuration before that
+     * node starts.
      */
     private static List<String> unhealthyPaths(Lab lab, String name) {
         var unhealthyPaths = new ArrayList<String>();
@@ -145,7 +147,7 @@ final class LabHostManager {
         new NodeEnrollment(
                         new AuthorityDirectory(paths.authority(authority)),
                         paths.intent(),
-                        new RunningAuthority(paths.data(authority), REVOKE_TIMEOUT))
+                        new OnlineGrantIssuer(paths.data(authority), REVOKE_TIMEOUT))
                 .revoke(name);
         change(EdgeManifestEditor.of(location).removeNode(name));
         write(lab.topology().without(name));
@@ -154,7 +156,8 @@ final class LabHostManager {
     }
 
     /**
-     * Applies a manifest change that adds or removes a host, without waiting for the nodes to apply it. That host is not running at this point, so it could never confirm the change.
+     * Applies a manifest change that adds or removes a host, without waiting for the nodes to apply
+     * it. That host is not running at this point, so it could never confirm the change.
      */
     private void change(ManifestChange change) throws IOException, InterruptedException {
         new Rollout(

@@ -32,7 +32,7 @@ record LabKubelets(LabPaths paths, Lab lab) {
      * have reported to the API server. Selvedge is not yet installed on any host.
      */
     void up() throws IOException {
-        Exec.runOrThrow(script(), "image", paths.root().toString());
+        ProcessRunner.runOrThrow(script(), "image", paths.root().toString());
         var kubernetes = LabKubernetes.of(paths, lab.fabric());
         kubernetes.prepareForKubelets(lab);
         for (var node : lab.fabric().members().keySet()) {
@@ -76,7 +76,7 @@ record LabKubelets(LabPaths paths, Lab lab) {
      */
     void pods(Duration timeout) {
         for (var pod : lab.topology().pods()) {
-            Exec.runOrThrow(
+            ProcessRunner.runOrThrow(
                     lab.kubectl(List.of("apply", "-f", "-")),
 """
 apiVersion: v1
@@ -97,7 +97,7 @@ spec:
                                 .formatted(
                                         pod.name(),
                                         timeout.toSeconds(),
-                                        Exec.run(
+                                        ProcessRunner.run(
                                                         lab.kubectl(
                                                                 List.of(
                                                                         "get",
@@ -108,7 +108,7 @@ spec:
                                                 .out(),
                                         LabBuilder.unhealthyNodeLogs(lab)));
             }
-            Exec.runOrThrow(
+            ProcessRunner.runOrThrow(
                     "ip",
                     "netns",
                     "attach",
@@ -149,7 +149,7 @@ spec:
      */
     static void cleanUp(LabPaths paths) {
         if (isEnabled(paths)) {
-            Exec.run(List.of(script(), "tidy", paths.root().toString()), "");
+            ProcessRunner.run(List.of(script(), "tidy", paths.root().toString()), "");
         }
     }
 

@@ -94,7 +94,7 @@ final class LabKubernetes {
         start(commands.etcd());
         var server = commands.apiServer();
         server.add("--bind-address=0.0.0.0"); // The kubelets connect from other lab hosts. The port
-                                              // is reachable only inside the lab's network.
+        // is reachable only inside the lab's network.
         if (Files.exists(ranges)) {
             server.add("--service-cluster-ip-range=" + Files.readString(ranges));
         }
@@ -102,7 +102,9 @@ final class LabKubernetes {
     }
 
     /**
-     * Configures the operator to deploy the nodes as pods, as in a real installation. Deletes the pre-generated credentials of all nodes except the authority node, so that each agent must join with its service account token.
+     * Configures the operator to deploy the nodes as pods, as in a real installation. Deletes the
+     * pre-generated credentials of all nodes except the authority node, so that each agent must
+     * join with its service account token.
      */
     void enableOperator(LabPaths paths, Lab lab) throws IOException {
         prepareForKubelets(lab);
@@ -149,8 +151,9 @@ final class LabKubernetes {
         start(commands.controllers());
         start(commands.scheduler());
         var getServiceAccount = kubectl(List.of("get", "serviceaccount", "default"));
-        if (!Await.until(START_TIMEOUT, () -> Exec.run(getServiceAccount, "").code() == 0)) {
-            Exec.runOrThrow(getServiceAccount, "");
+        if (!Await.until(
+                START_TIMEOUT, () -> ProcessRunner.run(getServiceAccount, "").code() == 0)) {
+            ProcessRunner.runOrThrow(getServiceAccount, "");
         }
     }
 
@@ -172,8 +175,8 @@ final class LabKubernetes {
 
     private void initialize(LabPaths paths) {
         var ready = kubectl(List.of("get", "--raw", "/readyz"));
-        if (!Await.until(START_TIMEOUT, () -> Exec.run(ready, "").code() == 0)) {
-            Exec.runOrThrow(ready, "");
+        if (!Await.until(START_TIMEOUT, () -> ProcessRunner.run(ready, "").code() == 0)) {
+            ProcessRunner.runOrThrow(ready, "");
         }
         if (hasCalico(paths)) {
             var calico = checkout().resolve("multi-jvm-tests/kubernetes/calico.yaml").toString();
@@ -216,7 +219,7 @@ final class LabKubernetes {
     }
 
     String runKubectl(String... arguments) {
-        return Exec.runOrThrow(kubectl(List.of(arguments)), "");
+        return ProcessRunner.runOrThrow(kubectl(List.of(arguments)), "");
     }
 
     private void start(List<String> command) throws IOException {

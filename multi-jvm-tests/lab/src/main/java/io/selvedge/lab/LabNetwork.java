@@ -26,7 +26,8 @@ final class LabNetwork {
         namespaces.add(LabTopology.WAN);
         topology.sites().forEach(site -> namespaces.add(site.gatewayName()));
         topology.nodes().forEach(node -> namespaces.add(node.name()));
-        namespaces.forEach(name -> Exec.runOrThrow("ip", "netns", "add", paths.netns(name).name()));
+        namespaces.forEach(
+                name -> ProcessRunner.runOrThrow("ip", "netns", "add", paths.netns(name).name()));
         var vethCommands = new ArrayList<String>();
         topology.sites()
                 .forEach(site ->
@@ -37,7 +38,8 @@ final class LabNetwork {
                                         site.gatewayName(),
                                         LabTopology.UPLINK)));
         topology.nodes().forEach(node -> vethCommands.add(vethCommand(node)));
-        Exec.runOrThrow(List.of("ip", "-batch", "-"), String.join("\n", vethCommands) + "\n");
+        ProcessRunner.runOrThrow(
+                List.of("ip", "-batch", "-"), String.join("\n", vethCommands) + "\n");
         configureWan();
         topology.sites().forEach(this::configureGateway);
         topology.nodes().forEach(this::node);
@@ -46,18 +48,20 @@ final class LabNetwork {
     /** Creates the network namespace of a host and attaches it to the LAN of its site. */
     void attach(LabTopology.Node node) {
         var site = topology.siteOf(node);
-        Exec.runOrThrow("ip", "netns", "add", paths.netns(node.name()).name());
-        Exec.runOrThrow(List.of("ip", "-batch", "-"), vethCommand(node) + "\n");
+        ProcessRunner.runOrThrow("ip", "netns", "add", paths.netns(node.name()).name());
+        ProcessRunner.runOrThrow(List.of("ip", "-batch", "-"), vethCommand(node) + "\n");
         paths.netns(site.gatewayName()).ip(bridgeCommands(node));
         node(node);
     }
 
     /**
-     * Deletes the veth link of a lab host explicitly. Deleting the host's network namespace would not remove the link promptly, because sockets with unsent data keep the namespace alive for minutes.
+     * Deletes the veth link of a lab host explicitly. Deleting the host's network namespace would
+     * not remove the link promptly, because sockets with unsent data keep the namespace alive for
+     * minutes.
      */
     void detach(LabTopology.Node node) {
         var gateway = paths.netns(topology.siteOf(node).gatewayName()).name();
-        Exec.run(List.of("ip", "-n", gateway, "link", "del", topology.port(node)), "");
+        ProcessRunner.run(List.of("ip", "-n", gateway, "link", "del", topology.port(node)), "");
     }
 
     private String vethCommand(LabTopology.Node node) {
@@ -125,9 +129,9 @@ final class LabNetwork {
     private void addCarrierNat(LabTopology.Site site) {
         var gateway = paths.netns(site.gatewayName());
         var outer = paths.netns(site.carrierNatName());
-        Exec.runOrThrow("ip", "netns", "add", outer.name());
+        ProcessRunner.runOrThrow("ip", "netns", "add", outer.name());
         gateway.ip(List.of("link set wan netns " + outer.name()));
-        Exec.runOrThrow(
+        ProcessRunner.runOrThrow(
                 List.of("ip", "-batch", "-"),
                 vethCommand(
                                 site.carrierNatName(),
@@ -177,8 +181,8 @@ final class LabNetwork {
                                 "route add default via %s".formatted(site.gateway())));
     }
 
-    void applyCuts(List<NetworkCut> cuts) {
-        CutRuleset.of(topology, cuts)
+    void applyCuts(List<NetworkPartition> cuts) {
+        NetworkPartitionRules.of(topology, cuts)
                 .scripts()
                 .forEach((name, script) -> paths.netns(name).nft(script));
     }
@@ -205,7 +209,7 @@ final class LabNetwork {
         }
         for (var one : namespaces) {
             var _ = one.etc().toFile().delete();
-            Exec.run(List.of("ip", "netns", "del", one.name()), "");
+            ProcessRunner.run(List.of("ip", "netns", "del", one.name()), "");
         }
     }
 

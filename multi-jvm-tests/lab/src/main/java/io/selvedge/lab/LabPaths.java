@@ -109,9 +109,7 @@ record LabPaths(Path base, String lab) {
         return new AuthorityDirectory(authority(node)).registrations();
     }
 
-    /**
-     * Returns the settings of the H2 database in which the authority stores its event journal.
-     */
+    /** Returns the settings of the H2 database in which the authority stores its event journal. */
     JournalSettings journal(String node) {
         return JournalSettings.parse(
                 "h2:" + authority(node).resolve("journal"), "", authority(node));

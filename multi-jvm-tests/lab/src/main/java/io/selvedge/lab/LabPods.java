@@ -63,7 +63,7 @@ options ndots:5
 
     void add(LabTopology.Pod pod) {
         var netns = paths.netns(pod.name());
-        Exec.runOrThrow("ip", "netns", "add", netns.name());
+        ProcessRunner.runOrThrow("ip", "netns", "add", netns.name());
         netns.ip(List.of("link set lo up"));
         try {
             Files.createDirectories(paths.podsEtc());
@@ -92,7 +92,7 @@ options ndots:5
                 new ArrayList<>(
                         List.of("sh", "-c", "setsid \"$@\" </dev/null >/dev/null 2>&1 &", "sh"));
         arguments.addAll(List.of(command));
-        Exec.runOrThrow(paths.netns(pod).enter(arguments), "");
+        ProcessRunner.runOrThrow(paths.netns(pod).enter(arguments), "");
     }
 
     void remove(LabTopology.Pod pod) {
@@ -143,7 +143,7 @@ options ndots:5
                 List.of(
                         "ip", "-n", netns, "-j", "address", "show", "dev", "eth0", "scope",
                         "global");
-        var result = Exec.run(show, "");
+        var result = ProcessRunner.run(show, "");
         if (result.code() != 0) {
             return "";
         }

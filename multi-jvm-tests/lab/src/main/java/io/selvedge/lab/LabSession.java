@@ -26,7 +26,9 @@ public final class LabSession {
     private NodeConfig.IntentMode source = NodeConfig.IntentMode.DIRECTORY;
 
     /**
-     * Creates a session for the lab with the given name. The lab itself is not created until {@link #up} is called.
+     * Creates a session for the lab with the given name. The lab itself is not created until {@link
+     * #up} is called.
+     *
      * @throws LabException if the name is not a valid lab name
      */
     public static LabSession of(String lab, ProgressPrinter progress) {
@@ -113,7 +115,7 @@ public final class LabSession {
     /** Selects the network cuts to apply before the first node starts. */
     @FunctionalInterface
     public interface InitialCuts {
-        Collection<NetworkCut> of(LabTopology topology, LabFabric fabric);
+        Collection<NetworkPartition> of(LabTopology topology, LabFabric fabric);
     }
 
     /**
@@ -165,7 +167,8 @@ public final class LabSession {
     }
 
     /**
-     * Deletes the file that marks this process as the lab's owner. While a running process owns the lab, {@code selvedge lab down} does not remove it.
+     * Deletes the file that marks this process as the lab's owner. While a running process owns the
+     * lab, {@code selvedge lab down} does not remove it.
      */
     public void release() {
         try {

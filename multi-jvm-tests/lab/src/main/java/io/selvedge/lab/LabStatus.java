@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.lab;
 
-import io.selvedge.cli.support.Table;
+import io.selvedge.cli.support.TextTable;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -23,7 +23,7 @@ public record LabStatus(
         LabFabric fabric,
         Map<String, @Nullable NodeStatusReply> nodes,
         SortedMap<String, String> pods,
-        SortedSet<NetworkCut> cuts,
+        SortedSet<NetworkPartition> cuts,
         long clearTextPackets) {
 
     static LabStatus of(Lab lab) {
@@ -45,7 +45,7 @@ public record LabStatus(
         all.put("lab", lab);
         all.put("nodes", documents);
         all.put("pods", pods);
-        all.put("cuts", cuts.stream().map(NetworkCut::toString).toList());
+        all.put("cuts", cuts.stream().map(NetworkPartition::toString).toList());
         all.put("clearTextPackets", clearTextPackets);
         return all;
     }
@@ -63,10 +63,12 @@ public record LabStatus(
     }
 
     /**
-     * Formats the lab status as a table. The counts of rejected messages and dropped packets are shown only if a node is unhealthy, because a healthy fabric also rejects and drops a few during startup.
+     * Formats the lab status as a table. The counts of rejected messages and dropped packets are
+     * shown only if a node is unhealthy, because a healthy fabric also rejects and drops a few
+     * during startup.
      */
     public String table() {
-        var table = new Table("NODE", "ROLES", "SITE", "FABRIC", "HEALTH", "TUNNELS");
+        var table = new TextTable("NODE", "ROLES", "SITE", "FABRIC", "HEALTH", "TUNNELS");
         nodes.forEach((name, status) -> {
             var member = fabric.member(name);
             table.row(
@@ -77,7 +79,7 @@ public record LabStatus(
                     status == null ? "unknown" : status.health(),
                     status == null ? "not responding" : tunnels(status));
         });
-        var addresses = new Table("POD", "ADDRESS");
+        var addresses = new TextTable("POD", "ADDRESS");
         pods.forEach(addresses::row);
         boolean allHealthy =
                 nodes.values().stream().allMatch(each -> each != null && each.isHealthy());
@@ -92,8 +94,8 @@ public record LabStatus(
                 + "\n";
     }
 
-    static String formatCuts(SortedSet<NetworkCut> cuts) {
-        return cuts.stream().map(NetworkCut::toString).collect(Collectors.joining("; "));
+    static String formatCuts(SortedSet<NetworkPartition> cuts) {
+        return cuts.stream().map(NetworkPartition::toString).collect(Collectors.joining("; "));
     }
 
     /** Returns one line for each fault of a node and for each tunnel that does not pass traffic. */

@@ -91,12 +91,12 @@ public record Netns(String name) {
 
     /** Runs a command in this namespace and returns its output. Throws unless it exits with 0. */
     public String runOrThrow(String... command) {
-        return Exec.runOrThrow(command(List.of(command)), "");
+        return ProcessRunner.runOrThrow(command(List.of(command)), "");
     }
 
     /** Runs a command in this namespace and returns its result, whatever the exit code is. */
-    public Exec.Result run(String... command) {
-        return Exec.run(command(List.of(command)), "");
+    public ProcessRunner.Result run(String... command) {
+        return ProcessRunner.run(command(List.of(command)), "");
     }
 
     /** Starts a command in this namespace, and replaces {@code log} with its output and errors. */
@@ -109,12 +109,13 @@ public record Netns(String name) {
 
     /** Runs ip(8) commands in this namespace as one batch. */
     public void ip(List<String> lines) {
-        Exec.runOrThrow(List.of("ip", "-n", name, "-batch", "-"), String.join("\n", lines) + "\n");
+        ProcessRunner.runOrThrow(
+                List.of("ip", "-n", name, "-batch", "-"), String.join("\n", lines) + "\n");
     }
 
     /** Applies an nftables script in this namespace as one atomic transaction. */
     public void nft(String script) {
-        Exec.runOrThrow(command(List.of("nft", "-f", "-")), script);
+        ProcessRunner.runOrThrow(command(List.of("nft", "-f", "-")), script);
     }
 
     Path path() {
@@ -140,7 +141,7 @@ public record Netns(String name) {
 
     /** Returns the ids of all processes that run in this network namespace. */
     List<Long> pids() {
-        return Exec.run(List.of("ip", "netns", "pids", name), "")
+        return ProcessRunner.run(List.of("ip", "netns", "pids", name), "")
                 .out()
                 .lines()
                 .map(String::strip)
@@ -151,7 +152,7 @@ public record Netns(String name) {
 
     /** Returns all named network namespaces whose name starts with the prefix, sorted by name. */
     static List<Netns> startingWith(String prefix) {
-        return Exec.runOrThrow("ip", "netns", "list")
+        return ProcessRunner.runOrThrow("ip", "netns", "list")
                 .lines()
                 .map(line -> line.contains(" ") ? line.substring(0, line.indexOf(' ')) : line)
                 .filter(name -> name.startsWith(prefix))

@@ -3,7 +3,7 @@
 package io.selvedge.lab;
 
 import io.selvedge.cli.node.NodeMain;
-import io.selvedge.node.settings.Identity;
+import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.process.NodeLauncher;
 import java.io.File;
@@ -35,7 +35,9 @@ public final class NodeProcess {
             "\"$@\"; while case $? in 3 | 70) ;; *) false ;; esac; do \"$@\"; done";
 
     /**
-     * A shell prefix that gives a starting node about ten times its normal CPU share for five seconds, as StartupCPUWeight does in the systemd unit. It sets the nice value of the node's scheduler autogroup to -10 (see sched(7)).
+     * A shell prefix that gives a starting node about ten times its normal CPU share for five
+     * seconds, as StartupCPUWeight does in the systemd unit. It sets the nice value of the node's
+     * scheduler autogroup to -10 (see sched(7)).
      */
     private static final String STARTUP_CPU_BOOST =
             "(echo -10 >/proc/self/autogroup; sleep 5; echo 0 >/proc/self/autogroup) 2>/dev/null & ";
@@ -177,14 +179,15 @@ public final class NodeProcess {
     }
 
     /**
-     * Returns the command line that starts the node's JVM. If a distribution has been built, this is the command line of an installed node. Otherwise the JVM runs from the current class path.
+     * Returns the command line that starts the node's JVM. If a distribution has been built, this
+     * is the command line of an installed node. Otherwise the JVM runs from the current class path.
      */
     private List<String> program() {
         var dist = dist();
         var build = dist == null ? null : new NodeLauncher(dist);
         if (build != null && build.exists()) {
             try {
-                return build.command(Identity.load(enrollment), config);
+                return build.command(NodeIdentity.load(enrollment), config);
             } catch (IOException unreadable) {
                 throw new LabException("failed to read " + enrollment, unreadable);
             }

@@ -90,14 +90,16 @@ public record NodeStatusReply(
     }
 
     /**
-     * Returns whether the node currently uses the connectors that it prefers, in the preferred order. The result is false after a failover, until the node has switched back.
+     * Returns whether the node currently uses the connectors that it prefers, in the preferred
+     * order. The result is false after a failover, until the node has switched back.
      */
     public boolean usesPreferredConnector() {
         return connectors().equals(list(map(document.get("connectors")), "preferred"));
     }
 
     /**
-     * The number of changes that one driver (such as the route, nftables or IPsec driver) has made to the host, and the cause of the most recent change.
+     * The number of changes that one driver (such as the route, nftables or IPsec driver) has made
+     * to the host, and the cause of the most recent change.
      */
     public record Operations(long count, String lastCause) {}
 

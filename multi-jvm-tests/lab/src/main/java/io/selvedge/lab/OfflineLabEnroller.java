@@ -4,7 +4,7 @@ package io.selvedge.lab;
 
 import io.selvedge.enrollment.AuthorityDirectory;
 import io.selvedge.enrollment.NodeEnrollment;
-import io.selvedge.enrollment.OfflineAuthority;
+import io.selvedge.enrollment.OfflineGrantIssuer;
 import io.selvedge.enrollment.RootKeyDirectory;
 import io.selvedge.intent.IntentResult;
 import io.selvedge.intent.directory.ManifestDirectory;
@@ -34,7 +34,10 @@ final class OfflineLabEnroller {
     private OfflineLabEnroller() {}
 
     /**
-     * Generates the keys and credentials of all nodes in the manifests. The address range for the overlay (the fabric CIDR) is chosen so that it does not overlap the lab's site and WAN subnets.
+     * Generates the keys and credentials of all nodes in the manifests. The address range for the
+     * overlay (the fabric CIDR) is chosen so that it does not overlap the lab's site and WAN
+     * subnets.
+     *
      * @throws LabException if the manifests are invalid
      */
     static LabFabric enrol(LabPaths paths, LabTopology topology) {
@@ -52,7 +55,7 @@ final class OfflineLabEnroller {
                             intent.fabric().cluster(),
                             random);
             var grantIssuer =
-                    new OfflineAuthority(paths.journal(authorityNode), underlay(topology));
+                    new OfflineGrantIssuer(paths.journal(authorityNode), underlay(topology));
             var enrolled =
                     new NodeEnrollment(authority, paths.intent(), grantIssuer).enroll(directories);
             if (!enrolled.problems().isEmpty()) {

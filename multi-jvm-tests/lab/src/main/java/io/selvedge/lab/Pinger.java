@@ -52,7 +52,8 @@ public final class Pinger implements AutoCloseable {
     }
 
     /**
-     * Stops all given pingers and returns their reports in the same order. Blocks for one second first, so that replies that are still in flight are not counted as lost.
+     * Stops all given pingers and returns their reports in the same order. Blocks for one second
+     * first, so that replies that are still in flight are not counted as lost.
      */
     public static List<PingReport> stop(Collection<Pinger> pingers) {
         var until = pingers.stream().map(Pinger::highestSequence).toList();
@@ -75,7 +76,7 @@ public final class Pinger implements AutoCloseable {
     }
 
     private void interrupt() {
-        Exec.run(List.of("kill", "-INT", Long.toString(process.pid())), "");
+        ProcessRunner.run(List.of("kill", "-INT", Long.toString(process.pid())), "");
     }
 
     private PingReport report(int until) {

@@ -23,7 +23,7 @@ public record ServiceCall(Netns from, String address, int port) {
     public String once() {
         var host = address.contains(":") ? "[" + address + "]" : address;
         var result =
-                Exec.run(
+                ProcessRunner.run(
                         from.enter(
                                 List.of(
                                         "socat",

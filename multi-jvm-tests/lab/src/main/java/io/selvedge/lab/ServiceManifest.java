@@ -54,7 +54,7 @@ public record ServiceManifest(
      */
     public void apply(Lab lab) {
         if (lab.hasKubernetes()) {
-            Exec.runOrThrow(lab.kubectl(List.of("apply", "-f", "-")), text(lab));
+            ProcessRunner.runOrThrow(lab.kubectl(List.of("apply", "-f", "-")), text(lab));
             return;
         }
         try {

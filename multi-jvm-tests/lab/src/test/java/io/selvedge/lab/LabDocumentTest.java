@@ -38,7 +38,8 @@ class LabDocumentTest {
         assertThat(extended.without("edge1").port(extended.node("edge2")))
                 .isEqualTo(extended.port(extended.node("edge2")));
         assertThatThrownBy(() -> demo.with("edge5", "moon")).hasMessageContaining("plant-a");
-        assertThatThrownBy(() -> demo.with("edge5", "edge4")).hasMessageContaining("dedicated to a single node");
+        assertThatThrownBy(() -> demo.with("edge5", "edge4"))
+                .hasMessageContaining("dedicated to a single node");
         for (var invalidName : List.of("edge1", "Edge5", "wan")) {
             assertThatThrownBy(() -> demo.with(invalidName, "plant-a"))
                     .hasMessageContaining("'%s'".formatted(invalidName))
@@ -93,13 +94,15 @@ class LabDocumentTest {
         assertThatThrownBy(() -> LabManifests.read(directory).topology())
                 .hasMessageContaining("exactly one document of kind Lab");
         write("kind: [\n");
-        assertThatThrownBy(() -> LabManifests.read(directory)).hasMessageContaining("is not valid YAML");
+        assertThatThrownBy(() -> LabManifests.read(directory))
+                .hasMessageContaining("is not valid YAML");
     }
 
     @Test
     void rejectsLabNameThatCouldCauseNamespaceCollision() {
         assertThat(new LabPaths("demo").netns("edge1").name()).isEqualTo("selv-demo-edge1");
-        assertThatThrownBy(() -> new LabPaths("a-b")).hasMessageContaining("is not a valid lab name");
+        assertThatThrownBy(() -> new LabPaths("a-b"))
+                .hasMessageContaining("is not a valid lab name");
     }
 
     private void write(String text) throws IOException {

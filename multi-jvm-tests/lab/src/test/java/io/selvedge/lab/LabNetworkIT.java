@@ -57,7 +57,7 @@ class LabNetworkIT {
 
     @Test
     void cutWithinLanAffectsOnlyThatPair() {
-        NETWORK.applyCuts(List.of(NetworkCut.of("edge2", "edge1")));
+        NETWORK.applyCuts(List.of(NetworkPartition.of("edge2", "edge1")));
         assertThat(pingSucceeds("edge1", "192.168.50.12")).isFalse();
         assertThat(pingSucceeds("edge2", "192.168.50.11")).isFalse();
         assertThat(pingSucceeds("edge1", "10.99.1.2")).isTrue();
@@ -68,7 +68,7 @@ class LabNetworkIT {
 
     @Test
     void cutAcrossSitesAffectsOnlyThatPair() {
-        NETWORK.applyCuts(List.of(NetworkCut.of("edge1", "edge4")));
+        NETWORK.applyCuts(List.of(NetworkPartition.of("edge1", "edge4")));
         assertThat(pingSucceeds("edge1", "10.99.4.2")).isFalse();
         assertThat(pingSucceeds("edge2", "10.99.4.2")).isTrue();
         assertThat(pingSucceeds("edge1", "10.99.1.2")).isTrue();
@@ -77,7 +77,8 @@ class LabNetworkIT {
 
     @Test
     void isolatesSiteOrNodeCompletely() {
-        NETWORK.applyCuts(List.of(NetworkCut.of("cloud", null), NetworkCut.of("edge2", null)));
+        NETWORK.applyCuts(
+                List.of(NetworkPartition.of("cloud", null), NetworkPartition.of("edge2", null)));
         assertThat(pingSucceeds("edge1", "10.99.1.2")).isFalse();
         assertThat(pingSucceeds("edge4", "10.99.1.2")).isFalse();
         assertThat(pingSucceeds("edge1", "192.168.50.12")).isFalse();
@@ -92,7 +93,7 @@ class LabNetworkIT {
         network.attach(topology.node("edge5"));
         assertThat(pingSucceeds("edge5", "192.168.50.12")).as("within the LAN").isTrue();
         assertThat(pingSucceeds("edge5", "10.99.1.2")).as("outbound through NAT").isTrue();
-        network.applyCuts(List.of(NetworkCut.of("edge5", "edge2")));
+        network.applyCuts(List.of(NetworkPartition.of("edge5", "edge2")));
         assertThat(pingSucceeds("edge5", "192.168.50.12")).isFalse();
         assertThat(pingSucceeds("edge5", "192.168.50.11")).isTrue();
         LabNetwork.destroy(List.of(PATHS.netns("edge5")));
@@ -118,6 +119,6 @@ class LabNetworkIT {
 
     private static boolean pingSucceeds(String from, String to) {
         var ping = List.of("ping", "-n", "-c", "1", "-W", "0.5", to);
-        return Exec.run(PATHS.netns(from).command(ping), "").code() == 0;
+        return ProcessRunner.run(PATHS.netns(from).command(ping), "").code() == 0;
     }
 }

@@ -8,7 +8,7 @@ import io.selvedge.authority.files.AuthorityDirectories;
 import io.selvedge.authority.files.AuthorityDirectories.ClusterSource;
 import io.selvedge.authority.files.AuthoritySettings;
 import io.selvedge.intent.IntentKind;
-import io.selvedge.kube.client.ApiAccess;
+import io.selvedge.kube.client.KubeApiConnectionConfig;
 import io.selvedge.lab.NodeConfig.IntentMode;
 import io.selvedge.node.settings.NodeSettings;
 import java.io.IOException;
@@ -42,7 +42,7 @@ class NodeConfigTest {
                 .extracting(AuthorityDirectories::cluster)
                 .isEqualTo(
                         new ClusterSource(
-                                new ApiAccess(PATHS.kubeconfig()),
+                                new KubeApiConnectionConfig(PATHS.kubeconfig()),
                                 EnumSet.allOf(IntentKind.class),
                                 0.1));
     }

@@ -33,7 +33,10 @@ class PingOutputTest {
         assertThat(report.lostAt()).containsExactly(5);
         assertThat(report.longestGapMillis()).isEqualTo(102);
         assertThat(report.ttlChanges())
-                .containsExactly("TTL changed from 61 to 62 at ping 4", "TTL changed from 62 to 61 at ping 3", "TTL changed from 61 to 62 at ping 6");
+                .containsExactly(
+                        "TTL changed from 61 to 62 at ping 4",
+                        "TTL changed from 62 to 61 at ping 3",
+                        "TTL changed from 61 to 62 at ping 6");
         assertThat(output.highestSequence()).isEqualTo(7);
         assertThat(output.answeredFrom(6)).isTrue();
         assertThat(output.answeredFrom(7)).isFalse();
@@ -58,7 +61,8 @@ class PingOutputTest {
                 2 packets transmitted, 2 received, 0% packet loss, time 50ms
                 """);
         assertThatThrownBy(() -> output.report("a->b", 1)).hasMessageContaining("contradicts");
-        assertThatThrownBy(() -> new PingOutput().report("killed", 0)).hasMessageContaining("the result is invalid");
+        assertThatThrownBy(() -> new PingOutput().report("killed", 0))
+                .hasMessageContaining("the result is invalid");
     }
 
     private void read(String text) {

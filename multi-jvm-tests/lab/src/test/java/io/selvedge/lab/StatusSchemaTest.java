@@ -49,8 +49,8 @@ class StatusSchemaTest {
                         new TreeMap<>(Map.of("edge1-a", "10.244.1.2")),
                         new TreeSet<>(
                                 List.of(
-                                        NetworkCut.of("cloud", null),
-                                        NetworkCut.of("edge1", "edge4"))),
+                                        NetworkPartition.of("cloud", null),
+                                        NetworkPartition.of("edge1", "edge4"))),
                         0);
         assertThat(
                         JsonSchemas.violations(

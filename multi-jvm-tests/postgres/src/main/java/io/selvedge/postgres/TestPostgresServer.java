@@ -32,7 +32,8 @@ public final class TestPostgresServer implements AutoCloseable {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     /**
-     * A shell script that runs PostgreSQL and stops it when the test JVM exits. The script waits for its standard input, a pipe from the JVM, to close and then sends SIGINT to the server.
+     * A shell script that runs PostgreSQL and stops it when the test JVM exits. The script waits
+     * for its standard input, a pipe from the JVM, to close and then sends SIGINT to the server.
      */
     private static final String STOP_WITH_PARENT =
             "\"$@\" & cat >/dev/null; kill -INT $! 2>/dev/null; wait $!";

@@ -86,7 +86,7 @@ public final class ChaosCommand implements Callable<Integer> {
                     spec.commandLine(),
                     "invalid --seeds value '" + seeds + "': FROM must not be greater than TO");
         }
-        var sweep = new SeedSweep(from, to, this::print);
+        var sweep = new MultiSeedSimulation(from, to, this::print);
         var failed = sweep.run();
         if (failed == null) {
             var out = spec.commandLine().getOut();

@@ -116,7 +116,9 @@ public final class ScenarioShrinker {
     }
 
     /**
-     * Shortens the period in which the failing scenario injects faults. The period is first truncated just after the invariant violation, and then halved repeatedly while the scenario still fails.
+     * Shortens the period in which the failing scenario injects faults. The period is first
+     * truncated just after the invariant violation, and then halved repeatedly while the scenario
+     * still fails.
      */
     private void shortenFaultPhase() {
         long at = failed.at() + 1;

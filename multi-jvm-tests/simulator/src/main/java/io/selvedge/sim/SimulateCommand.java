@@ -5,8 +5,8 @@ package io.selvedge.sim;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.OutputOption;
 import io.selvedge.sim.scale.ProgressMeter;
-import io.selvedge.sim.scale.ScaleRun;
 import io.selvedge.sim.scale.ScaleSettings;
+import io.selvedge.sim.scale.ScaleSimulation;
 import java.io.Console;
 import java.time.Duration;
 import java.util.Locale;
@@ -99,7 +99,8 @@ public final class SimulateCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         var line = spec.commandLine();
-        var report = ScaleRun.measure(settings(), new ProgressMeter(line.getErr(), isTerminal()));
+        var report =
+                ScaleSimulation.measure(settings(), new ProgressMeter(line.getErr(), isTerminal()));
         output.print(line.getOut(), report::table, report::document);
         return (report.isComplete() ? ExitCode.DONE : ExitCode.FAILED).code();
     }

@@ -14,7 +14,7 @@ import io.selvedge.sim.world.CodeUnderTest;
 import io.selvedge.sim.world.EventTrace;
 import io.selvedge.sim.world.InvariantViolation;
 import io.selvedge.sim.world.ScenarioRunner;
-import io.selvedge.sim.world.SimWorld;
+import io.selvedge.sim.world.SimulatedFabric;
 import java.util.ArrayList;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -27,12 +27,16 @@ import org.slf4j.MDC;
  */
 public final class Simulation {
     /**
-     * The time limit for all nodes to replicate the same records after the faults have stopped. Selvedge guarantees 10 s at the 99th percentile of many runs. This per-run limit is higher, because a single run may suffer unusually bad packet loss.
+     * The time limit for all nodes to replicate the same records after the faults have stopped.
+     * Selvedge guarantees 10 s at the 99th percentile of many runs. This per-run limit is higher,
+     * because a single run may suffer unusually bad packet loss.
      */
     static final long CONVERGE_TIMEOUT_MILLIS = 15_000;
 
     /**
-     * The time limit for all nodes to replicate the same records while 20% of packets are still being lost. It is twice the normal limit, because packet loss also delays the IKE handshakes for the tunnels over which records are replicated.
+     * The time limit for all nodes to replicate the same records while 20% of packets are still
+     * being lost. It is twice the normal limit, because packet loss also delays the IKE handshakes
+     * for the tunnels over which records are replicated.
      */
     static final long LOSSY_CONVERGE_TIMEOUT_MILLIS = 30_000;
 
@@ -40,27 +44,35 @@ public final class Simulation {
     private static final double HIGH_LOSS_RATE = 0.1;
 
     /**
-     * The time within which a node must detect that a faulty driver reported success without applying a change. The limit exceeds the 30 s interval at which the node rereads the host's actual state.
+     * The time within which a node must detect that a faulty driver reported success without
+     * applying a change. The limit exceeds the 30 s interval at which the node rereads the host's
+     * actual state.
      */
     static final long DETECTION_TIMEOUT_MILLIS = 45_000;
 
     /**
-     * The time limit for each of two checks that follow record replication: that both ends of every tunnel have matching configurations, and that pods reach each other.
+     * The time limit for each of two checks that follow record replication: that both ends of every
+     * tunnel have matching configurations, and that pods reach each other.
      */
     static final long REACHABLE_TIMEOUT_MILLIS = 60_000;
 
     /**
-     * The time limit for service backends and DNS answers to match the running pods. A node temporarily excludes pods behind a flapping path, so this limit slightly exceeds the longest such exclusion.
+     * The time limit for service backends and DNS answers to match the running pods. A node
+     * temporarily excludes pods behind a flapping path, so this limit slightly exceeds the longest
+     * such exclusion.
      */
     static final long SERVICE_TIMEOUT_MILLIS = 80_000;
 
     /**
-     * The time for which a converged fabric must make no changes to any host before a simulation run passes. Every tenth run uses this period, and the other runs use {@link #SHORT_IDLE_MILLIS}.
+     * The time for which a converged fabric must make no changes to any host before a simulation
+     * run passes. Every tenth run uses this period, and the other runs use {@link
+     * #SHORT_IDLE_MILLIS}.
      */
     static final long LONG_IDLE_MILLIS = 60_000;
 
     /**
-     * The time for which a converged fabric must make no changes to any host before a simulation run passes, in nine out of ten runs.
+     * The time for which a converged fabric must make no changes to any host before a simulation
+     * run passes, in nine out of ten runs.
      */
     static final long SHORT_IDLE_MILLIS = 5_000;
 
@@ -68,7 +80,7 @@ public final class Simulation {
     private static final long POLL_MILLIS = 250;
 
     private final Scenario scenario;
-    private final SimWorld world;
+    private final SimulatedFabric world;
     private final ScenarioRunner runner;
     private final LivenessConditions liveness;
     private final EventTrace trace;
@@ -77,7 +89,7 @@ public final class Simulation {
     private Simulation(Scenario scenario, CodeUnderTest code, int traceLines) {
         this.scenario = scenario;
         this.trace = new EventTrace(traceLines);
-        this.world = new SimWorld(scenario, code, trace);
+        this.world = new SimulatedFabric(scenario, code, trace);
         this.runner = new ScenarioRunner(world);
         this.liveness = new LivenessConditions(world);
         var invariants = new SafetyInvariants(world);
@@ -99,8 +111,8 @@ public final class Simulation {
     public static SimulationResult run(Scenario scenario, CodeUnderTest code, int traceLines) {
         var simulation = new Simulation(scenario, code, traceLines);
         LoggerFactory.getILoggerFactory(); // The "simulated" MDC entry below makes LogToStderr drop
-                                           // the logs of simulated nodes. Logging must be
-                                           // initialized first, or the entry is lost.
+        // the logs of simulated nodes. Logging must be
+        // initialized first, or the entry is lost.
         try (var _ = MDC.putCloseable("simulated", "true")) {
             return simulation.run();
         } catch (InvariantViolation violation) {
@@ -143,8 +155,8 @@ public final class Simulation {
             timeoutMillis +=
                     NodeCore.REPUBLISH_INTERVAL
                             .toMillis(); // The authority's disk was full, so some records were not
-                                         // stored. Extend the timeout until the authority publishes
-                                         // them again.
+            // stored. Extend the timeout until the authority publishes
+            // them again.
         }
         long convergedMillis =
                 await("records converge", timeoutMillis, liveness::checkRecordsConverged);
@@ -202,7 +214,9 @@ public final class Simulation {
     }
 
     /**
-     * Runs the simulation until the fabric has been idle for a required period, in which no host is modified and all pods stay reachable. Any activity restarts the period instead of failing the run, because an IKE daemon may still be replacing an SA that an earlier fault broke.
+     * Runs the simulation until the fabric has been idle for a required period, in which no host is
+     * modified and all pods stay reachable. Any activity restarts the period instead of failing the
+     * run, because an IKE daemon may still be replacing an SA that an earlier fault broke.
      */
     private void awaitSteadyState() {
         long from = world.timeline().now();

@@ -11,10 +11,13 @@ public sealed interface SimulationResult {
 
     /**
      * A simulation run in which no invariant was violated.
+     *
      * @param events the number of simulated events
      * @param dnsAnswers the number of DNS answers that were checked
-     * @param convergedMillis the time from the end of the faults until all nodes had replicated the same records
-     * @param reachableMillis the further time until both ends of every tunnel had matching configurations and pods reached each other
+     * @param convergedMillis the time from the end of the faults until all nodes had replicated the
+     *     same records
+     * @param reachableMillis the further time until both ends of every tunnel had matching
+     *     configurations and pods reached each other
      */
     record Passed(
             Scenario scenario,

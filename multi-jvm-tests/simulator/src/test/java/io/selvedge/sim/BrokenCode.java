@@ -3,15 +3,15 @@
 package io.selvedge.sim;
 
 import io.selvedge.model.Cidr;
-import io.selvedge.model.Header;
 import io.selvedge.model.Payload;
+import io.selvedge.model.RecordHeader;
 import io.selvedge.model.RecordKey;
-import io.selvedge.model.Slot;
+import io.selvedge.model.RecordSlot;
 import io.selvedge.model.Subject;
 import io.selvedge.plan.FilterResource;
 import io.selvedge.plan.Plan;
-import io.selvedge.plan.Planned;
-import io.selvedge.replication.node.FabricEffect;
+import io.selvedge.plan.PlannedResource;
+import io.selvedge.replication.node.ReplicaEffect;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.trust.View;
 import io.selvedge.sim.world.CodeUnderTest;
@@ -62,10 +62,10 @@ final class BrokenCode {
 
     /** A variant that changes the order in which effects are executed. */
     private interface WrongEffectOrder extends CodeUnderTest {
-        Predicate<FabricEffect> first();
+        Predicate<ReplicaEffect> first();
 
         @Override
-        default List<FabricEffect> order(List<FabricEffect> effects) {
+        default List<ReplicaEffect> order(List<ReplicaEffect> effects) {
             return Stream.concat(
                             effects.stream().filter(first()),
                             effects.stream().filter(first().negate()))
@@ -78,7 +78,7 @@ final class BrokenCode {
      * deletes a grant as soon as its key is revoked.
      */
     static CodeUnderTest thatForgetsRevocations() {
-        var everStored = new HashMap<Slot, DecodedRecord>();
+        var everStored = new HashMap<RecordSlot, DecodedRecord>();
         return (WrongRecords)
                 (records, _) -> {
                     records.stream()
@@ -90,8 +90,8 @@ final class BrokenCode {
                 };
     }
 
-    private static Slot slot(Header header) {
-        return new Slot(header.scope(), header.type(), header.subject(), header.writer());
+    private static RecordSlot slot(RecordHeader header) {
+        return new RecordSlot(header.scope(), header.type(), header.subject(), header.writer());
     }
 
     static CodeUnderTest thatAllowsAllPodTraffic() {
@@ -105,7 +105,7 @@ final class BrokenCode {
                     for (int from = 0; from < 4; from++) {
                         for (int to = 0; to < 4; to++) {
                             var pair = new FilterResource.Pair(pods(from), pods(to));
-                            filter.put(pair.key(), new Planned<>(pair, reason));
+                            filter.put(pair.key(), new PlannedResource<>(pair, reason));
                         }
                     }
                     return withFilter(plan, filter);
@@ -184,14 +184,14 @@ final class BrokenCode {
     }
 
     static CodeUnderTest thatSendsBeforeItStores() {
-        return (WrongEffectOrder) () -> FabricEffect.Send.class::isInstance;
+        return (WrongEffectOrder) () -> ReplicaEffect.Send.class::isInstance;
     }
 
     static CodeUnderTest thatSendsNothing() {
         return new CodeUnderTest() {
             @Override
-            public boolean executes(FabricEffect effect) {
-                return !(effect instanceof FabricEffect.Send);
+            public boolean executes(ReplicaEffect effect) {
+                return !(effect instanceof ReplicaEffect.Send);
             }
         };
     }
@@ -199,7 +199,7 @@ final class BrokenCode {
     private static DecodedRecord withWriter(RecordKey writer, DecodedRecord original) {
         var header = original.header();
         return new DecodedRecord(
-                new Header(
+                new RecordHeader(
                         header.type(),
                         header.subject(),
                         writer,
@@ -213,7 +213,8 @@ final class BrokenCode {
         return Cidr.parse("10.244." + node + ".0/24");
     }
 
-    private static Plan withFilter(Plan plan, SortedMap<String, Planned<FilterResource>> filter) {
+    private static Plan withFilter(
+            Plan plan, SortedMap<String, PlannedResource<FilterResource>> filter) {
         return new Plan(
                 plan.self(),
                 plan.ownAddress(),

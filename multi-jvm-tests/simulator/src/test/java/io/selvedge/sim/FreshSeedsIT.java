@@ -17,7 +17,7 @@ class FreshSeedsIT {
     void violatesNoInvariantWithFreshSeeds() throws IOException {
         long from = 1_000_000L + TestRun.seed();
         SimulationIT.print("fresh seeds from " + from);
-        var sweep = new SeedSweep(from, from + SEED_COUNT - 1, SimulationIT::print);
+        var sweep = new MultiSeedSimulation(from, from + SEED_COUNT - 1, SimulationIT::print);
         SimulationIT.assertNoViolation(sweep.run());
         SimulationIT.print(sweep.summary());
     }

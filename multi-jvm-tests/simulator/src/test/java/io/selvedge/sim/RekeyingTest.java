@@ -9,7 +9,7 @@ import io.selvedge.sim.scenario.ScenarioEvent;
 import io.selvedge.sim.world.CodeUnderTest;
 import io.selvedge.sim.world.EventTrace;
 import io.selvedge.sim.world.ScenarioRunner;
-import io.selvedge.sim.world.SimWorld;
+import io.selvedge.sim.world.SimulatedFabric;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -19,8 +19,8 @@ class RekeyingTest {
     private static final long STABLE_AT_MILLIS = 30_000;
     private static final long END_MILLIS = 60_000;
 
-    private final SimWorld world =
-            new SimWorld(
+    private final SimulatedFabric world =
+            new SimulatedFabric(
                     BrokenCodeTest.smallScenario(
                                     IntStream.range(0, 8)
                                             .mapToObj(i ->

@@ -11,7 +11,7 @@ import io.selvedge.sim.scenario.ScenarioEvent;
 import io.selvedge.sim.world.CodeUnderTest;
 import io.selvedge.sim.world.EventTrace;
 import io.selvedge.sim.world.ScenarioRunner;
-import io.selvedge.sim.world.SimWorld;
+import io.selvedge.sim.world.SimulatedFabric;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -22,8 +22,8 @@ import org.junit.jupiter.api.Test;
 class ServicesDuringPartitionTest {
     private static final int SERVICE = 1;
 
-    private final SimWorld world =
-            new SimWorld(
+    private final SimulatedFabric world =
+            new SimulatedFabric(
                     BrokenCodeTest.smallScenario(
                                     new ScenarioEvent.PodStarted(5_000, 2, SERVICE),
                                     new ScenarioEvent.NodeIsolated(20_000, 0),

@@ -59,7 +59,8 @@ class SimulateCommandTest {
     void printsTableByDefault() {
         assertThat(run(SMALL + " --naive --partition-hours 0.01")).isZero();
         assertThat(out.toString())
-                .startsWith("60 nodes at 12 sites, 20 members per Community, 1% loss, seed 1, naive")
+                .startsWith(
+                        "60 nodes at 12 sites, 20 members per Community, 1% loss, seed 1, naive")
                 .contains(
                         "endpoint change",
                         "to 60 nodes each",

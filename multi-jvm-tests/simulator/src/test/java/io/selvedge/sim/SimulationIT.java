@@ -51,7 +51,7 @@ class SimulationIT {
 
     @Test
     void violatesNoInvariantWithFixedSeeds() throws IOException {
-        var sweep = new SeedSweep(1, FIXED_SEED_COUNT, SimulationIT::print);
+        var sweep = new MultiSeedSimulation(1, FIXED_SEED_COUNT, SimulationIT::print);
         assertNoViolation(sweep.run());
         assertThat(sweep.passed()).isEqualTo(FIXED_SEED_COUNT);
         assertThat(sweep.convergenceTimes().p99Seconds())

@@ -9,7 +9,10 @@ import net.jqwik.api.lifecycle.PropertyExecutor;
 import net.jqwik.api.lifecycle.PropertyLifecycleContext;
 
 /**
- * A jqwik hook that sets the seed and the number of tries of every property test. A property without its own seed gets the {@linkplain TestRun#seed seed of the test run}. Without {@code --full}, a property runs a fifth of its tries, but at least ten if it declares that many. jqwik loads this hook through the service loader.
+ * A jqwik hook that sets the seed and the number of tries of every property test. A property
+ * without its own seed gets the {@linkplain TestRun#seed seed of the test run}. Without {@code
+ * --full}, a property runs a fifth of its tries, but at least ten if it declares that many. jqwik
+ * loads this hook through the service loader.
  */
 public final class SeededProperties implements AroundPropertyHook {
     private static final int JQWIK_DEFAULT_TRIES = 1_000;

@@ -3,7 +3,7 @@
 package io.selvedge.cli;
 
 import com.fasterxml.jackson.jr.ob.JSON;
-import io.selvedge.cli.node.FastPathArgs;
+import io.selvedge.cli.node.FastCliArguments;
 import io.selvedge.cli.node.NodeSocketClient;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
@@ -59,7 +59,7 @@ final class AuthorityClient implements FabricApi {
     }
 
     /** Creates a client for the node or lab that the command-line arguments select. */
-    AuthorityClient(FastPathArgs question) {
+    AuthorityClient(FastCliArguments question) {
         this(new NodeSocketClient(question), question.targetOptions().get("--lab"));
     }
 

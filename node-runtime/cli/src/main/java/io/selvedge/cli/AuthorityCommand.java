@@ -26,19 +26,26 @@ import picocli.CommandLine.Spec;
  */
 @Command(
         name = "authority",
-        description = "Back up, restore or rebuild the authority, which admits nodes and signs" + " their configuration. See docs/how-to/back-up-and-restore.md.",
+        description =
+                "Back up, restore or rebuild the authority, which admits nodes and signs"
+                        + " their configuration. See docs/how-to/back-up-and-restore.md.",
         footer = {
             "  selvedge authority export --config /etc/selvedge/node.conf backup.gz",
             "  selvedge authority import --config /etc/selvedge/node.conf backup.gz"
         },
-        subcommands = {RebuildCommand.class, RetireCommand.class, RolloverCommand.class})
+        subcommands = {
+            RebuildJournalCommand.class,
+            RetireAuthorityCommand.class,
+            CaRolloverCommand.class
+        })
 final class AuthorityCommand extends CommandGroup {
     @Spec private CommandSpec spec = CommandSpec.create();
 
     @Command(
             name = "export",
             description =
-                    "Export the authority's journal (its event database) to a" + " backup file. The authority can keep running.",
+                    "Export the authority's journal (its event database) to a"
+                            + " backup file. The authority can keep running.",
             footer = {
                 "  selvedge authority export --config /etc/selvedge/node.conf backup.gz",
                 "  selvedge authority export --config /etc/selvedge/node.conf --with-key backup.gz"
@@ -69,7 +76,9 @@ final class AuthorityCommand extends CommandGroup {
 
     @Command(
             name = "import",
-            description = "Restore a backup into the authority's journal (its event database)." + " The journal must be empty and the authority must be stopped.",
+            description =
+                    "Restore a backup into the authority's journal (its event database)."
+                            + " The journal must be empty and the authority must be stopped.",
             footer = "  selvedge authority import --config /etc/selvedge/node.conf backup.gz")
     int restore(
             @Mixin AuthorityOptions options,
@@ -98,7 +107,8 @@ final class AuthorityCommand extends CommandGroup {
     @Command(
             name = "certify",
             description = {
-                "Issue a TLS certificate for this cloud node from a new CA, after" + " the old CA was lost.",
+                "Issue a TLS certificate for this cloud node from a new CA, after"
+                        + " the old CA was lost.",
                 "Nodes that joined under the old CA must join again."
             },
             footer = "  selvedge authority certify --config /etc/selvedge/node.conf")
@@ -135,7 +145,8 @@ final class AuthorityCommand extends CommandGroup {
     }
 
     /**
-     * Recreates missing files in the authority's state directory from the signed records that nodes store. Returns one warning for each item that could not be recreated.
+     * Recreates missing files in the authority's state directory from the signed records that nodes
+     * store. Returns one warning for each item that could not be recreated.
      */
     static String[] restoreDirectory(AuthorityLocation location, AuthorityRebuilder rebuilder)
             throws IOException {

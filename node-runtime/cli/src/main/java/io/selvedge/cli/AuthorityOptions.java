@@ -4,7 +4,7 @@ package io.selvedge.cli;
 
 import io.selvedge.authority.files.AuthoritySettings;
 import io.selvedge.authority.recovery.AuthorityLocation;
-import io.selvedge.node.settings.Identity;
+import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.settings.NodeSettings;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -15,7 +15,7 @@ import picocli.CommandLine.Option;
 
 /** Command-line options that select the authority that a command operates on. */
 final class AuthorityOptions {
-    @Mixin private ManifestsOptions node = new ManifestsOptions();
+    @Mixin private ManifestSourceOptions node = new ManifestSourceOptions();
 
     @Option(
             names = "--key",
@@ -26,14 +26,14 @@ final class AuthorityOptions {
     private @Nullable Path key;
 
     /** Loads the identity of the cloud node that runs the authority. */
-    Identity identity() throws IOException {
-        return Identity.load(NodeSettings.load(node.config()).enrollment());
+    NodeIdentity identity() throws IOException {
+        return NodeIdentity.load(NodeSettings.load(node.config()).enrollment());
     }
 
     AuthorityLocation location() throws IOException {
         var settings = NodeSettings.load(node.config());
         var authority = AuthoritySettings.of(settings);
-        var identity = Identity.load(settings.enrollment());
+        var identity = NodeIdentity.load(settings.enrollment());
         return new AuthorityLocation(
                 settings.name(),
                 identity.subject().cluster(),

@@ -23,13 +23,20 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * Implements the hidden build command that generates keys for the two temporary nodes of {@link CdsTrainingCommand}. That command runs on an edge node's class path, which lacks the code to generate the keys.
- * <p>The build also records the classes that this command loads in the CLI's class data sharing (CDS) archive. The command therefore runs common CLI commands too, so that their classes are archived.
+ * Implements the hidden build command that generates keys for the two temporary nodes of {@link
+ * CdsTrainingCommand}. That command runs on an edge node's class path, which lacks the code to
+ * generate the keys.
+ *
+ * <p>The build also records the classes that this command loads in the CLI's class data sharing
+ * (CDS) archive. The command therefore runs common CLI commands too, so that their classes are
+ * archived.
  */
 @Command(
         name = "cds-keys",
         hidden = true,
-        description = "Generate the keys for the temporary nodes that 'cds-train' starts. Used by" + " the build.",
+        description =
+                "Generate the keys for the temporary nodes that 'cds-train' starts. Used by"
+                        + " the build.",
         footer = "  selvedge cds-keys --folder keys")
 final class CdsKeysCommand implements Callable<Integer> {
     @Option(

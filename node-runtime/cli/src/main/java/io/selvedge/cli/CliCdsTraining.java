@@ -3,7 +3,7 @@
 package io.selvedge.cli;
 
 import com.typesafe.config.ConfigUtil;
-import io.selvedge.cli.node.FastPathArgs;
+import io.selvedge.cli.node.FastCliArguments;
 import io.selvedge.cli.support.ExitCode;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -18,7 +18,9 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Runs common CLI commands against a fake cloud node, so that the JVM can record the loaded classes in a class data sharing (CDS) archive. The fake responses cover nodes, tunnels, events and errors, so that all output code is loaded.
+ * Runs common CLI commands against a fake cloud node, so that the JVM can record the loaded classes
+ * in a class data sharing (CDS) archive. The fake responses cover nodes, tunnels, events and
+ * errors, so that all output code is loaded.
  */
 public final class CliCdsTraining {
     private static final String SAMPLE_RESPONSE =
@@ -52,8 +54,12 @@ public final class CliCdsTraining {
     private CliCdsTraining() {}
 
     /**
-     * Runs the {@code status}, {@code explain} and {@code why-not} commands against fake responses, so that the JVM can record an ahead-of-time (AOT) cache (JEP 483). The only argument is a working directory.
-     * <p>Other commands are left out. The JVM loads all classes of an AOT cache at every start, so the cache helps only commands that need most of those classes.
+     * Runs the {@code status}, {@code explain} and {@code why-not} commands against fake responses,
+     * so that the JVM can record an ahead-of-time (AOT) cache (JEP 483). The only argument is a
+     * working directory.
+     *
+     * <p>Other commands are left out. The JVM loads all classes of an AOT cache at every start, so
+     * the cache helps only commands that need most of those classes.
      */
     public static void main(String[] arguments) throws IOException {
         var directory = Path.of(arguments[0]);
@@ -119,7 +125,7 @@ public final class CliCdsTraining {
     private static void run(String line) {
         var arguments = line.split(" ");
         var discard = new PrintWriter(Writer.nullWriter());
-        var question = FastPathArgs.of(arguments);
+        var question = FastCliArguments.of(arguments);
         var answer = question == null ? null : Selvedge.answer(question);
         int code =
                 question == null || answer == null

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import io.selvedge.cli.node.NamedCommands;
+import io.selvedge.cli.node.LazySubcommands;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -13,12 +13,14 @@ import picocli.CommandLine;
  */
 public interface CliExtension {
     /** Returns the additional top-level commands. */
-    default NamedCommands commands() {
-        return NamedCommands.NONE;
+    default LazySubcommands commands() {
+        return LazySubcommands.NONE;
     }
 
     /**
-     * Returns a new picocli mixin with which a command selects a lab (a test fabric on the local host).
+     * Returns a new picocli mixin with which a command selects a lab (a test fabric on the local
+     * host).
+     *
      * @param name the value of {@code --lab} if the caller has already parsed it, or null
      */
     default LabSelector labSelector(@Nullable String name) {

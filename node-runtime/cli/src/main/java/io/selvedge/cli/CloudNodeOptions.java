@@ -4,7 +4,7 @@ package io.selvedge.cli;
 
 import io.selvedge.enrollment.AuthorityDirectory;
 import io.selvedge.enrollment.NodeEnrollment;
-import io.selvedge.enrollment.RunningAuthority;
+import io.selvedge.enrollment.OnlineGrantIssuer;
 import io.selvedge.node.settings.NodeSettings;
 import java.time.Duration;
 import picocli.CommandLine.Mixin;
@@ -16,14 +16,14 @@ import picocli.CommandLine.Mixin;
 final class CloudNodeOptions {
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
-    @Mixin private ManifestsOptions manifests = new ManifestsOptions();
+    @Mixin private ManifestSourceOptions manifests = new ManifestSourceOptions();
 
     NodeSettings settings() {
         return manifests.location().node();
     }
 
-    RunningAuthority runningAuthority() {
-        return new RunningAuthority(settings().dataDir(), TIMEOUT);
+    OnlineGrantIssuer runningAuthority() {
+        return new OnlineGrantIssuer(settings().dataDir(), TIMEOUT);
     }
 
     NodeEnrollment enrollment() {
@@ -33,7 +33,9 @@ final class CloudNodeOptions {
     }
 
     /**
-     * Fails if the command targets a lab (a local test fabric) but runs outside the network namespace of the lab's cloud node. Joining lab hosts can connect only to a server in that namespace.
+     * Fails if the command targets a lab (a local test fabric) but runs outside the network
+     * namespace of the lab's cloud node. Joining lab hosts can connect only to a server in that
+     * namespace.
      */
     void requireNodeNetwork() {
         manifests.requireLabNetwork();

@@ -5,7 +5,7 @@ package io.selvedge.cli;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.JsonView;
 import io.selvedge.cli.support.OutputOption;
-import io.selvedge.cli.support.Table;
+import io.selvedge.cli.support.TextTable;
 import io.selvedge.model.Intent;
 import java.io.IOException;
 import java.util.LinkedHashMap;
@@ -58,7 +58,7 @@ final class ClusterInfoCommand implements Callable<Integer> {
         fields.put("zones", texts(intent.nodes().values().stream().map(Intent.NodeIntent::zone)));
         fields.put("nodes", intent.nodes().size());
         fields.put("communities", intent.communities().size());
-        var table = new Table("CLUSTER PROPERTY", "");
+        var table = new TextTable("CLUSTER PROPERTY", "");
         var shown = new JsonView(fields);
         fields.forEach((name, value) ->
                 table.row(name, value instanceof List ? shown.list(name) : shown.text(name)));

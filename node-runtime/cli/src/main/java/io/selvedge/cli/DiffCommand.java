@@ -5,8 +5,8 @@ package io.selvedge.cli;
 import io.selvedge.apply.ProposedChange;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.OutputOption;
-import io.selvedge.cli.support.Table;
-import io.selvedge.dryrun.ChangeForecast;
+import io.selvedge.cli.support.TextTable;
+import io.selvedge.dryrun.DryRunResult;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -28,14 +28,15 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "diff",
         description =
-                "Preview which nodes, tunnels and pod firewall rules a manifest" + " change would add or remove.",
+                "Preview which nodes, tunnels and pod firewall rules a manifest"
+                        + " change would add or remove.",
         footer = {
             "  selvedge diff communities.yaml",
             "  selvedge diff --delete community/line-1 -o json"
         })
 final class DiffCommand implements Callable<Integer> {
     @Spec private CommandSpec spec = CommandSpec.create();
-    @Mixin private ManifestsOptions manifests = new ManifestsOptions();
+    @Mixin private ManifestSourceOptions manifests = new ManifestSourceOptions();
 
     @Mixin private PathArgument pathArgument = new PathArgument();
 
@@ -62,8 +63,8 @@ final class DiffCommand implements Callable<Integer> {
         return ExitCode.DONE.code();
     }
 
-    private static String text(ChangeForecast forecast) {
-        var table = new Table("", "KIND", "", "", "REASON");
+    private static String text(DryRunResult forecast) {
+        var table = new TextTable("", "KIND", "", "", "REASON");
         for (var node : forecast.nodes()) {
             var details = new ArrayList<String>();
             if (!node.description().isEmpty()) {
@@ -95,7 +96,7 @@ final class DiffCommand implements Callable<Integer> {
         return "%s%s%s\n".formatted(problems, hasChanges ? table : "", forecast.summary());
     }
 
-    private static Map<String, Object> document(ChangeForecast forecast) {
+    private static Map<String, Object> document(DryRunResult forecast) {
         var document = new LinkedHashMap<String, Object>();
         var nodes = new ArrayList<Map<String, Object>>();
         for (var node : forecast.nodes()) {
@@ -128,7 +129,7 @@ final class DiffCommand implements Callable<Integer> {
     }
 
     /** Returns a mutable map with the JSON fields that all kinds of change have in common. */
-    static Map<String, Object> fields(ChangeForecast.Action action) {
+    static Map<String, Object> fields(DryRunResult.Action action) {
         var fields = new LinkedHashMap<String, Object>();
         fields.put("action", action.toString());
         return fields;

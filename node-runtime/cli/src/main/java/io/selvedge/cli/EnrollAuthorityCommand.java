@@ -22,7 +22,9 @@ import picocli.CommandLine.Spec;
  */
 @Command(
         name = "authority",
-        description = "Create a fabric's authority, which admits and revokes nodes, and authorize" + " it with the root key.",
+        description =
+                "Create a fabric's authority, which admits and revokes nodes, and authorize"
+                        + " it with the root key.",
         footer =
                 "  selvedge enroll authority --fabric beijing --root"
                         + " /media/usb/root --to authority")
@@ -49,7 +51,8 @@ final class EnrollAuthorityCommand implements Callable<Integer> {
             required = true,
             paramLabel = "DIR",
             description =
-                    "Directory to create for the authority's keys and state. The" + " cloud node that reads the manifests needs this directory.")
+                    "Directory to create for the authority's keys and state. The"
+                            + " cloud node that reads the manifests needs this directory.")
     private Path directory = Path.of("");
 
     @Spec private CommandSpec spec = CommandSpec.create();

@@ -12,7 +12,8 @@ import picocli.CommandLine.Command;
 @Command(
         name = "enroll",
         description = {
-            "Create the keys for a new fabric and the credentials that its nodes" + " need to start.",
+            "Create the keys for a new fabric and the credentials that its nodes"
+                    + " need to start.",
             "See docs/how-to/enroll-nodes.md for the full procedure."
         },
         footer = {

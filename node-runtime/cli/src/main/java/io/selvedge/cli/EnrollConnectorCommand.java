@@ -4,8 +4,8 @@ package io.selvedge.cli;
 
 import io.selvedge.cli.support.CommandSummary;
 import io.selvedge.cli.support.ExitCode;
-import io.selvedge.kube.client.ApiAccess;
-import io.selvedge.kube.client.ClusterClient;
+import io.selvedge.kube.client.KubeApiClient;
+import io.selvedge.kube.client.KubeApiConnectionConfig;
 import io.selvedge.kube.setup.FirstConnectorSetup;
 import io.selvedge.node.settings.NodeSettings;
 import java.io.IOException;
@@ -24,8 +24,11 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "connector",
         description = {
-            "Enroll this host as the first connector (the cloud-side tunnel" + " gateway) of its Kubernetes cluster.",
-            "The connector pod runs this automatically. The command waits for the" + " Kubernetes Secret named 'authority', saves its content to the local" + " disk and then deletes the Secret."
+            "Enroll this host as the first connector (the cloud-side tunnel"
+                    + " gateway) of its Kubernetes cluster.",
+            "The connector pod runs this automatically. The command waits for the"
+                    + " Kubernetes Secret named 'authority', saves its content to the local"
+                    + " disk and then deletes the Secret."
         },
         footer = "  selvedge enroll connector cloud1")
 final class EnrollConnectorCommand implements Callable<Integer> {
@@ -39,7 +42,7 @@ final class EnrollConnectorCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException, InterruptedException {
         var out = spec.commandLine().getOut();
-        try (var cluster = new ClusterClient(new ApiAccess(null))) {
+        try (var cluster = new KubeApiClient(new KubeApiConnectionConfig(null))) {
             var first =
                     new FirstConnectorSetup(
                             cluster, node, NodeSettings.DEFAULT_FILE, Path.of("/var/lib/selvedge"));

@@ -3,13 +3,13 @@
 package io.selvedge.cli;
 
 import io.selvedge.actors.persistence.JournalSettings;
-import io.selvedge.authority.LocalRoutes;
+import io.selvedge.authority.UsedHostPrefixes;
 import io.selvedge.authority.files.RegistrationStore;
 import io.selvedge.enrollment.AuthorityDirectory;
 import io.selvedge.enrollment.GrantIssuer;
 import io.selvedge.enrollment.NodeEnrollment;
-import io.selvedge.enrollment.OfflineAuthority;
-import io.selvedge.enrollment.RunningAuthority;
+import io.selvedge.enrollment.OfflineGrantIssuer;
+import io.selvedge.enrollment.OnlineGrantIssuer;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Role;
 import java.io.IOException;
@@ -34,7 +34,8 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "node",
         description =
-                "Create an enrollment directory for each node, with its keys," + " certificate and grant (the signed record that admits the node).",
+                "Create an enrollment directory for each node, with its keys,"
+                        + " certificate and grant (the signed record that admits the node).",
         footer = {
             "To enroll all nodes of a new fabric:",
             "  selvedge enroll node --authority authority --manifests intent --to enrolled",
@@ -79,7 +80,9 @@ final class EnrollNodeCommand implements Callable<Integer> {
             names = "--journal",
             paramLabel = "URL",
             description =
-                    "Location of the authority's journal (its event database), as" + " in the setting selvedge.node.authority.journal (default: a" + " file in the authority directory).")
+                    "Location of the authority's journal (its event database), as"
+                            + " in the setting selvedge.node.authority.journal (default: a"
+                            + " file in the authority directory).")
     private @Nullable String journal;
 
     @Option(
@@ -95,7 +98,8 @@ final class EnrollNodeCommand implements Callable<Integer> {
             names = "--from",
             paramLabel = "DATA_DIR",
             description =
-                    "Data directory (data-dir) of the cloud node that runs the" + " authority. Required while the authority is running.")
+                    "Data directory (data-dir) of the cloud node that runs the"
+                            + " authority. Required while the authority is running.")
     private @Nullable Path from;
 
     @Spec private CommandSpec spec = CommandSpec.create();
@@ -105,8 +109,8 @@ final class EnrollNodeCommand implements Callable<Integer> {
         var settings = JournalSettings.parse(journal(), passwordFile, authority);
         GrantIssuer issuer =
                 from == null
-                        ? new OfflineAuthority(settings, LocalRoutes.read())
-                        : new RunningAuthority(from, TIMEOUT);
+                        ? new OfflineGrantIssuer(settings, UsedHostPrefixes.read())
+                        : new OnlineGrantIssuer(from, TIMEOUT);
         var enrollment = new NodeEnrollment(new AuthorityDirectory(authority), manifests, issuer);
         var directories = directories(enrollment);
         if (directories.isEmpty()) {

@@ -6,7 +6,7 @@ import io.selvedge.apply.ObjectStatus;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.OutputOption;
-import io.selvedge.cli.support.Table;
+import io.selvedge.cli.support.TextTable;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -37,7 +37,7 @@ final class GetCommand implements Callable<Integer> {
     }
 
     @Spec private CommandSpec spec = CommandSpec.create();
-    @Mixin private ManifestsOptions manifests = new ManifestsOptions();
+    @Mixin private ManifestSourceOptions manifests = new ManifestSourceOptions();
 
     @Parameters(
             index = "0",
@@ -89,7 +89,7 @@ final class GetCommand implements Callable<Integer> {
     }
 
     private static String table(List<ObjectStatus> objects) {
-        var table = new Table("KIND", "NAME", "SOURCE", "STATUS");
+        var table = new TextTable("KIND", "NAME", "SOURCE", "STATUS");
         for (var object : objects) {
             var source = object.line() == 0 ? object.file() : object.file() + ":" + object.line();
             table.row(object.kind(), object.name(), source, object.acceptance().toString());

@@ -6,7 +6,7 @@ import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.JsonView;
 import io.selvedge.cli.support.OutputOption;
-import io.selvedge.cli.support.Table;
+import io.selvedge.cli.support.TextTable;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -27,7 +27,8 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "history",
         description = {
-            "Show the past events of a node, tunnel, service or Community, and the" + " cause of each event.",
+            "Show the past events of a node, tunnel, service or Community, and the"
+                    + " cause of each event.",
             "Time formats: 2026-11-22T14:00:00Z, 2026-11-22 14:00, 14:00, yesterday"
                     + " 14:00, 10m (ago)."
         },
@@ -79,7 +80,8 @@ final class HistoryCommand implements Callable<Integer> {
     @Option(
             names = {"-a", "--all"},
             description =
-                    "Also show internal events that track the delivery of node" + " reports to the authority.")
+                    "Also show internal events that track the delivery of node"
+                            + " reports to the authority.")
     private boolean all;
 
     @Option(
@@ -116,7 +118,9 @@ final class HistoryCommand implements Callable<Integer> {
     }
 
     /**
-     * Prints new events and returns their highest sequence number, or 0 if there are none. A failed request also returns 0, so that {@code --follow} keeps polling while the authority fails over.
+     * Prints new events and returns their highest sequence number, or 0 if there are none. A failed
+     * request also returns 0, so that {@code --follow} keeps polling while the authority fails
+     * over.
      */
     private long poll(Map<String, String> query) {
         try {
@@ -151,12 +155,14 @@ final class HistoryCommand implements Callable<Integer> {
             return List.of();
         }
         var requested = List.of(String.join("|", this.names).split("\\|", -1));
-        var names = NodeNames.from(authority).with(requested, entries.getFirst().text("entity"));
+        var names =
+                NodeNameFormatter.from(authority)
+                        .with(requested, entries.getFirst().text("entity"));
         return entries.stream().map(entry -> row(entry, names)).toList();
     }
 
     private static String table(List<List<String>> rows) {
-        var table = new Table("TIME", "BY", "EVENT", "MESSAGE", "CAUSE");
+        var table = new TextTable("TIME", "BY", "EVENT", "MESSAGE", "CAUSE");
         rows.forEach(table::row);
         return table.toString();
     }
@@ -167,7 +173,7 @@ final class HistoryCommand implements Callable<Integer> {
         return lines.toString();
     }
 
-    private static List<String> row(JsonView entry, NodeNames names) {
+    private static List<String> row(JsonView entry, NodeNameFormatter names) {
         return List.of(
                 entry.time("happened"),
                 entry.text("reporter").isEmpty()
@@ -179,7 +185,8 @@ final class HistoryCommand implements Callable<Integer> {
     }
 
     /**
-     * Formats the cause of an event for the table: the rule that triggered the event, followed in parentheses by the records that the rule used.
+     * Formats the cause of an event for the table: the rule that triggered the event, followed in
+     * parentheses by the records that the rule used.
      */
     private static String cause(@Nullable JsonView cause) {
         if (cause == null) {

@@ -15,7 +15,7 @@ import io.selvedge.enrollment.TokenAdmission;
 import io.selvedge.enrollment.TokenSettings;
 import io.selvedge.membership.TlsContexts;
 import io.selvedge.membership.TlsStores;
-import io.selvedge.node.settings.Identity;
+import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.settings.NodeSettings;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -95,7 +95,10 @@ final class InviteCommand implements Callable<Integer> {
     @Option(
             names = "--tokens",
             description =
-                    "Print the command with which edge nodes join using Kubernetes" + " service account tokens. The printed command contains no" + " secret. With NAME, also allow the named revoked nodes to join" + " again.")
+                    "Print the command with which edge nodes join using Kubernetes"
+                            + " service account tokens. The printed command contains no"
+                            + " secret. With NAME, also allow the named revoked nodes to join"
+                            + " again.")
     private boolean tokens;
 
     @Spec private CommandSpec spec = CommandSpec.create();
@@ -147,7 +150,7 @@ final class InviteCommand implements Callable<Integer> {
                 if (listener == null && !names.isEmpty()) {
                     stillPending.retainAll(
                             names); // Another invite process is serving join requests, so wait only
-                                    // for the nodes that this command invited.
+                    // for the nodes that this command invited.
                 } else if (!Collections.disjoint(pendingNodes, names)
                         && Collections.disjoint(stillPending, names)
                         && !stillPending.isEmpty()) {
@@ -218,7 +221,7 @@ final class InviteCommand implements Callable<Integer> {
         return new InvitationIssuer(
                 enrollment,
                 joinAddresses(settings.name(), enrollment),
-                Identity.load(settings.enrollment()).grant().ikeKey());
+                NodeIdentity.load(settings.enrollment()).grant().ikeKey());
     }
 
     private void invite(NodeSettings settings, NodeEnrollment enrollment) throws IOException {

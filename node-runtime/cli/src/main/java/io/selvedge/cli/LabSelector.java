@@ -14,9 +14,7 @@ import picocli.CommandLine.Command;
  */
 @Command
 public class LabSelector {
-    /**
-     * Returns whether the user selected a lab (a local test fabric) with {@code --lab}.
-     */
+    /** Returns whether the user selected a lab (a local test fabric) with {@code --lab}. */
     public boolean isGiven() {
         return false;
     }

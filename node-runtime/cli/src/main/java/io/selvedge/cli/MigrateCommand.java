@@ -9,9 +9,9 @@ import io.selvedge.cli.support.CommandSummary;
 import io.selvedge.cli.support.DurationArgument;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.OutputOption;
-import io.selvedge.cli.support.Table;
-import io.selvedge.kube.client.ApiAccess;
-import io.selvedge.kube.client.ClusterClient;
+import io.selvedge.cli.support.TextTable;
+import io.selvedge.kube.client.KubeApiClient;
+import io.selvedge.kube.client.KubeApiConnectionConfig;
 import io.selvedge.kube.setup.FabEdgeMigration;
 import io.selvedge.kube.setup.MigrationReport;
 import java.io.IOException;
@@ -83,7 +83,9 @@ final class MigrateCommand extends CommandGroup {
     @Command(
             description = {
                 "Prepare the cluster so that Selvedge can be installed alongside FabEdge.",
-                "Labels the edge nodes that FabEdge currently manages, and" + " restricts the FabEdge operator to the labeled nodes. The operator" + " restarts, but tunnels stay up."
+                "Labels the edge nodes that FabEdge currently manages, and"
+                        + " restricts the FabEdge operator to the labeled nodes. The operator"
+                        + " restarts, but tunnels stay up."
             },
             footer = "  selvedge migrate prepare")
     int prepare() throws IOException {
@@ -102,7 +104,8 @@ final class MigrateCommand extends CommandGroup {
 
     @Command(
             description = {
-                "Move an edge node from FabEdge to Selvedge and wait until its" + " tunnels are healthy.",
+                "Move an edge node from FabEdge to Selvedge and wait until its"
+                        + " tunnels are healthy.",
                 "The edge keeps its pod CIDR and its pods. During the move, its"
                         + " pods cannot reach other nodes."
             },
@@ -174,7 +177,7 @@ final class MigrateCommand extends CommandGroup {
     }
 
     private static String text(MigrationReport report) {
-        var table = new Table("EDGE", "MANAGED BY", "PODS", "PEERS", "WITH SELVEDGE");
+        var table = new TextTable("EDGE", "MANAGED BY", "PODS", "PEERS", "WITH SELVEDGE");
         var lines = new StringBuilder();
         for (var edge : report.edges()) {
             table.row(
@@ -197,8 +200,8 @@ final class MigrateCommand extends CommandGroup {
                         new Dump(DumpSettings.builder().build()).dumpToString(report.values()));
     }
 
-    private ClusterClient client() throws IOException {
-        return new ClusterClient(new ApiAccess(kubeconfig));
+    private KubeApiClient client() throws IOException {
+        return new KubeApiClient(new KubeApiConnectionConfig(kubeconfig));
     }
 
     private PrintWriter out() {

@@ -5,9 +5,9 @@ package io.selvedge.cli;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.JsonView;
 import io.selvedge.cli.support.OutputOption;
-import io.selvedge.cli.support.Table;
-import io.selvedge.enrollment.ListedNode;
+import io.selvedge.cli.support.TextTable;
 import io.selvedge.enrollment.NodeInventory;
+import io.selvedge.enrollment.NodeInventoryEntry;
 import io.selvedge.model.Role;
 import java.io.IOException;
 import java.time.Instant;
@@ -29,7 +29,9 @@ import picocli.CommandLine.Spec;
         name = "nodes",
         description = {
             "List nodes with their enrollment state and keys.",
-            "States: declared (only listed in the manifests), invited (has an" + " invitation), enrolled (keys registered, not yet admitted), granted" + " (admitted to the fabric) and revoked."
+            "States: declared (only listed in the manifests), invited (has an"
+                    + " invitation), enrolled (keys registered, not yet admitted), granted"
+                    + " (admitted to the fabric) and revoked."
         },
         footer = {"Run this on the cloud node that reads the manifests:", "  selvedge nodes"})
 final class NodesCommand implements Callable<Integer> {
@@ -57,9 +59,9 @@ final class NodesCommand implements Callable<Integer> {
         return ExitCode.DONE.code();
     }
 
-    private static Table table(List<ListedNode> nodes) {
+    private static TextTable table(List<NodeInventoryEntry> nodes) {
         var table =
-                new Table(
+                new TextTable(
                         "NODE",
                         "STATE",
                         "ROLES",
@@ -97,7 +99,7 @@ final class NodesCommand implements Callable<Integer> {
         return hex.substring(0, Math.min(SHORT_KEY_LENGTH, hex.length()));
     }
 
-    private static Map<String, @Nullable Object> fields(ListedNode node) {
+    private static Map<String, @Nullable Object> fields(NodeInventoryEntry node) {
         var fields = new LinkedHashMap<String, @Nullable Object>();
         fields.put("name", node.name());
         fields.put("state", node.stage().toString());

@@ -6,9 +6,9 @@ import io.selvedge.apply.ProposedChange;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.OutputOption;
-import io.selvedge.cli.support.Table;
-import io.selvedge.dryrun.ChangeForecast;
-import io.selvedge.dryrun.ChangeForecast.ResourceChange;
+import io.selvedge.cli.support.TextTable;
+import io.selvedge.dryrun.DryRunResult;
+import io.selvedge.dryrun.DryRunResult.ResourceChange;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -43,7 +43,7 @@ import picocli.CommandLine.Spec;
         })
 final class PlanCommand implements Callable<Integer> {
     @Spec private CommandSpec spec = CommandSpec.create();
-    @Mixin private ManifestsOptions manifests = new ManifestsOptions();
+    @Mixin private ManifestSourceOptions manifests = new ManifestSourceOptions();
 
     @Parameters(
             arity = "0..1",
@@ -84,10 +84,10 @@ final class PlanCommand implements Callable<Integer> {
     }
 
     private static String text(
-            ChangeForecast forecast, SortedMap<String, List<ResourceChange>> changesByNode) {
+            DryRunResult forecast, SortedMap<String, List<ResourceChange>> changesByNode) {
         var text = new StringBuilder();
         changesByNode.forEach((name, changes) -> {
-            var table = new Table("", "COMPONENT", "RESOURCE", "REASON");
+            var table = new TextTable("", "COMPONENT", "RESOURCE", "REASON");
             for (var change : changes) {
                 var records = change.records();
                 table.row(
@@ -108,7 +108,7 @@ final class PlanCommand implements Callable<Integer> {
     }
 
     private static Map<String, Object> document(
-            ChangeForecast forecast, SortedMap<String, List<ResourceChange>> changesByNode) {
+            DryRunResult forecast, SortedMap<String, List<ResourceChange>> changesByNode) {
         var nodes = new ArrayList<Map<String, Object>>();
         changesByNode.forEach((name, changes) -> {
             var resources = new ArrayList<Map<String, Object>>();

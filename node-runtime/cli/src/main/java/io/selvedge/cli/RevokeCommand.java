@@ -5,8 +5,8 @@ package io.selvedge.cli;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.CommandSummary;
 import io.selvedge.cli.support.ExitCode;
-import io.selvedge.enrollment.ListedNode;
 import io.selvedge.enrollment.NodeInventory;
+import io.selvedge.enrollment.NodeInventoryEntry;
 import io.selvedge.model.Role;
 import java.io.IOException;
 import java.time.Instant;
@@ -84,7 +84,7 @@ final class RevokeCommand implements Callable<Integer> {
         return ExitCode.DONE.code();
     }
 
-    private ListedNode findNode(List<ListedNode> nodes) {
+    private NodeInventoryEntry findNode(List<NodeInventoryEntry> nodes) {
         var hex = nameOrKey.toLowerCase(Locale.ROOT);
         return nodes.stream()
                 .filter(each -> each.name().equals(nameOrKey))
@@ -98,7 +98,7 @@ final class RevokeCommand implements Callable<Integer> {
                                         .formatted(nameOrKey)));
     }
 
-    private static List<String> nextSteps(ListedNode node) {
+    private static List<String> nextSteps(NodeInventoryEntry node) {
         var nextSteps = new ArrayList<String>();
         if (node.roles().contains(Role.CLOUD)) {
             nextSteps.add(

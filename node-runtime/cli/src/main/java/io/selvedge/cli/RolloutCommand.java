@@ -29,7 +29,7 @@ import picocli.CommandLine.Spec;
  */
 abstract sealed class RolloutCommand implements Callable<Integer> {
     @Spec private CommandSpec spec = CommandSpec.create();
-    @Mixin private ManifestsOptions manifests = new ManifestsOptions();
+    @Mixin private ManifestSourceOptions manifests = new ManifestSourceOptions();
 
     @Option(
             names = "--timeout",

@@ -6,8 +6,8 @@ import io.selvedge.cli.node.ConvergenceCommand;
 import io.selvedge.cli.node.DnsLogCommand;
 import io.selvedge.cli.node.DoctorCommand;
 import io.selvedge.cli.node.ExplainCommand;
-import io.selvedge.cli.node.FastPathArgs;
-import io.selvedge.cli.node.NamedCommands;
+import io.selvedge.cli.node.FastCliArguments;
+import io.selvedge.cli.node.LazySubcommands;
 import io.selvedge.cli.node.NodeMain;
 import io.selvedge.cli.node.PingCommand;
 import io.selvedge.cli.node.ResolveCommand;
@@ -68,9 +68,10 @@ public final class Selvedge {
     }
 
     /**
-     * Returns an action that runs the command without starting picocli, which saves startup time. Returns null if picocli must parse the arguments.
+     * Returns an action that runs the command without starting picocli, which saves startup time.
+     * Returns null if picocli must parse the arguments.
      */
-    public static FastPathArgs.@Nullable Action answer(FastPathArgs question) {
+    public static FastCliArguments.@Nullable Action answer(FastCliArguments question) {
         var lab = question.targetOptions().get("--lab");
         if (lab != null && !extension.labSelector(lab).isGiven()) {
             return null;
@@ -81,12 +82,13 @@ public final class Selvedge {
     }
 
     /**
-     * Builds the picocli command tree. If {@code args} start with a subcommand's name, only that subcommand is created, which saves startup time.
+     * Builds the picocli command tree. If {@code args} start with a subcommand's name, only that
+     * subcommand is created, which saves startup time.
      */
     public static CommandLine commandLine(String... args) {
         var names = new ArrayList<>(COMMAND_NAMES);
         names.addAll(extension.commands().names());
-        var line = NodeMain.commandLine(new NamedCommands(names, Selvedge::createCommand), args);
+        var line = NodeMain.commandLine(new LazySubcommands(names, Selvedge::createCommand), args);
         line.getCommandSpec()
                 .usageMessage()
                 .footer("  selvedge status", "  selvedge doctor", "  selvedge help apply");

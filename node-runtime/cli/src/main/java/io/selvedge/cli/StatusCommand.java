@@ -2,13 +2,13 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import io.selvedge.cli.node.FastPathArgs;
+import io.selvedge.cli.node.FastCliArguments;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.FabricApi;
 import io.selvedge.cli.support.JsonView;
-import io.selvedge.cli.support.Table;
-import io.selvedge.cli.support.WaitOption;
+import io.selvedge.cli.support.NoWaitOption;
+import io.selvedge.cli.support.TextTable;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.Collection;
@@ -31,13 +31,15 @@ import picocli.CommandLine.Mixin;
                 "Show the nodes, tunnels, Communities and services of the fabric, now or at"
                         + " a past time.",
         footer = {"  selvedge status", "  selvedge status --at 'yesterday 14:00' -o json"})
-final class StatusCommand extends PointInTimeCommand {
+final class StatusCommand extends PointInTimeQueryCommand {
     private static final int MAX_LISTED_SERVICES = 30;
 
     private static final int CHECK_TIMEOUT_SECONDS = 5;
 
     /**
-     * The query parameter that limits how long the queried node waits for the health results of other nodes, in milliseconds. The limit is shorter than the client timeout. If one node is unresponsive, the client therefore still receives the results of the other nodes.
+     * The query parameter that limits how long the queried node waits for the health results of
+     * other nodes, in milliseconds. The limit is shorter than the client timeout. If one node is
+     * unresponsive, the client therefore still receives the results of the other nodes.
      */
     private static final Map<String, String> CHECK_DEADLINE = Map.of("within", "4500");
 
@@ -45,7 +47,7 @@ final class StatusCommand extends PointInTimeCommand {
     private static final String UNHEALTHY_WARNING =
             "! not all nodes report healthy tunnels; for details, run: selvedge doctor\n";
 
-    @Mixin private WaitOption waitOption = new WaitOption();
+    @Mixin private NoWaitOption waitOption = new NoWaitOption();
 
     private CompletableFuture<JsonView> firstChecks = new CompletableFuture<>();
 
@@ -54,8 +56,8 @@ final class StatusCommand extends PointInTimeCommand {
     }
 
     @Override
-    FastPathArgs.Action answer(FastPathArgs question) {
-        waitOption = WaitOption.of(question.noWait());
+    FastCliArguments.Action answer(FastCliArguments question) {
+        waitOption = NoWaitOption.of(question.noWait());
         return super.answer(question);
     }
 
@@ -89,7 +91,7 @@ final class StatusCommand extends PointInTimeCommand {
         var none = new LinkedHashMap<String, String>();
         try {
             return quick
-                    ? WaitOption.quickQuery(api, "checks", none)
+                    ? NoWaitOption.quickQuery(api, "checks", none)
                     : new JsonView(api.query("checks", new LinkedHashMap<>(CHECK_DEADLINE)));
         } catch (IOException | CommandException unreachable) {
             return EMPTY;
@@ -125,7 +127,7 @@ final class StatusCommand extends PointInTimeCommand {
                     + " timeout, run: selvedge doctor\n";
         }
         var late = names.stream().filter(health::containsKey).map(health::get).toList();
-        var table = new Table("NODE", "HEALTH", "DROPPED", "PROBLEM");
+        var table = new TextTable("NODE", "HEALTH", "DROPPED", "PROBLEM");
         late.forEach(check ->
                 table.row(
                         check.text("node"),
@@ -143,7 +145,7 @@ final class StatusCommand extends PointInTimeCommand {
 
     @Override
     String text(JsonView status) {
-        var tunnels = new Table("TUNNEL", "", "STATE", "SINCE", "DETAIL");
+        var tunnels = new TextTable("TUNNEL", "", "STATE", "SINCE", "DETAIL");
         for (var tunnel : status.objects("tunnels")) {
             tunnels.row(
                     tunnel.text("low"),
@@ -152,12 +154,12 @@ final class StatusCommand extends PointInTimeCommand {
                     tunnel.time("since"),
                     tunnel.text("backbone").equals("true") ? "control backbone" : detail(tunnel));
         }
-        var communities = new Table("COMMUNITY", "MEMBERS", "SINCE");
+        var communities = new TextTable("COMMUNITY", "MEMBERS", "SINCE");
         for (var community : status.objects("communities")) {
             communities.row(
                     community.text("name"), community.list("members"), community.time("since"));
         }
-        var services = new Table("SERVICE", "ADDRESSES", "PORTS", "PODS", "SINCE");
+        var services = new TextTable("SERVICE", "ADDRESSES", "PORTS", "PODS", "SINCE");
         var all = status.objects("services");
         for (var service : all.subList(0, Math.min(all.size(), MAX_LISTED_SERVICES))) {
             services.row(
@@ -171,7 +173,8 @@ final class StatusCommand extends PointInTimeCommand {
         status.texts("problems").forEach(each -> problems.append("! %s\n".formatted(each)));
 
         // Format these tables while the health checks are still running.
-        var others = Stream.of(tunnels, communities, services).map(Table::toCompactString).toList();
+        var others =
+                Stream.of(tunnels, communities, services).map(TextTable::toCompactString).toList();
         var health = healthByNode(firstChecks.join());
         var tables =
                 Stream.concat(Stream.of(nodes(status, health).toCompactString()), others.stream())
@@ -186,10 +189,10 @@ final class StatusCommand extends PointInTimeCommand {
                 + warning(health.values());
     }
 
-    private Table nodes(JsonView status, Map<String, JsonView> health) {
+    private TextTable nodes(JsonView status, Map<String, JsonView> health) {
         var pending = Set.copyOf(firstChecks.join().texts("pending"));
         var nodes =
-                new Table(
+                new TextTable(
                         "NODE",
                         "HEALTH",
                         "DROPPED",

@@ -3,7 +3,7 @@
 package io.selvedge.cli;
 
 import io.selvedge.cli.support.JsonView;
-import io.selvedge.cli.support.Table;
+import io.selvedge.cli.support.TextTable;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -17,7 +17,7 @@ import picocli.CommandLine.Option;
             "  selvedge topology --at 2h -o json",
             "  selvedge topology --svg"
         })
-final class TopologyCommand extends PointInTimeCommand {
+final class TopologyCommand extends PointInTimeQueryCommand {
     @Option(names = "--svg", description = "Print the topology as an SVG image.")
     private boolean svg;
 
@@ -32,7 +32,7 @@ final class TopologyCommand extends PointInTimeCommand {
 
     @Override
     String text(JsonView topology) {
-        var sites = new Table("SITE", "NODES");
+        var sites = new TextTable("SITE", "NODES");
         for (var site : topology.objects("sites")) {
             sites.row(
                     site.text("name"),
@@ -40,7 +40,7 @@ final class TopologyCommand extends PointInTimeCommand {
                             .map(node -> node.text("name"))
                             .collect(Collectors.joining(",")));
         }
-        var links = new Table("LINK", "", "STATE", "SINCE");
+        var links = new TextTable("LINK", "", "STATE", "SINCE");
         for (var link : topology.objects("links")) {
             links.row(link.text("low"), link.text("high"), link.text("state"), link.time("since"));
         }

@@ -29,7 +29,7 @@ import picocli.CommandLine.Spec;
         })
 final class ValidateCommand implements Callable<Integer> {
     @Spec private CommandSpec spec = CommandSpec.create();
-    @Mixin private ManifestsOptions manifests = new ManifestsOptions();
+    @Mixin private ManifestSourceOptions manifests = new ManifestSourceOptions();
 
     @Mixin private PathArgument pathArgument = new PathArgument();
 

@@ -5,13 +5,13 @@ package io.selvedge.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.actors.allocation.NodeKeys;
+import io.selvedge.actors.authority.InMemoryAuthority;
 import io.selvedge.actors.authority.IntentRouter;
-import io.selvedge.actors.authority.MemoryAuthority;
 import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.actors.fabric.FabricEvent;
 import io.selvedge.actors.fabric.NodeDirectory;
 import io.selvedge.actors.node.NodeEvent;
-import io.selvedge.authority.files.OfflineRoot;
+import io.selvedge.authority.files.OfflineRootKey;
 import io.selvedge.authority.files.RegistrationStore;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.disk.AtomicFile;
@@ -24,12 +24,12 @@ import io.selvedge.model.Intent.NodeIntent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.Revocation;
 import io.selvedge.model.Payload.TrustBundle.Authority;
+import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Role;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
-import io.selvedge.model.Version;
+import io.selvedge.node.store.FileRecordStore;
 import io.selvedge.node.store.RecordBundleFile;
-import io.selvedge.node.store.RecordFile;
 import io.selvedge.pki.IkeKeys;
 import io.selvedge.pki.RecordKeys;
 import io.selvedge.replication.record.RecordSigner;
@@ -111,7 +111,7 @@ class AuthorityCommandTest {
                         .sign(
                                 new Subject(CLUSTER, "key:" + key.hex()),
                                 new Scope.Fabric(),
-                                new Version(1, 1_000),
+                                new RecordVersion(1, 1_000),
                                 Revocation.ofNode(key, "edge3", null)));
         store("connector-later", stored);
 
@@ -229,7 +229,7 @@ class AuthorityCommandTest {
         var trusted = new Authority(authority.recordKey(), new AuthorityConstraints.Everything());
         var all = new ArrayList<>(published);
         all.removeIf(record -> !record.scope().equals(scope("cloud1")));
-        all.add(new OfflineRoot(signer(rootKeys), CLUSTER).trust(1, List.of(trusted)));
+        all.add(new OfflineRootKey(signer(rootKeys), CLUSTER).trust(1, List.of(trusted)));
         RecordBundleFile.write(enrollment.resolve("records"), all);
         Files.writeString(
                 home.resolve("node.conf"),
@@ -246,7 +246,8 @@ class AuthorityCommandTest {
 
     private void store(String name, Collection<SignedRecord> records) throws IOException {
         var data = Files.createDirectory(directory.resolve(name));
-        try (var file = RecordFile.open(data.resolve("records"), RANDOM, new RecordVerifier())) {
+        try (var file =
+                FileRecordStore.open(data.resolve("records"), RANDOM, new RecordVerifier())) {
             file.append(records);
         }
     }
@@ -313,7 +314,7 @@ class AuthorityCommandTest {
                 new FabricIntent(
                         CLUSTER, cidrs("10.244.0.0/16"), cidrs("10.96.0.0/16"), connectors);
         var router = new IntentRouter(new Intent(fabric, desiredNodes, new TreeMap<>()), keys);
-        var host = new MemoryAuthority(CLUSTER, signer(authority), RANDOM);
+        var host = new InMemoryAuthority(CLUSTER, signer(authority), RANDOM);
         router.fabricCommands(NodeDirectory.EMPTY, cidrs(), Bytes.of(new byte[32]))
                 .outgoing()
                 .forEach(host::send);

@@ -8,7 +8,7 @@ import static org.awaitility.Awaitility.await;
 import com.fasterxml.jackson.jr.ob.JSON;
 import io.selvedge.actors.audit.MemoryAuditTrail;
 import io.selvedge.api.AuditApi;
-import io.selvedge.api.LiveStatus;
+import io.selvedge.api.LiveFabricStatus;
 import io.selvedge.api.SampleAuditHistory;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.JsonView;
@@ -138,7 +138,7 @@ class AuthorityCommandsTest {
                 new AuditApi(
                         new MemoryAuditTrail(),
                         InstantSource.fixed(SampleAuditHistory.END),
-                        () -> new LiveStatus(Map.of(), List.of(), null),
+                        () -> new LiveFabricStatus(Map.of(), List.of(), null),
                         SampleAuditHistory::diagnosticsReply);
         open(api);
         for (var command : List.of("status", "topology")) {
@@ -208,7 +208,8 @@ class AuthorityCommandsTest {
     void explainShowsAllLinksInBothDirections() {
         assertThat(run("explain", "edge1", "edge2")).isEqualTo(ExitCode.FAILED.code());
         assertThat(out.toString())
-                .containsPattern("edge1 to edge2\nLINK +STATE +REASON +RECORDS\npath +failed +no path")
+                .containsPattern(
+                        "edge1 to edge2\nLINK +STATE +REASON +RECORDS\npath +failed +no path")
                 .contains(
                         "  - path: check that the node is running",
                         "\n\nedge2 to edge1\n! edge2 did not respond");

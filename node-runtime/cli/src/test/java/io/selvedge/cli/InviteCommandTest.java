@@ -5,14 +5,14 @@ package io.selvedge.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.actors.persistence.JournalSettings;
-import io.selvedge.authority.Enrollment;
-import io.selvedge.authority.Enrollment.Result.Enrolled;
+import io.selvedge.authority.OfflineAuthorityRunner;
+import io.selvedge.authority.OfflineAuthorityRunner.Result.Enrolled;
 import io.selvedge.authority.files.AuthorityDirectories;
 import io.selvedge.authority.files.RegistrationStore;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.enrollment.AuthorityDirectory;
-import io.selvedge.node.settings.Identity;
-import io.selvedge.node.store.RecordFile;
+import io.selvedge.node.settings.NodeIdentity;
+import io.selvedge.node.store.FileRecordStore;
 import io.selvedge.node.testing.JsonSchemas;
 import io.selvedge.replication.record.RecordVerifier;
 import java.io.IOException;
@@ -103,10 +103,12 @@ class InviteCommandTest {
                 .containsPattern("edge1 +invited");
 
         assertThat(run(ExitCode.DONE, "join " + token + " --folder %s/edge1"))
-                .contains("this host joined as node edge1 of fabric beijing", "selvedge node install");
+                .contains(
+                        "this host joined as node edge1 of fabric beijing",
+                        "selvedge node install");
 
         assertThat(invite.get()).isZero();
-        var key = Identity.load(temp.resolve("edge1")).signer().key().hex().substring(0, 8);
+        var key = NodeIdentity.load(temp.resolve("edge1")).signer().key().hex().substring(0, 8);
         assertThat(output.toString()).contains("edge1 joined with key " + key);
         var nodes = run(ExitCode.DONE, "nodes -o json --config %s/node.conf");
         assertThat(JsonSchemas.violations("nodes.schema.json", nodes)).isEmpty();
@@ -146,13 +148,13 @@ class InviteCommandTest {
         var journal = JournalSettings.parse("h2", "", directory.path());
         RegistrationStore.Snapshot before = null;
         try (var store =
-                RecordFile.open(
+                FileRecordStore.open(
                         temp.resolve("data/records"), new SecureRandom(), new RecordVerifier())) {
-            store.append(Identity.load(temp.resolve("cloud1")).records());
+            store.append(NodeIdentity.load(temp.resolve("cloud1")).records());
             while (true) {
                 var now = new RegistrationStore(directory.registrations()).read();
                 if (!now.equals(before)
-                        && Enrollment.run(directories, journal, new TreeSet<>())
+                        && OfflineAuthorityRunner.run(directories, journal, new TreeSet<>())
                                 instanceof Enrolled enrolled) {
                     store.append(enrolled.published());
                     before = now;

@@ -121,8 +121,7 @@ class ManifestsCommandsTest {
         assertThat(run("diff", file.toString())).as("%s", err).isZero();
         assertThat(out.toString()).contains("tunnels -1 ~1, filter pairs -2");
         assertThat(run("apply", "-f", file.toString())).as("%s", err).isZero();
-        assertThat(out.toString())
-                .contains("  - in communities.yaml: Community line-1 replaced\n");
+        assertThat(out.toString()).contains("  - in communities.yaml: Community line-1 replaced\n");
 
         var communities = DemoCloudNode.text("communities.yaml");
         assertThat(demo.manifests().resolve("mine.yaml")).doesNotExist();

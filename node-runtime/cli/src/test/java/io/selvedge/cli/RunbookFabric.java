@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.actors.authority.EntityFactory;
 import io.selvedge.actors.behavior.IntentReconciler;
-import io.selvedge.actors.behavior.LocalEntities;
+import io.selvedge.actors.behavior.LocalEntityClient;
 import io.selvedge.actors.persistence.Journal;
 import io.selvedge.actors.persistence.JournalModeCheck;
 import io.selvedge.authority.files.AuthoritySettings;
@@ -18,18 +18,18 @@ import io.selvedge.intent.directory.ManifestDirectory;
 import io.selvedge.membership.TlsStores;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Subject;
-import io.selvedge.model.Version;
-import io.selvedge.node.settings.Identity;
+import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.settings.NodeSettings;
-import io.selvedge.node.store.RecordFile;
+import io.selvedge.node.store.FileRecordStore;
 import io.selvedge.pki.CertificateAuthority;
 import io.selvedge.plan.Planner;
 import io.selvedge.replication.gossip.GossipSettings;
 import io.selvedge.replication.index.RecordSet;
-import io.selvedge.replication.node.FabricEffect;
-import io.selvedge.replication.node.FabricInput;
 import io.selvedge.replication.node.RecordReplica;
+import io.selvedge.replication.node.ReplicaEffect;
+import io.selvedge.replication.node.ReplicaInput;
 import io.selvedge.replication.record.RecordVerifier;
 import io.selvedge.replication.trust.View;
 import java.io.IOException;
@@ -73,23 +73,23 @@ final class RunbookFabric implements AutoCloseable {
     /** A running node and the tunnels of its host. */
     private static final class RunningNode {
         final NodeSettings settings;
-        final Identity identity;
-        final RecordFile file;
+        final NodeIdentity identity;
+        final FileRecordStore file;
         final RecordReplica node;
         private @Nullable View planned;
         private Set<Subject> tunnels = Set.of();
 
         RunningNode(Path config, Random random) throws IOException {
             settings = NodeSettings.load(config);
-            identity = Identity.load(settings.enrollment());
+            identity = NodeIdentity.load(settings.enrollment());
             var verifier = new RecordVerifier();
-            file = RecordFile.open(settings.dataDir().resolve("records"), random, verifier);
+            file = FileRecordStore.open(settings.dataDir().resolve("records"), random, verifier);
             node =
                     new RecordReplica(
                             new RecordReplica.Identity(
                                     identity.subject(), identity.signer(), identity.root()),
                             new RecordSet(file.load().records()),
-                            new Version(1, 0),
+                            new RecordVersion(1, 0),
                             verifier,
                             GossipSettings.DEFAULT);
         }
@@ -166,11 +166,11 @@ final class RunbookFabric implements AutoCloseable {
         var cluster = intent.fabric().cluster();
         var modeCheck = new JournalModeCheck(cluster, name, new TreeSet<>(List.of(name)));
         try (var journal = Journal.open(settings.journal(), modeCheck);
-                var entities = new LocalEntities(journal, new EntityFactory(cluster, signer))) {
+                var entities = new LocalEntityClient(journal, new EntityFactory(cluster, signer))) {
             var reconciler = new IntentReconciler(entities, cluster, random);
             reconciler.recoverRecords(running.node.records().recordsOf(signer.key()));
             reconciler.reconcile(new IntentReconciler.DesiredState(intent, keys, new TreeSet<>()));
-            var published = new FabricInput.Published(reconciler.published());
+            var published = new ReplicaInput.Published(reconciler.published());
             store(running, running.node.on(published, now(), random));
         }
         gossip();
@@ -183,8 +183,8 @@ final class RunbookFabric implements AutoCloseable {
             var inFlight = new ArrayDeque<Packet>();
             for (var running : runningNodes.values()) {
                 inFlight.addAll(
-                        on(running, new FabricInput.ReachablePeersChanged(reached(running))));
-                inFlight.addAll(on(running, new FabricInput.Tick()));
+                        on(running, new ReplicaInput.ReachablePeersChanged(reached(running))));
+                inFlight.addAll(on(running, new ReplicaInput.Tick()));
             }
             while (!inFlight.isEmpty()) {
                 var packet = inFlight.poll();
@@ -192,29 +192,29 @@ final class RunbookFabric implements AutoCloseable {
                     if (address(to).equals(packet.to())
                             && reached(packet.from()).contains(to.identity.subject())) {
                         var from = address(packet.from());
-                        inFlight.addAll(on(to, new FabricInput.Datagram(from, packet.datagram())));
+                        inFlight.addAll(on(to, new ReplicaInput.Datagram(from, packet.datagram())));
                     }
                 }
             }
         }
     }
 
-    private List<Packet> on(RunningNode running, FabricInput input) throws IOException {
+    private List<Packet> on(RunningNode running, ReplicaInput input) throws IOException {
         var effects = running.node.on(input, now(), random);
         store(running, effects);
         return effects.stream()
-                .filter(FabricEffect.Send.class::isInstance)
-                .map(FabricEffect.Send.class::cast)
+                .filter(ReplicaEffect.Send.class::isInstance)
+                .map(ReplicaEffect.Send.class::cast)
                 .map(send -> new Packet(running, send.to(), send.datagram()))
                 .toList();
     }
 
-    private static void store(RunningNode running, Collection<FabricEffect> effects)
+    private static void store(RunningNode running, Collection<ReplicaEffect> effects)
             throws IOException {
         for (var effect : effects) {
-            if (effect instanceof FabricEffect.Store(var records)) {
+            if (effect instanceof ReplicaEffect.Store(var records)) {
                 running.file.append(records);
-            } else if (effect instanceof FabricEffect.Delete(var records)) {
+            } else if (effect instanceof ReplicaEffect.Delete(var records)) {
                 running.file.drop(records);
             }
         }

@@ -12,7 +12,8 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /**
- * Reads the commands and their example output from the runbook {@code docs/how-to/back-up-and-restore.md}.
+ * Reads the commands and their example output from the runbook {@code
+ * docs/how-to/back-up-and-restore.md}.
  */
 final class RunbookPage {
     private static final Path PAGE = Path.of("../../docs/how-to/back-up-and-restore.md");

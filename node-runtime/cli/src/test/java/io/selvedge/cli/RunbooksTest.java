@@ -33,8 +33,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Runs every recovery procedure in {@code docs/how-to/back-up-and-restore.md} command by command, losing each
- * part of the authority's state in turn. Some edges are disconnected during some of the recoveries.
+ * Runs every recovery procedure in {@code docs/how-to/back-up-and-restore.md} command by command,
+ * losing each part of the authority's state in turn. Some edges are disconnected during some of the
+ * recoveries.
  */
 @Tag("slow")
 class RunbooksTest {

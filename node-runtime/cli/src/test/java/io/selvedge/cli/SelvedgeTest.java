@@ -5,8 +5,8 @@ package io.selvedge.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.jr.ob.JSON;
-import io.selvedge.cli.node.FastPathArgs;
-import io.selvedge.cli.node.NamedCommands;
+import io.selvedge.cli.node.FastCliArguments;
+import io.selvedge.cli.node.LazySubcommands;
 import io.selvedge.cli.node.NodeMain;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -60,7 +60,7 @@ class SelvedgeTest {
 
     @Test
     void shippedCommandRejectsTheLabOption() {
-        var fastPath = Objects.requireNonNull(FastPathArgs.of("status", "--lab", "demo"));
+        var fastPath = Objects.requireNonNull(FastCliArguments.of("status", "--lab", "demo"));
         assertThat(Selvedge.answer(fastPath)).isNull();
         assertThat(run("status", "--lab", "demo")).isEqualTo(2);
         assertThat(err.toString()).contains("Unknown option", "--lab");
@@ -70,7 +70,7 @@ class SelvedgeTest {
     void helpOmitsEmptyGroups() {
         assertThat(Selvedge.commandLine().getUsageMessage())
                 .containsSubsequence("Setup Commands:", "Configuration Commands:", "  apply ");
-        assertThat(NodeMain.commandLine(NamedCommands.NONE).getUsageMessage())
+        assertThat(NodeMain.commandLine(LazySubcommands.NONE).getUsageMessage())
                 .containsSubsequence("Troubleshooting Commands:", "  doctor ")
                 .doesNotContain("Configuration Commands:");
     }

@@ -58,6 +58,7 @@ class TimeParserTest {
     void rejectsInvalidTimeAndShowsExamples(String text) {
         assertThatThrownBy(() -> PARSER.parse(text))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageStartingWith("invalid time '" + text + "': use a format such as 2026-11-22T14:00:00Z");
+                .hasMessageStartingWith(
+                        "invalid time '" + text + "': use a format such as 2026-11-22T14:00:00Z");
     }
 }

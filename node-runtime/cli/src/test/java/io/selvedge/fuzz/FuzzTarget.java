@@ -8,20 +8,20 @@ import io.selvedge.api.SampleAuditHistory;
 import io.selvedge.dns.message.DnsQuery;
 import io.selvedge.dns.message.DnsResponse;
 import io.selvedge.dns.message.DomainName;
+import io.selvedge.dns.message.EncodedDnsAnswer;
 import io.selvedge.dns.message.Rcode;
 import io.selvedge.dns.message.ResourceRecord;
 import io.selvedge.dns.message.ResponseWriter;
-import io.selvedge.dns.message.WireAnswer;
-import io.selvedge.dns.zone.LocalZones;
+import io.selvedge.dns.zone.LocalDnsZones;
 import io.selvedge.dns.zone.ZoneSettings;
 import io.selvedge.driver.pods.CriParsers;
-import io.selvedge.explain.ExplainContext;
-import io.selvedge.explain.Explainer;
+import io.selvedge.explain.ConnectivityExplainer;
+import io.selvedge.explain.ConnectivitySnapshot;
 import io.selvedge.intent.manifest.ManifestReader;
 import io.selvedge.join.Invitation;
 import io.selvedge.join.JoinRequest;
 import io.selvedge.model.Bytes;
-import io.selvedge.model.Version;
+import io.selvedge.model.RecordVersion;
 import io.selvedge.node.diagnostics.AnswerParsers;
 import io.selvedge.node.paths.PathParsers;
 import io.selvedge.node.renewal.RenewalParsers;
@@ -29,14 +29,14 @@ import io.selvedge.node.testing.SmallFabric;
 import io.selvedge.pki.CertificateAuthority;
 import io.selvedge.pki.CertificateRequest;
 import io.selvedge.pki.RecordKeys;
-import io.selvedge.plan.service.ServiceFacts;
+import io.selvedge.plan.service.ServiceDnsSnapshot;
 import io.selvedge.replication.gossip.GossipSettings;
 import io.selvedge.replication.index.RecordSet;
-import io.selvedge.replication.node.FabricInput;
 import io.selvedge.replication.node.RecordReplica;
+import io.selvedge.replication.node.ReplicaInput;
 import io.selvedge.replication.record.RecordVerifier;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.service.Services;
+import io.selvedge.replication.service.TrustedServices;
 import io.selvedge.socket.LineServer;
 import io.selvedge.wire.GossipCodec;
 import io.selvedge.wire.MalformedRecord;
@@ -76,7 +76,9 @@ enum FuzzTarget {
     VICI(in -> Fixtures.DAEMON.answer(in), IOException.class),
     MANIFEST(in -> ManifestReader.read("a.yaml", text(in)), NeverThrown.class),
     QUESTION(in -> Fixtures.API.line("GET " + text(in)), NeverThrown.class),
-    EXPLAIN(in -> Explainer.explain(Fixtures.NOW, text(in)), IllegalArgumentException.class),
+    EXPLAIN(
+            in -> ConnectivityExplainer.explain(Fixtures.NOW, text(in)),
+            IllegalArgumentException.class),
     LINE(in -> RawSocket.request(Fixtures.LINES, in), NeverThrown.class),
     BACKUP(FuzzTarget::backup, IOException.class),
     JOIN(
@@ -129,7 +131,7 @@ enum FuzzTarget {
     private static void response(byte[] input) {
         var response = DnsResponse.parse(input);
         if (response != null) {
-            new WireAnswer(DomainName.ROOT, response.sections(), 0)
+            new EncodedDnsAnswer(DomainName.ROOT, response.sections(), 0)
                     .stale()
                     .sections(DomainName.ROOT)
                     .all()
@@ -154,18 +156,19 @@ enum FuzzTarget {
                         SampleAuditHistory::liveStatus,
                         SampleAuditHistory::diagnosticsReply);
         static final SmallFabric FABRIC = new SmallFabric("127.0.86.0/24", 2);
-        static final ExplainContext NOW =
-                new ExplainContext(
+        static final ConnectivitySnapshot NOW =
+                new ConnectivitySnapshot(
                         FABRIC.view(),
                         FABRIC.plan(1),
                         new TreeMap<>(),
                         new TreeMap<>(),
                         new TreeMap<>(),
                         0);
-        static final LocalZones ZONES =
-                new LocalZones(
+        static final LocalDnsZones ZONES =
+                new LocalDnsZones(
                         new ZoneSettings(DomainName.parse("cluster.local"), 30, List.of()),
-                        new ServiceFacts(Services.NONE, FABRIC.view(), FABRIC.plan(1), Map.of()));
+                        new ServiceDnsSnapshot(
+                                TrustedServices.NONE, FABRIC.view(), FABRIC.plan(1), Map.of()));
         static final ResponseWriter WRITER = new ResponseWriter();
         static final RecordReplica NODE = node();
         static final RawViciServer DAEMON =
@@ -184,8 +187,8 @@ enum FuzzTarget {
                         fault == Rcode.NOERROR ? ZONES.answer(query.request().question()) : null;
                 var answer =
                         zoneAnswer == null
-                                ? WireAnswer.empty(fault)
-                                : new WireAnswer(
+                                ? EncodedDnsAnswer.empty(fault)
+                                : new EncodedDnsAnswer(
                                         query.request().question().name(),
                                         zoneAnswer.sections(),
                                         zoneAnswer.rotatable());
@@ -200,7 +203,7 @@ enum FuzzTarget {
 
         static void receiveLanAnnouncement(Bytes announcement) {
             NODE.on(
-                    new FabricInput.AnnouncementReceived(announcement),
+                    new ReplicaInput.AnnouncementReceived(announcement),
                     Instant.EPOCH,
                     new Random(1));
         }
@@ -212,7 +215,7 @@ enum FuzzTarget {
                             new RecordReplica.Identity(
                                     identity.subject(), identity.signer(), identity.root()),
                             new RecordSet(),
-                            new Version(1, 0),
+                            new RecordVersion(1, 0),
                             new RecordVerifier(),
                             GossipSettings.DEFAULT);
             node.start(FABRIC.records(), Instant.EPOCH, new Random(1));

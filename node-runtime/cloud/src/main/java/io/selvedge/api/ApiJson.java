@@ -39,7 +39,7 @@ final class ApiJson {
         return MAPPER.valueToTree(records);
     }
 
-    static JsonNode status(FabricStatus status, LiveStatus liveStatus) {
+    static JsonNode status(FabricStatus status, LiveFabricStatus liveStatus) {
         ObjectNode body = MAPPER.valueToTree(status);
         for (var node : body.get("nodes")) {
             var last = liveStatus.seen().get(node.get("name").textValue());

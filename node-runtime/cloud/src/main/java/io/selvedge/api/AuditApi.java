@@ -47,18 +47,21 @@ public final class AuditApi {
 
     private final AuditTrail trail;
     private final InstantSource clock;
-    private final Supplier<LiveStatus> liveStatus;
+    private final Supplier<LiveFabricStatus> liveStatus;
     private final Function<DiagnosticsRequest, String> diagnostics;
 
     /**
      * Creates the request handler.
-     * @param liveStatus supplies the part of the fabric's status that is not in the journal; must be thread-safe
-     * @param diagnostics answers a diagnostic request with JSON; must be thread-safe, and may block while nodes are queried
+     *
+     * @param liveStatus supplies the part of the fabric's status that is not in the journal; must
+     *     be thread-safe
+     * @param diagnostics answers a diagnostic request with JSON; must be thread-safe, and may block
+     *     while nodes are queried
      */
     public AuditApi(
             AuditTrail trail,
             InstantSource clock,
-            Supplier<LiveStatus> liveStatus,
+            Supplier<LiveFabricStatus> liveStatus,
             Function<DiagnosticsRequest, String> diagnostics) {
         this.trail = trail;
         this.clock = clock;
@@ -107,7 +110,7 @@ public final class AuditApi {
                                                 status,
                                                 request.text("at") == null
                                                         ? liveStatus.get()
-                                                        : LiveStatus.UNKNOWN));
+                                                        : LiveFabricStatus.UNKNOWN));
                 case "/v1/topology" ->
                         statusAt(request, status -> ApiJson.of(FabricTopology.of(status)));
                 case "/v1/checks" ->

@@ -51,7 +51,8 @@ record RequestUri(String path, Map<String, String> parameters) {
     }
 
     /**
-     * Throws if the request has a query parameter that is not among the given names. Returns this URI otherwise.
+     * Throws if the request has a query parameter that is not among the given names. Returns this
+     * URI otherwise.
      */
     RequestUri allowOnly(String... names) {
         for (var name : parameters.keySet()) {
@@ -69,7 +70,8 @@ record RequestUri(String path, Map<String, String> parameters) {
     }
 
     /**
-     * Returns the value of an optional query parameter, or null if it is absent. Throws if the value is empty or contains control characters.
+     * Returns the value of an optional query parameter, or null if it is absent. Throws if the
+     * value is empty or contains control characters.
      */
     @Nullable String optional(String name) {
         return parameters.containsKey(name) ? required(name) : null;

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.apply;
 
-import io.selvedge.intent.Declaration;
+import io.selvedge.intent.DeclaredObject;
 import io.selvedge.intent.DeclaredObjects;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -36,8 +36,8 @@ final class ManifestEditSummary {
                 .toList();
     }
 
-    private static Map<String, Declaration> objects(DeclaredObjects declared) {
-        var objects = new LinkedHashMap<String, Declaration>();
+    private static Map<String, DeclaredObject> objects(DeclaredObjects declared) {
+        var objects = new LinkedHashMap<String, DeclaredObject>();
         if (declared instanceof DeclaredObjects.Snapshot(var all, _)) {
             all.forEach(object -> objects.put(object.key(), object));
         }
@@ -45,7 +45,7 @@ final class ManifestEditSummary {
     }
 
     private static void note(
-            Map<String, List<String>> editsByFile, Declaration object, String action) {
+            Map<String, List<String>> editsByFile, DeclaredObject object, String action) {
         editsByFile
                 .computeIfAbsent(object.location().file(), _ -> new ArrayList<>())
                 .add(object.title() + " " + action);

@@ -27,7 +27,8 @@ final class ManifestInput {
     private ManifestInput() {}
 
     /**
-     * Reads manifests from a file, a directory or standard input, and returns the change that would add them to the given manifest directory.
+     * Reads manifests from a file, a directory or standard input, and returns the change that would
+     * add them to the given manifest directory.
      */
     static ManifestChange of(Path path, DirectorySnapshot directory) throws IOException {
         return isPiped(path)
@@ -51,7 +52,9 @@ final class ManifestInput {
     }
 
     /**
-     * Reads piped manifests and returns a change that stores them as {@code stdin.yaml} or {@code stdin-N.yaml}. An existing file with such a name is overwritten only if the new manifests declare all of its objects, so that no object is lost.
+     * Reads piped manifests and returns a change that stores them as {@code stdin.yaml} or {@code
+     * stdin-N.yaml}. An existing file with such a name is overwritten only if the new manifests
+     * declare all of its objects, so that no object is lost.
      */
     static ManifestChange piped(InputStream in, DirectorySnapshot.Whole directory)
             throws IOException {

@@ -13,9 +13,9 @@ import io.selvedge.intent.directory.ManifestDirectory;
 import io.selvedge.intent.manifest.EffectiveIntent;
 import io.selvedge.intent.manifest.HostResolver;
 import io.selvedge.model.IpAddress;
-import io.selvedge.node.settings.Identity;
+import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.settings.NodeSettings;
-import io.selvedge.node.store.RecordFile;
+import io.selvedge.node.store.FileRecordStore;
 import io.selvedge.replication.record.RecordVerifier;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -65,7 +65,8 @@ public record ManifestLocation(NodeSettings node, AuthorityDirectories directori
     }
 
     /**
-     * Returns the builder of the desired state, initialized with the last valid manifests that the authority saved.
+     * Returns the builder of the desired state, initialized with the last valid manifests that the
+     * authority saved.
      */
     EffectiveIntent effectiveIntent() {
         return new EffectiveIntent(directories.lastGood(), caching(HostResolver.system()));
@@ -98,11 +99,11 @@ public record ManifestLocation(NodeSettings node, AuthorityDirectories directori
 
     /** Returns a snapshot of the fabric, built from the records that the node stores on disk. */
     FabricSnapshot fabricSnapshot(RegistrationStore.Snapshot registered) throws IOException {
-        var identity = Identity.load(node.enrollment());
+        var identity = NodeIdentity.load(node.enrollment());
         var stored = new ArrayList<>(identity.records());
         var records = node.dataDir().resolve("records");
         if (Files.isDirectory(records)) {
-            stored.addAll(RecordFile.peek(records, new RecordVerifier()));
+            stored.addAll(FileRecordStore.peek(records, new RecordVerifier()));
         }
         return new FabricSnapshot(
                 identity.subject().cluster(),

@@ -4,7 +4,7 @@ package io.selvedge.apply;
 
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
-import io.selvedge.intent.Declaration;
+import io.selvedge.intent.DeclaredObject;
 import io.selvedge.intent.IntentKind;
 import io.selvedge.intent.directory.DirectorySnapshot;
 import io.selvedge.intent.directory.ManifestChange;
@@ -42,7 +42,7 @@ final class ManifestRemoval {
         int slash = target.indexOf('/');
         var kind = slash < 0 ? null : kind(target.substring(0, slash));
         if (kind != null) {
-            return ofObjects(Set.of(Declaration.key(kind, target.substring(slash + 1))), whole);
+            return ofObjects(Set.of(DeclaredObject.key(kind, target.substring(slash + 1))), whole);
         }
         var file = String.valueOf(Path.of(target).getFileName());
         if (!whole.files().containsKey(file) && !whole.tooLong().contains(file)) {

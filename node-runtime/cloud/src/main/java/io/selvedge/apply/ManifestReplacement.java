@@ -4,7 +4,7 @@ package io.selvedge.apply;
 
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
-import io.selvedge.intent.Declaration;
+import io.selvedge.intent.DeclaredObject;
 import io.selvedge.intent.directory.DirectorySnapshot;
 import io.selvedge.intent.directory.ManifestChange;
 import java.util.ArrayList;
@@ -91,7 +91,7 @@ final class ManifestReplacement {
         }
     }
 
-    private void replace(Declaration object, ManifestText from, ManifestText before) {
+    private void replace(DeclaredObject object, ManifestText from, ManifestText before) {
         var key = Set.of(object.key());
         int line = before.lines().getOrDefault(object.key(), 0);
         var after = before.with(line, from, object.location().line());
@@ -99,7 +99,9 @@ final class ManifestReplacement {
                 || !after.contentExcept(key).equals(before.contentExcept(key))) {
             throw new CommandException(
                     ExitCode.REFUSED,
-                    ("cannot replace %s at %s:%d, because it shares a YAML document" + " with other objects, either in that file or in %s; edit the" + " existing file and apply it")
+                    ("cannot replace %s at %s:%d, because it shares a YAML document"
+                                    + " with other objects, either in that file or in %s; edit the"
+                                    + " existing file and apply it")
                             .formatted(object.title(), before.file(), line, from.file()));
         }
         put.put(before.file(), after.bytes());

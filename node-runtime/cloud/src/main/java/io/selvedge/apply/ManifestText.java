@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.apply;
 
-import io.selvedge.intent.Declaration;
+import io.selvedge.intent.DeclaredObject;
 import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.directory.DirectorySnapshot;
 import io.selvedge.intent.manifest.ManifestReader;
@@ -77,7 +77,9 @@ public record ManifestText(String file, String text) {
     }
 
     /**
-     * Maps the key (kind and name) of each object to its line number: the object's first line, or the line of the error if the object is invalid. Objects whose kind or name is unknown have the empty key.
+     * Maps the key (kind and name) of each object to its line number: the object's first line, or
+     * the line of the error if the object is invalid. Objects whose kind or name is unknown have
+     * the empty key.
      */
     SortedMap<String, Integer> lines() {
         var read = read();
@@ -92,7 +94,8 @@ public record ManifestText(String file, String text) {
     }
 
     /**
-     * Returns whether this file contains only objects with the given keys (kind and name). Returns false if the file has no objects, or has an object whose kind or name is unknown.
+     * Returns whether this file contains only objects with the given keys (kind and name). Returns
+     * false if the file has no objects, or has an object whose kind or name is unknown.
      */
     boolean containsOnly(Set<String> allowedKeys) {
         var keys = keys();
@@ -115,14 +118,14 @@ public record ManifestText(String file, String text) {
                 .toList();
     }
 
-    private static Object keyAndContent(Declaration object) {
+    private static Object keyAndContent(DeclaredObject object) {
         return List.of(object.key(), object.content());
     }
 
     /**
      * Returns whether this manifest declares the object exactly once and with identical content.
      */
-    boolean declares(Declaration object) {
+    boolean declares(DeclaredObject object) {
         var same =
                 read().declarations().stream()
                         .filter(each -> each.key().equals(object.key()))

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.apply;
 
-import io.selvedge.intent.Declaration;
+import io.selvedge.intent.DeclaredObject;
 import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.IntentResult;
 import io.selvedge.intent.LastGoodObjects;
@@ -27,7 +27,7 @@ public record ObjectStatus(
         String file,
         int line,
         Acceptance acceptance,
-        @Nullable Declaration effective) {
+        @Nullable DeclaredObject effective) {
     /** Indicates whether the authority accepted the object as it is currently written. */
     public enum Acceptance {
         ACCEPTED,
@@ -57,7 +57,7 @@ public record ObjectStatus(
                 .forEach((key, kept) ->
                         objects.put(key, fromLastGood(kept.declaration(), kept.file())));
         for (var declared : whole.declarations()) {
-            if (declared instanceof Declaration.OfLab) {
+            if (declared instanceof DeclaredObject.OfLab) {
                 continue;
             }
             var kept = good.objects().get(declared.key());
@@ -89,13 +89,13 @@ public record ObjectStatus(
         return new ArrayList<>(objects.values());
     }
 
-    private static ObjectStatus fromLastGood(Declaration last, String file) {
+    private static ObjectStatus fromLastGood(DeclaredObject last, String file) {
         return new ObjectStatus(
                 kind(last.title()), name(last.title()), file, 0, Acceptance.LAST_GOOD, last);
     }
 
     private static ObjectStatus fromDeclaration(
-            Declaration declared, boolean accepted, @Nullable Declaration last) {
+            DeclaredObject declared, boolean accepted, @Nullable DeclaredObject last) {
         var location = declared.location();
         return new ObjectStatus(
                 kind(declared.title()),
@@ -128,7 +128,7 @@ public record ObjectStatus(
 
     /** Returns the versions in effect of the given objects as YAML manifests. */
     public static String manifests(List<ObjectStatus> objects) {
-        var inEffect = new ArrayList<Declaration>();
+        var inEffect = new ArrayList<DeclaredObject>();
         for (var object : objects) {
             if (object.effective() != null) {
                 inEffect.add(object.effective());

@@ -4,8 +4,8 @@ package io.selvedge.apply;
 
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
-import io.selvedge.dryrun.ChangeForecast;
 import io.selvedge.dryrun.DryRun;
+import io.selvedge.dryrun.DryRunResult;
 import io.selvedge.intent.IntentResult;
 import io.selvedge.intent.ManifestError;
 import io.selvedge.intent.directory.DirectorySnapshot;
@@ -179,7 +179,7 @@ public record ProposedChange(
      *
      * @throws CommandException if the change is rejected
      */
-    public ChangeForecast forecast() throws IOException {
+    public DryRunResult forecast() throws IOException {
         var desired = desired().intent();
         var registered = location.registered();
         var snapshot = location.fabricSnapshot(registered);

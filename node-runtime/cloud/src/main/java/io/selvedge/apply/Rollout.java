@@ -27,7 +27,9 @@ public final class Rollout {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
 
     /**
-     * The number of consecutive polls in which all nodes must be up to date before a rollout is complete. One poll is not enough, because a node that has not received the change yet may still report that it is up to date.
+     * The number of consecutive polls in which all nodes must be up to date before a rollout is
+     * complete. One poll is not enough, because a node that has not received the change yet may
+     * still report that it is up to date.
      */
     private static final int REQUIRED_GOOD_POLLS = 2;
 
@@ -83,7 +85,8 @@ public final class Rollout {
         var forecast = proposal.forecast();
         Set<String> known =
                 timeout.isPositive() ? Set.copyOf(observer.status().texts("problems")) : Set.of();
-        var pendingNodes = new PendingNodes(proposal.location().directories().pendingNodes());
+        var pendingNodes =
+                new PendingRolloutNodes(proposal.location().directories().pendingNodes());
         var affected =
                 forecast.affectedNodes().isEmpty() && proposal.edits().isEmpty()
                         ? pendingNodes.nodes()
@@ -161,7 +164,10 @@ public final class Rollout {
     }
 
     private void awaitNodes(
-            SortedSet<String> affected, PendingNodes pendingNodes, String changeId, long deadline)
+            SortedSet<String> affected,
+            PendingRolloutNodes pendingNodes,
+            String changeId,
+            long deadline)
             throws IOException, InterruptedException {
         int goodPolls = 0;
         while (!affected.isEmpty()) {
@@ -235,7 +241,8 @@ public final class Rollout {
     }
 
     /**
-     * Queries the cloud node, and returns an empty response if the query fails. The caller then continues to poll, because the node may only be busy applying the change.
+     * Queries the cloud node, and returns an empty response if the query fails. The caller then
+     * continues to poll, because the node may only be busy applying the change.
      */
     private static JsonView ask(Query query) {
         try {

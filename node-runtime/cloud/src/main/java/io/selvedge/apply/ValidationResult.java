@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.apply;
 
-import io.selvedge.intent.Declaration.OfFabric;
-import io.selvedge.intent.Declaration.OfNode;
+import io.selvedge.intent.DeclaredObject.OfFabric;
+import io.selvedge.intent.DeclaredObject.OfNode;
 import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.ManifestError;
 import io.selvedge.intent.directory.ManifestChange;
@@ -24,7 +24,8 @@ import java.util.List;
  */
 public record ValidationResult(List<String> errors, String successMessage, List<String> notes) {
     /**
-     * The address to which every DNS host name resolves during offline validation. Real lookups are skipped, because the names only have to resolve on the authority's host.
+     * The address to which every DNS host name resolves during offline validation. Real lookups are
+     * skipped, because the names only have to resolve on the authority's host.
      */
     private static final IpAddress PLACEHOLDER_ADDRESS = IpAddress.parse("203.0.113.1");
 

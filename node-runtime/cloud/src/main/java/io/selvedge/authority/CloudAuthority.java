@@ -12,11 +12,11 @@ import io.selvedge.actors.persistence.JournalModeCheck;
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.api.AuditApi;
 import io.selvedge.api.AuthorityApi;
-import io.selvedge.api.LiveStatus;
+import io.selvedge.api.LiveFabricStatus;
 import io.selvedge.authority.files.AuthorityDirectories;
 import io.selvedge.authority.files.RecordKeyFile;
-import io.selvedge.bootstrap.Bootstrap;
-import io.selvedge.bootstrap.CloudPeers;
+import io.selvedge.bootstrap.AkkaClusterBootstrap;
+import io.selvedge.bootstrap.CloudNodeSources;
 import io.selvedge.intent.kubernetes.ObjectListener;
 import io.selvedge.kube.status.KubernetesStatus;
 import io.selvedge.membership.ClusterComponent;
@@ -94,7 +94,7 @@ public final class CloudAuthority implements NodeAuthority {
             JournalSettings journal,
             Api api,
             @Nullable AuthorityDirectories directories,
-            CloudPeers peers) {
+            CloudNodeSources peers) {
         /** Creates the parameters for a fabric with a single cloud node. */
         public Parameters(
                 String cluster,
@@ -111,7 +111,7 @@ public final class CloudAuthority implements NodeAuthority {
                     journal,
                     api,
                     directories,
-                    CloudPeers.of(List.of()));
+                    CloudNodeSources.of(List.of()));
         }
     }
 
@@ -210,7 +210,9 @@ public final class CloudAuthority implements NodeAuthority {
                                             () -> controller != null && controller.isStarting()))
                             .and(createEndpoints(parameters, tls, audit, journal));
             if (status != null) {
-                component = component.and(new SingletonRole("kubernetes-status", status::leader));
+                component =
+                        component.and(
+                                new SingletonLeaderElection("kubernetes-status", status::leader));
             }
             return new CloudAuthority(journal, entities, component, audit, controller);
         } catch (JournalException failure) {
@@ -223,8 +225,8 @@ public final class CloudAuthority implements NodeAuthority {
             Parameters parameters, ReloadingTlsContext tls, AuditApi audit, Journal journal) {
         var api = parameters.api();
         var bootstrap =
-                new Bootstrap(
-                        new Bootstrap.ManagementEndpoint(api.address(), api.port(), tls),
+                new AkkaClusterBootstrap(
+                        new AkkaClusterBootstrap.ManagementEndpoint(api.address(), api.port(), tls),
                         parameters.peers(),
                         journal.membership()::claimForming);
         return new AuthorityApi(
@@ -250,9 +252,9 @@ public final class CloudAuthority implements NodeAuthority {
                         new KubernetesStatus.Nodes(api.diagnostics(), api.lastSeen()));
     }
 
-    private static LiveStatus liveStatus(
+    private static LiveFabricStatus liveStatus(
             Map<String, Instant> lastSeen, IntentController.Progress progress) {
-        return new LiveStatus(lastSeen, progress.problems(), progress.manifestHash());
+        return new LiveFabricStatus(lastSeen, progress.problems(), progress.manifestHash());
     }
 
     @Override
@@ -301,7 +303,8 @@ public final class CloudAuthority implements NodeAuthority {
     }
 
     /**
-     * Returns the directory of the journal's database file if a failed write has closed that file, or null otherwise. See {@link Journal#closedFile}.
+     * Returns the directory of the journal's database file if a failed write has closed that file,
+     * or null otherwise. See {@link Journal#closedFile}.
      */
     public @Nullable Path closedFile() {
         return journal.closedFile();

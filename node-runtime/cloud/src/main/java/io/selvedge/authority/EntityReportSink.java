@@ -7,19 +7,23 @@ import io.selvedge.actors.command.NodeCommand;
 import io.selvedge.actors.entity.CommandEnvelope;
 import io.selvedge.model.Subject;
 import io.selvedge.node.report.ReportSink;
-import io.selvedge.report.Receipt;
+import io.selvedge.report.ReportAck;
 import io.selvedge.wire.ReportMessage;
 import java.time.InstantSource;
 import java.util.Objects;
 import java.util.concurrent.CompletionStage;
 
 /**
- * A durable {@link ReportSink} that forwards each node's reports to that node's entity, which stores them in the journal.
- * <p>This class does not authenticate reports. The gateway has already verified them with the key in the node's grant, which a site authority may have issued. The entity accepts each report sequence number only once, even if the node's key changes.
+ * A durable {@link ReportSink} that forwards each node's reports to that node's entity, which
+ * stores them in the journal.
+ *
+ * <p>This class does not authenticate reports. The gateway has already verified them with the key
+ * in the node's grant, which a site authority may have issued. The entity accepts each report
+ * sequence number only once, even if the node's key changes.
  */
 public record EntityReportSink(EntityClient entities, InstantSource clock) implements ReportSink {
     @Override
-    public CompletionStage<Receipt> submit(Subject node, ReportMessage.FromNode message) {
+    public CompletionStage<ReportAck> submit(Subject node, ReportMessage.FromNode message) {
         var command =
                 switch (message) {
                     case ReportMessage.Hello hello -> new NodeCommand.Open(hello, clock.instant());

@@ -7,7 +7,7 @@ import io.selvedge.actors.behavior.EntityClient;
 import io.selvedge.actors.behavior.IntentReconciler;
 import io.selvedge.authority.files.AuthorityDirectories;
 import io.selvedge.authority.files.RegistrationStore;
-import io.selvedge.intent.Declaration;
+import io.selvedge.intent.DeclaredObject;
 import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.ImmutableFields;
 import io.selvedge.intent.IntentResult;
@@ -57,12 +57,15 @@ final class IntentController implements AutoCloseable {
     private static final Duration RESYNC_INTERVAL = Duration.ofMinutes(1);
 
     /**
-     * The longest time after startup for which node reports and audit projections are deferred, so that the first grants are issued sooner. Issuing the grants can take minutes on an overloaded host.
+     * The longest time after startup for which node reports and audit projections are deferred, so
+     * that the first grants are issued sooner. Issuing the grants can take minutes on an overloaded
+     * host.
      */
     private static final Duration STARTUP_GRACE_PERIOD = Duration.ofMinutes(3);
 
     /**
-     * The delay before a failed reconciliation is retried. It is short, because the failed attempt has already waited for a timeout, and other work is waiting for the reconciliation.
+     * The delay before a failed reconciliation is retried. It is short, because the failed attempt
+     * has already waited for a timeout, and other work is waiting for the reconciliation.
      */
     private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
 
@@ -242,7 +245,8 @@ final class IntentController implements AutoCloseable {
         }
         return declared instanceof DeclaredObjects.Snapshot whole
                         && whole.declarations().stream()
-                                .anyMatch(each -> each.key().equals(Declaration.key("Node", node)))
+                                .anyMatch(
+                                        each -> each.key().equals(DeclaredObject.key("Node", node)))
                 ? Optional.of(
                         ("%s is declared in the manifests, but no host has joined"
                                         + " under that name yet; run 'selvedge invite %1$s'")
@@ -328,7 +332,7 @@ final class IntentController implements AutoCloseable {
                                 registered.withoutRevoked(desired),
                                 registered.byNode(),
                                 registered.revoked(),
-                                reservedCidrs.withRoutes(LocalRoutes.read())));
+                                reservedCidrs.withRoutes(UsedHostPrefixes.read())));
         deliveredHash = acceptedHash;
         deliveredId = pendingId;
         if (status != null) {
@@ -378,7 +382,9 @@ final class IntentController implements AutoCloseable {
     }
 
     /**
-     * Handles manifests that cannot be read, and returns the problem to report. The last valid desired state stays in effect, and is loaded from disk after a restart, so that nodes can still join and be revoked.
+     * Handles manifests that cannot be read, and returns the problem to report. The last valid
+     * desired state stays in effect, and is loaded from disk after a restart, so that nodes can
+     * still join and be revoked.
      */
     private SortedSet<String> onUnreadable(String reason) {
         if (intent == null

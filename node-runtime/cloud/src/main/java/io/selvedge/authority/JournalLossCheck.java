@@ -21,8 +21,13 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Detects whether the authority's journal has lost data. Sends the authority's entities the copies of their published records that the local node agent stores, so that the entities can recover records that the journal lacks.
- * <p>Each check makes the node agent scan all records, so checks become less frequent: before every change during the first minute, then every minute, and hourly after ten minutes. Not thread-safe, except for {@link #onPublished}.
+ * Detects whether the authority's journal has lost data. Sends the authority's entities the copies
+ * of their published records that the local node agent stores, so that the entities can recover
+ * records that the journal lacks.
+ *
+ * <p>Each check makes the node agent scan all records, so checks become less frequent: before every
+ * change during the first minute, then every minute, and hourly after ten minutes. Not thread-safe,
+ * except for {@link #onPublished}.
  */
 final class JournalLossCheck {
     private static final Duration SHORT_INTERVAL = Duration.ofMinutes(1);
@@ -45,7 +50,8 @@ final class JournalLossCheck {
     }
 
     /**
-     * Marks newly published records as checked, because the entities that just published them cannot have lost them.
+     * Marks newly published records as checked, because the entities that just published them
+     * cannot have lost them.
      */
     void onPublished(List<SignedRecord> records) {
         checked.addAll(records);
@@ -90,7 +96,8 @@ final class JournalLossCheck {
     }
 
     /**
-     * Checks the journal for lost records if the check interval has elapsed, and blocks until the check completes.
+     * Checks the journal for lost records if the check interval has elapsed, and blocks until the
+     * check completes.
      */
     void run()
             throws IntentReconciler.NoReplyException,

@@ -12,14 +12,19 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 
 /**
- * Forwards published records to listeners in order and in batches. The first records are forwarded immediately. Under sustained load, the delay between batches grows from 100 ms to 1 s. Fewer batches save work, because a node recomputes its desired state for every batch. Thread-safe and non-blocking.
+ * Forwards published records to listeners in order and in batches. The first records are forwarded
+ * immediately. Under sustained load, the delay between batches grows from 100 ms to 1 s. Fewer
+ * batches save work, because a node recomputes its desired state for every batch. Thread-safe and
+ * non-blocking.
  */
 final class RecordBatcher {
     private static final Backoff BATCH_DELAY =
             Backoff.between(Duration.ofMillis(100), Duration.ofSeconds(1));
 
     /**
-     * The number of records in a batch at which the delay before the next batch is doubled. A smaller batch resets the delay, because it is probably a single change that a user is waiting for.
+     * The number of records in a batch at which the delay before the next batch is doubled. A
+     * smaller batch resets the delay, because it is probably a single change that a user is waiting
+     * for.
      */
     private static final int LARGE_BATCH_SIZE = 8;
 

@@ -4,7 +4,7 @@
  * The control loop of the authority. {@link io.selvedge.authority.CloudAuthority} starts the
  * journal, the entities and the API on a cloud node, and {@link
  * io.selvedge.authority.IntentController} sends the intent to the entities. {@link
- * io.selvedge.authority.Enrollment} runs one pass of the loop without a running node.
+ * io.selvedge.authority.OfflineAuthorityRunner} runs one pass of the loop without a running node.
  */
 @NullMarked
 package io.selvedge.authority;

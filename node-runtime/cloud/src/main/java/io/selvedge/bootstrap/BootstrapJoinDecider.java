@@ -12,7 +12,7 @@ import scala.concurrent.Future;
 import scala.jdk.javaapi.FutureConverters;
 
 /**
- * Delegates the join decision of Akka Cluster Bootstrap to a {@link ClusterSearch}. Akka
+ * Delegates the join decision of Akka Cluster Bootstrap to a {@link AkkaClusterDiscovery}. Akka
  * instantiates this class by its name in {@code bootstrap.conf}.
  */
 public record BootstrapJoinDecider(ActorSystem system, ClusterBootstrapSettings settings)

@@ -7,7 +7,7 @@ import akka.discovery.Discovery;
 import akka.discovery.Lookup;
 import akka.discovery.ServiceDiscovery;
 import akka.dispatch.Futures;
-import io.selvedge.membership.AkkaHost;
+import io.selvedge.membership.AkkaAddressConverter;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import scala.Option;
@@ -16,24 +16,24 @@ import scala.concurrent.duration.FiniteDuration;
 import scala.jdk.javaapi.CollectionConverters;
 
 /**
- * An Akka service discovery method that returns the contact points of a {@link ClusterSearch}. Akka
- * instantiates this class by its name in {@code bootstrap.conf}.
+ * An Akka service discovery method that returns the contact points of a {@link
+ * AkkaClusterDiscovery}. Akka instantiates this class by its name in {@code bootstrap.conf}.
  *
  * <p>Akka's aggregate discovery is not used, because it queries its methods in sequence and would
  * wait for the Kubernetes API server in every round.
  */
 public final class ContactPoints extends ServiceDiscovery {
-    private volatile @Nullable ClusterSearch search;
+    private volatile @Nullable AkkaClusterDiscovery search;
 
     static ContactPoints of(ActorSystem system) {
         return (ContactPoints) Discovery.get(system).loadServiceDiscovery("selvedge");
     }
 
-    void setSearch(ClusterSearch newSearch) {
+    void setSearch(AkkaClusterDiscovery newSearch) {
         search = newSearch;
     }
 
-    ClusterSearch search() {
+    AkkaClusterDiscovery search() {
         return Objects.requireNonNull(
                 search, "the cluster search must be set before Akka Cluster Bootstrap starts");
     }
@@ -44,7 +44,9 @@ public final class ContactPoints extends ServiceDiscovery {
                 search().contactPoints().stream()
                         .map(node ->
                                 new ResolvedTarget(
-                                        AkkaHost.of(node), Option.empty(), Option.empty()))
+                                        AkkaAddressConverter.of(node),
+                                        Option.empty(),
+                                        Option.empty()))
                         .toList();
         return Futures.successful(
                 new Resolved(lookup.serviceName(), CollectionConverters.asScala(targets).toList()));

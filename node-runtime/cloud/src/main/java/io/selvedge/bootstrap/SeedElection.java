@@ -20,8 +20,12 @@ record SeedElection(
     static final Duration PEER_TIMEOUT = Duration.ofSeconds(3);
 
     /**
-     * Returns whether this node should form the Akka cluster, which requires the lowest address among the responding cloud nodes.
-     * <p>If no majority of the cloud nodes responds, this node must also have the lowest of all known addresses. Otherwise a node on the minority side of a network partition could take the right to form the cluster, and the majority could not form one.
+     * Returns whether this node should form the Akka cluster, which requires the lowest address
+     * among the responding cloud nodes.
+     *
+     * <p>If no majority of the cloud nodes responds, this node must also have the lowest of all
+     * known addresses. Otherwise a node on the minority side of a network partition could take the
+     * right to form the cluster, and the majority could not form one.
      */
     boolean isElected(Duration waited) {
         // Trust the list of running pods only if it includes this node. Otherwise the label

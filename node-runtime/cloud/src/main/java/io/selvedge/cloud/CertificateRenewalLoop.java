@@ -21,7 +21,9 @@ record CertificateRenewalLoop(CertificateRenewer renewer, NodeAuthority.Host hos
     private static final Duration INTERVAL = Duration.ofSeconds(2);
 
     /**
-     * The maximum time since a node's last response for which a certificate renewal is still attempted. Other nodes are skipped, because a connection to an unreachable node takes a long time to fail.
+     * The maximum time since a node's last response for which a certificate renewal is still
+     * attempted. Other nodes are skipped, because a connection to an unreachable node takes a long
+     * time to fail.
      */
     private static final Duration MAX_LAST_SEEN_AGE = Duration.ofSeconds(30);
 

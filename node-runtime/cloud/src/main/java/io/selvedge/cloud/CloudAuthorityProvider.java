@@ -6,7 +6,7 @@ import com.typesafe.config.Config;
 import io.selvedge.authority.CloudAuthority;
 import io.selvedge.authority.files.AuthoritySettings;
 import io.selvedge.authority.files.RecordKeyFile;
-import io.selvedge.bootstrap.CloudPeers;
+import io.selvedge.bootstrap.CloudNodeSources;
 import io.selvedge.enrollment.AuthorityDirectory;
 import io.selvedge.enrollment.CertificateLifetime;
 import io.selvedge.enrollment.CertificateRenewer;
@@ -45,7 +45,7 @@ public final class CloudAuthorityProvider implements NodeAuthority.Provider {
         if (cluster != null) {
             authority.runInBackground(
                     "operator",
-                    new Operator(objects, new OperatorHost(authority, host, tokens))
+                    new Operator(objects, new OperatorNodeContext(authority, host, tokens))
                             .loop(cluster.access()));
         }
         if (tokens != null) {
@@ -74,7 +74,7 @@ public final class CloudAuthorityProvider implements NodeAuthority.Provider {
             NodeSettings node, AuthoritySettings settings, NodeAuthority.Host host)
             throws IOException {
         var own = host.identity().grant();
-        var cloud = new CloudGrants(host.view());
+        var cloud = new CloudNodeLookup(host.view());
         var names = cloud.names();
         names.add(own.name());
         return new CloudAuthority.Parameters(
@@ -95,10 +95,10 @@ public final class CloudAuthorityProvider implements NodeAuthority.Provider {
                 peers(node.all().getConfig("bootstrap"), cloud));
     }
 
-    private static CloudPeers peers(Config settings, CloudGrants cloud) {
+    private static CloudNodeSources peers(Config settings, CloudNodeLookup cloud) {
         var serviceAccount = Path.of(settings.getString("service-account"));
         try {
-            return new CloudPeers(
+            return new CloudNodeSources(
                     cloud::hostAddresses,
                     settings.getStringList("contact-points").stream()
                             .map(IpAddress::parse)
@@ -123,7 +123,10 @@ public final class CloudAuthorityProvider implements NodeAuthority.Provider {
             var key = RecordKeyFile.read(file).key();
             if (!view.isAuthority(key) || view.isRevoked(key)) {
                 throw new IOException(
-                        ("%s contains the key %.8s, which the nodes do not trust as" + " an authority key, at least not yet: replace it with the" + " authority key from the cloud node that publishes the" + " records")
+                        ("%s contains the key %.8s, which the nodes do not trust as"
+                                        + " an authority key, at least not yet: replace it with the"
+                                        + " authority key from the cloud node that publishes the"
+                                        + " records")
                                 .formatted(file, key));
             }
         }

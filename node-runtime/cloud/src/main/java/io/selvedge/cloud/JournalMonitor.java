@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cloud;
 
-import io.selvedge.node.status.Faults;
+import io.selvedge.node.status.ActiveFaults;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.function.Supplier;
@@ -18,7 +18,8 @@ import org.jspecify.annotations.Nullable;
  * @param closedDirectory supplies the directory of the journal file if the file is closed, and null
  *     otherwise
  */
-record JournalMonitor(Supplier<@Nullable Path> closedDirectory, Faults faults) implements Runnable {
+record JournalMonitor(Supplier<@Nullable Path> closedDirectory, ActiveFaults faults)
+        implements Runnable {
     private static final Duration CHECK_INTERVAL = Duration.ofSeconds(3);
     private static final long MIN_FREE_BYTES = 16 << 20;
 
@@ -41,7 +42,9 @@ record JournalMonitor(Supplier<@Nullable Path> closedDirectory, Faults faults) i
         }
         if (directory.toFile().getUsableSpace() >= MIN_FREE_BYTES) {
             throw new IllegalStateException(
-                    ("the journal in %s was closed after a failed write, and the" + " node must restart to reopen it").formatted(directory));
+                    ("the journal in %s was closed after a failed write, and the"
+                                    + " node must restart to reopen it")
+                            .formatted(directory));
         }
         faults.raise(
                 "journal",

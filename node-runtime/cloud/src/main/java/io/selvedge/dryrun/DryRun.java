@@ -18,7 +18,10 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Predicts the effect of changing the fabric's desired state. Applies the current and the proposed desired state to an in-memory authority, and compares the resulting configuration of each node. The live nodes are not consulted, so earlier changes that they have not applied yet do not appear in the result.
+ * Predicts the effect of changing the fabric's desired state. Applies the current and the proposed
+ * desired state to an in-memory authority, and compares the resulting configuration of each node.
+ * The live nodes are not consulted, so earlier changes that they have not applied yet do not appear
+ * in the result.
  */
 public final class DryRun {
     private DryRun() {}
@@ -29,7 +32,7 @@ public final class DryRun {
      * @param current the current intent, or null if there is none yet
      * @param hostConfigs supplies the host configuration of a node with the given roles
      */
-    public static ChangeForecast of(
+    public static DryRunResult of(
             FabricSnapshot snapshot,
             @Nullable Intent current,
             Intent proposed,

@@ -3,10 +3,10 @@
 package io.selvedge.dryrun;
 
 import io.selvedge.actors.allocation.NodeKeys;
-import io.selvedge.actors.authority.MemoryAuthority;
+import io.selvedge.actors.authority.InMemoryAuthority;
 import io.selvedge.actors.authority.RebuiltJournal;
+import io.selvedge.actors.behavior.InMemoryEntityClient;
 import io.selvedge.actors.behavior.IntentReconciler;
-import io.selvedge.actors.behavior.MemoryEntities;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Intent;
 import io.selvedge.model.RecordKey;
@@ -32,7 +32,7 @@ final class DryRunAuthority {
         this.nonAuthorityRecords = snapshot.nonAuthorityRecords();
         var random = new SplittableRandom(0);
         var authority =
-                new MemoryAuthority(
+                new InMemoryAuthority(
                         snapshot.cluster(), new FakeSigner(snapshot.authority()), random);
         if (snapshot.isInitialized()) {
             var journal =
@@ -44,7 +44,7 @@ final class DryRunAuthority {
             authority.restore(journal.history());
         }
         // No message is lost in a dry run, so no entity has to repeat its commands.
-        var entities = new MemoryEntities(authority, MemoryAuthority::deliver);
+        var entities = new InMemoryEntityClient(authority, InMemoryAuthority::deliver);
         this.reconciler = new IntentReconciler(entities, snapshot.cluster(), random);
     }
 

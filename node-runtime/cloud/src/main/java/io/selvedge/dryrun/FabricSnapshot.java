@@ -4,14 +4,14 @@ package io.selvedge.dryrun;
 
 import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.model.AuthorityConstraints;
-import io.selvedge.model.Header;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Payload.TrustBundle;
+import io.selvedge.model.RecordHeader;
 import io.selvedge.model.RecordKey;
 import io.selvedge.model.RecordType;
+import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
-import io.selvedge.model.Version;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.SignedRecords;
@@ -78,12 +78,12 @@ public record FabricSnapshot(
     private DecodedRecord trust() {
         var trusted = new TrustBundle.Authority(authority, new AuthorityConstraints.Everything());
         return new DecodedRecord(
-                new Header(
+                new RecordHeader(
                         RecordType.TRUST_BUNDLE,
                         new Subject(cluster, "trust"),
                         root,
                         new Scope.Fabric(),
-                        new Version(1, 1)),
+                        new RecordVersion(1, 1)),
                 new TrustBundle(List.of(trusted)));
     }
 

@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.dryrun;
 
-import io.selvedge.dryrun.ChangeForecast.Action;
-import io.selvedge.dryrun.ChangeForecast.NodeChange;
+import io.selvedge.dryrun.DryRunResult.Action;
+import io.selvedge.dryrun.DryRunResult.NodeChange;
 import io.selvedge.model.Payload.NodeGrant;
 import java.util.ArrayList;
 import java.util.Collection;

@@ -2,11 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.dryrun;
 
-import io.selvedge.dryrun.ChangeForecast.Action;
-import io.selvedge.dryrun.ChangeForecast.NodeChange;
-import io.selvedge.dryrun.ChangeForecast.PairChange;
-import io.selvedge.dryrun.ChangeForecast.ResourceChange;
-import io.selvedge.dryrun.ChangeForecast.TunnelChange;
+import io.selvedge.dryrun.DryRunResult.Action;
+import io.selvedge.dryrun.DryRunResult.NodeChange;
+import io.selvedge.dryrun.DryRunResult.PairChange;
+import io.selvedge.dryrun.DryRunResult.ResourceChange;
+import io.selvedge.dryrun.DryRunResult.TunnelChange;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Role;
@@ -15,12 +15,12 @@ import io.selvedge.model.Subject;
 import io.selvedge.plan.FilterResource;
 import io.selvedge.plan.FilterResource.Pair;
 import io.selvedge.plan.HostConfig;
+import io.selvedge.plan.HostResource;
 import io.selvedge.plan.IncrementalPlanner;
 import io.selvedge.plan.IpResource;
 import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.Plan;
-import io.selvedge.plan.Planned;
-import io.selvedge.plan.Resource;
+import io.selvedge.plan.PlannedResource;
 import io.selvedge.replication.trust.View;
 import io.selvedge.replication.trust.View.Trusted;
 import java.util.ArrayList;
@@ -39,7 +39,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Computes how the desired configuration (plan) of every node differs between two views, which contain the trusted records before and after a change. Each instance can be used only once.
+ * Computes how the desired configuration (plan) of every node differs between two views, which
+ * contain the trusted records before and after a change. Each instance can be used only once.
  */
 final class PlanChanges {
     private final View before;
@@ -60,7 +61,7 @@ final class PlanChanges {
         this.changedScopes = changedScopes(before, after);
     }
 
-    ChangeForecast forecast(SortedSet<String> unenrolled, SortedSet<String> problems) {
+    DryRunResult forecast(SortedSet<String> unenrolled, SortedSet<String> problems) {
         var all = new TreeMap<>(before.grants());
         all.putAll(after.grants());
         all.forEach((node, grant) -> {
@@ -68,7 +69,7 @@ final class PlanChanges {
             grant.payload().podCidrs().forEach(cidr -> owners.put(cidr, grant.payload().name()));
         });
         all.forEach((node, grant) -> compare(node, grant.payload()));
-        return new ChangeForecast(
+        return new DryRunResult(
                 nodes,
                 List.copyOf(tunnels.values()),
                 List.copyOf(pairs.values()),
@@ -106,7 +107,9 @@ final class PlanChanges {
     }
 
     /**
-     * Returns whether any changed record is in a scope (a group of records) that the node subscribes to. A node's configuration depends only on those records, so all other nodes can be skipped.
+     * Returns whether any changed record is in a scope (a group of records) that the node
+     * subscribes to. A node's configuration depends only on those records, so all other nodes can
+     * be skipped.
      */
     private boolean isAffected(Subject node) {
         return changedScopes == null
@@ -118,7 +121,8 @@ final class PlanChanges {
     }
 
     /**
-     * Returns the scopes (groups of records) that contain a changed record. Returns null if the fabric settings or the trusted authorities changed, which may affect every node.
+     * Returns the scopes (groups of records) that contain a changed record. Returns null if the
+     * fabric settings or the trusted authorities changed, which may affect every node.
      */
     private static @Nullable Set<Scope> changedScopes(View before, View after) {
         if (!Objects.equals(before.settings(), after.settings())
@@ -138,10 +142,10 @@ final class PlanChanges {
         return trusted == null ? null : trusted.payload();
     }
 
-    private <R extends Resource> void compare(
+    private <R extends HostResource> void compare(
             String part,
-            SortedMap<String, Planned<R>> oldPlan,
-            SortedMap<String, Planned<R>> newPlan,
+            SortedMap<String, PlannedResource<R>> oldPlan,
+            SortedMap<String, PlannedResource<R>> newPlan,
             List<ResourceChange> changes) {
         oldPlan.forEach((key, planned) -> {
             if (!newPlan.containsKey(key)) {
@@ -155,7 +159,7 @@ final class PlanChanges {
         });
     }
 
-    private ResourceChange change(Action action, String part, Planned<?> planned) {
+    private ResourceChange change(Action action, String part, PlannedResource<?> planned) {
         return new ResourceChange(
                 action,
                 part,
@@ -165,7 +169,8 @@ final class PlanChanges {
     }
 
     /**
-     * Formats a reference to a record for display, with the node's name in place of its internal ID. Omits the record's version, which is unknown until the record is published.
+     * Formats a reference to a record for display, with the node's name in place of its internal
+     * ID. Omits the record's version, which is unknown until the record is published.
      */
     private String formatRecord(String record) {
         int space = record.indexOf(' ');
@@ -174,22 +179,24 @@ final class PlanChanges {
         return record.substring(0, space + 1) + names.getOrDefault(subject, subject);
     }
 
-    private static SortedMap<String, Planned<IpResource>> routes(Plan plan) {
-        var routes = new TreeMap<String, Planned<IpResource>>();
+    private static SortedMap<String, PlannedResource<IpResource>> routes(Plan plan) {
+        var routes = new TreeMap<String, PlannedResource<IpResource>>();
         for (var peer : plan.peers().values()) {
             peer.routes()
-                    .forEach(route -> routes.put(route.key(), new Planned<>(route, peer.reason())));
+                    .forEach(route ->
+                            routes.put(route.key(), new PlannedResource<>(route, peer.reason())));
         }
         return routes;
     }
 
     /**
-     * Collects the changes to the firewall rules that allow traffic from the node's own pod CIDRs. Ignores the additional rules that a connector has for relayed traffic.
+     * Collects the changes to the firewall rules that allow traffic from the node's own pod CIDRs.
+     * Ignores the additional rules that a connector has for relayed traffic.
      */
     private void comparePairs(
             Subject node,
-            SortedMap<String, Planned<FilterResource>> oldPlan,
-            SortedMap<String, Planned<FilterResource>> newPlan) {
+            SortedMap<String, PlannedResource<FilterResource>> oldPlan,
+            SortedMap<String, PlannedResource<FilterResource>> newPlan) {
         var own = new TreeSet<Cidr>();
         for (var grant : new Trusted<?>[] {before.grant(node), after.grant(node)}) {
             if (grant != null && grant.payload() instanceof NodeGrant payload) {
@@ -209,7 +216,7 @@ final class PlanChanges {
     }
 
     private void addPairChange(
-            Action action, Planned<FilterResource> planned, SortedSet<Cidr> own) {
+            Action action, PlannedResource<FilterResource> planned, SortedSet<Cidr> own) {
         if (!(planned.resource() instanceof Pair(var source, var destination))
                 || !own.contains(source)) {
             return;

@@ -3,7 +3,7 @@
 package io.selvedge.enrollment;
 
 import io.selvedge.authority.files.AuthorityDirectories;
-import io.selvedge.authority.files.OfflineRoot;
+import io.selvedge.authority.files.OfflineRootKey;
 import io.selvedge.authority.files.RecordKeyFile;
 import io.selvedge.authority.files.RegisteredNode;
 import io.selvedge.authority.files.RegistrationStore;
@@ -87,7 +87,7 @@ public record AuthorityDirectory(Path path) {
         var trusted = new Authority(keys.recordKey(), new AuthorityConstraints.Everything());
         RecordBundleFile.write(
                 created.stagingDir().resolve(AuthorityDirectories.TRUST_FILE),
-                List.of(new OfflineRoot(root, fabric).trust(1, List.of(trusted))));
+                List.of(new OfflineRootKey(root, fabric).trust(1, List.of(trusted))));
         created.finish();
         return new AuthorityDirectory(path);
     }
@@ -144,7 +144,8 @@ public record AuthorityDirectory(Path path) {
     }
 
     /**
-     * Returns the builder of the desired state, initialized with the last valid manifests that this authority saved.
+     * Returns the builder of the desired state, initialized with the last valid manifests that this
+     * authority saved.
      */
     EffectiveIntent effectiveIntent() {
         return new EffectiveIntent(with(path).lastGood(), HostResolver.system());
@@ -229,7 +230,9 @@ public record AuthorityDirectory(Path path) {
     }
 
     /**
-     * Installs a certificate from this CA in the enrollment directory of a local node, and makes the node trust this CA. Used after the fabric's previous CA was lost. Fails while a CA rollover is in progress.
+     * Installs a certificate from this CA in the enrollment directory of a local node, and makes
+     * the node trust this CA. Used after the fabric's previous CA was lost. Fails while a CA
+     * rollover is in progress.
      */
     public void certify(Path enrollmentDir, NodeGrant grant) throws IOException {
         if (new CaRollover(this).step() != CaRollover.Step.NONE) {

@@ -18,7 +18,9 @@ final class AuthorityLock implements AutoCloseable {
     private static final Duration RETRY_DELAY = Duration.ofMillis(10);
 
     /**
-     * Lets only one thread of this process use the lock file at a time. The file lock alone cannot exclude threads: it belongs to the whole process, and is released when any thread closes the file.
+     * Lets only one thread of this process use the lock file at a time. The file lock alone cannot
+     * exclude threads: it belongs to the whole process, and is released when any thread closes the
+     * file.
      */
     private static final Semaphore THREAD_LOCK = new Semaphore(1, true);
 

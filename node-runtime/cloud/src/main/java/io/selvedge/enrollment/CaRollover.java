@@ -92,7 +92,8 @@ public record CaRollover(AuthorityDirectory authority) {
     }
 
     /**
-     * Replaces the authority's CA key and certificate files with those of the new CA, so that backups include the new CA. Does nothing until the new CA has started to issue certificates.
+     * Replaces the authority's CA key and certificate files with those of the new CA, so that
+     * backups include the new CA. Does nothing until the new CA has started to issue certificates.
      */
     void promoteNewCa() throws IOException {
         var next = unpromotedCa();
@@ -107,7 +108,8 @@ public record CaRollover(AuthorityDirectory authority) {
     }
 
     /**
-     * Returns the new CA if it already issues certificates but is still stored in the {@code rollover} directory. Returns null otherwise.
+     * Returns the new CA if it already issues certificates but is still stored in the {@code
+     * rollover} directory. Returns null otherwise.
      */
     @Nullable CertificateAuthority unpromotedCa() throws IOException {
         return has(PREVIOUS_CERTIFICATE) && has(NEXT_CERTIFICATE)
@@ -129,7 +131,10 @@ public record CaRollover(AuthorityDirectory authority) {
     }
 
     /**
-     * Fails unless the authority's CAs match the CAs that the node with the given enrollment directory trusts. They differ if a lost CA was recreated, or restored from before a rollover. Nodes that received certificates from such a CA could no longer authenticate to the other nodes.
+     * Fails unless the authority's CAs match the CAs that the node with the given enrollment
+     * directory trusts. They differ if a lost CA was recreated, or restored from before a rollover.
+     * Nodes that received certificates from such a CA could no longer authenticate to the other
+     * nodes.
      */
     public void requireTrustedBy(Path enrollmentDir) throws IOException {
         var own = TlsContexts.trusted(TlsStores.in(enrollmentDir));
@@ -144,7 +149,8 @@ public record CaRollover(AuthorityDirectory authority) {
     }
 
     /**
-     * Returns whether a node has not yet completed the given step of the CA rollover. Progress is tracked by key, so a node that gets new keys must complete the step again.
+     * Returns whether a node has not yet completed the given step of the CA rollover. Progress is
+     * tracked by key, so a node that gets new keys must complete the step again.
      */
     public boolean waitsFor(NodeGrant node, Step step) {
         return step != Step.NONE && !has(markerFile(node, step));

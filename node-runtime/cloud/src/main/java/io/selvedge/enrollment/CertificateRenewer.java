@@ -25,7 +25,9 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * Renews node certificates when their {@link CertificateLifetime} or a {@link CaRollover} requires it. A new certificate is saved only after the node has confirmed its receipt, so an unconfirmed renewal is retried in a later round. Not thread-safe; blocks while it waits for nodes.
+ * Renews node certificates when their {@link CertificateLifetime} or a {@link CaRollover} requires
+ * it. A new certificate is saved only after the node has confirmed its receipt, so an unconfirmed
+ * renewal is retried in a later round. Not thread-safe; blocks while it waits for nodes.
  */
 public final class CertificateRenewer {
     /**
@@ -85,7 +87,7 @@ public final class CertificateRenewer {
             caVerified = true;
         }
         Collections.shuffle(due); // A round renews a limited number of nodes. Shuffle, so that the
-                                  // same unresponsive nodes do not fill every round.
+        // same unresponsive nodes do not fill every round.
         var rejections =
                 due.isEmpty()
                         ? new TreeMap<String, String>()

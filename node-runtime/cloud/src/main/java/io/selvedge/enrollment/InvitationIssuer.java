@@ -62,7 +62,10 @@ public record InvitationIssuer(
         if (new RegistrationStore(authority.registrations()).of(node).validKeys() != null) {
             throw new IOException(
                     authority.invitations().of(node).filter(it -> it.isPending(now)).isPresent()
-                            ? ("%s has already used its invitation, but has not" + " confirmed that it finished joining; run 'selvedge" + " invite' without a name to accept its join request" + " again")
+                            ? ("%s has already used its invitation, but has not"
+                                            + " confirmed that it finished joining; run 'selvedge"
+                                            + " invite' without a name to accept its join request"
+                                            + " again")
                                     .formatted(node)
                             : ("%s is already enrolled; to let it join again, first"
                                             + " run 'selvedge revoke %s'")

@@ -3,7 +3,7 @@
 package io.selvedge.enrollment;
 
 import io.selvedge.actors.allocation.NodeKeys;
-import io.selvedge.authority.Enrollment;
+import io.selvedge.authority.OfflineAuthorityRunner;
 import io.selvedge.authority.files.RegistrationStore;
 import io.selvedge.join.JoinRejectedException;
 import io.selvedge.join.JoinRequest;
@@ -27,7 +27,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class JoinRegistrar {
     /**
-     * The time for which a host can repeat an interrupted join with a Kubernetes token. During this time, the token is stored as the node's invitation.
+     * The time for which a host can repeat an interrupted join with a Kubernetes token. During this
+     * time, the token is stored as the node's invitation.
      */
     private static final Duration TOKEN_RETRY_WINDOW = Duration.ofHours(1);
 
@@ -57,7 +58,7 @@ public final class JoinRegistrar {
      * Admits a node that presents a Kubernetes token, which then acts as its invitation. Any
      * previous keys of the node are revoked first.
      */
-    JoinResponse admit(JoinRequest request, BoundToken token) throws IOException {
+    JoinResponse admit(JoinRequest request, BoundServiceAccountToken token) throws IOException {
         var keys = keys(request);
         var previousKey = consumeToken(request, token);
         if (previousKey != null) {
@@ -70,7 +71,7 @@ public final class JoinRegistrar {
      * Marks the token as used. Returns the node's previous key if it must be revoked, or null
      * otherwise.
      */
-    private @Nullable RecordKey consumeToken(JoinRequest request, BoundToken token)
+    private @Nullable RecordKey consumeToken(JoinRequest request, BoundServiceAccountToken token)
             throws IOException {
         var authority = enrollment.authority();
         var registrations = new RegistrationStore(authority.registrations());
@@ -112,7 +113,7 @@ public final class JoinRegistrar {
         return new JoinResponse(
                 authority.certificate(enrolled.grants().getFirst()),
                 authority.issuer().certificate(),
-                Enrollment.recordsFor(request.node(), enrolled.published()));
+                OfflineAuthorityRunner.recordsFor(request.node(), enrolled.published()));
     }
 
     /**
@@ -143,7 +144,9 @@ public final class JoinRegistrar {
     }
 
     /**
-     * Returns the node's invitation if the request contains its secret, and rejects the request otherwise. A wrong secret and a missing invitation give the same error, so a client cannot find out which nodes were invited.
+     * Returns the node's invitation if the request contains its secret, and rejects the request
+     * otherwise. A wrong secret and a missing invitation give the same error, so a client cannot
+     * find out which nodes were invited.
      */
     private InvitationState invitation(JoinRequest request) throws IOException {
         return invitations
@@ -158,7 +161,9 @@ public final class JoinRegistrar {
     }
 
     /**
-     * Returns the public keys in a join request, after verifying that the host owns the private keys. This check runs before the invitation is marked as used, so an invalid request does not consume the invitation.
+     * Returns the public keys in a join request, after verifying that the host owns the private
+     * keys. This check runs before the invitation is marked as used, so an invalid request does not
+     * consume the invitation.
      */
     private NodeKeys keys(JoinRequest request) throws IOException {
         var authority = enrollment.authority();

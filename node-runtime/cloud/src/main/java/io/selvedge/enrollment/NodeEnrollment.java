@@ -73,7 +73,7 @@ public record NodeEnrollment(
                     case IntentResult.Loaded(var loaded, _, _) -> loaded;
                     case IntentResult.Unreadable(var reason) -> throw new IOException(reason);
                     case IntentResult.Rejected(var errors) ->
-                            throw OfflineAuthority.manifestError(errors);
+                            throw OfflineGrantIssuer.manifestError(errors);
                 };
         var fabric = intent.fabric().cluster();
         if (!fabric.equals(authority.fabric())) {
@@ -92,7 +92,8 @@ public record NodeEnrollment(
     }
 
     /**
-     * Returns the desired state that a running authority would use. An invalid manifest object is replaced with its last valid version, so one error does not prevent nodes from joining.
+     * Returns the desired state that a running authority would use. An invalid manifest object is
+     * replaced with its last valid version, so one error does not prevent nodes from joining.
      */
     public Intent effectiveIntent() throws IOException {
         var directory = new ManifestDirectory(manifests);
@@ -110,7 +111,8 @@ public record NodeEnrollment(
                             "the authority has not yet accepted a valid set of"
                                     + " Fabric, Node and Community objects from the cluster;"
                                     + " run 'selvedge status' to see the errors");
-            case IntentResult.Rejected(var errors) -> throw OfflineAuthority.manifestError(errors);
+            case IntentResult.Rejected(var errors) ->
+                    throw OfflineGrantIssuer.manifestError(errors);
         };
     }
 

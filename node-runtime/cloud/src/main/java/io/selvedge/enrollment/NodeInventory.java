@@ -4,7 +4,7 @@ package io.selvedge.enrollment;
 
 import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.authority.files.RegistrationStore;
-import io.selvedge.enrollment.ListedNode.Stage;
+import io.selvedge.enrollment.NodeInventoryEntry.Stage;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.replication.record.SignedRecord;
@@ -72,7 +72,7 @@ public record NodeInventory(
     }
 
     /** Returns all nodes, sorted by name. */
-    public List<ListedNode> nodes() {
+    public List<NodeInventoryEntry> nodes() {
         var names = new TreeSet<>(intent.nodes().keySet());
         names.addAll(registered.byNode().keySet());
         names.addAll(registered.revoked());
@@ -80,12 +80,12 @@ public record NodeInventory(
         return names.stream().map(this::listed).toList();
     }
 
-    private ListedNode listed(String name) {
+    private NodeInventoryEntry listed(String name) {
         var keys = registered.byNode().get(name);
         var grant = keys == null ? trustedGrant(name) : grant(keys);
         var declared = intent.nodes().get(name);
         var certificate = certificates.get(name);
-        return new ListedNode(
+        return new NodeInventoryEntry(
                 name,
                 grant != null
                         ? grant.roles()

@@ -3,7 +3,7 @@
 package io.selvedge.enrollment;
 
 import io.selvedge.actors.allocation.NodeKeys;
-import io.selvedge.authority.Enrollment;
+import io.selvedge.authority.OfflineAuthorityRunner;
 import io.selvedge.authority.files.AuthorityDirectories;
 import io.selvedge.authority.files.RegistrationStore;
 import io.selvedge.join.EnrollmentDirectory;
@@ -57,7 +57,7 @@ record PendingEnrollment(String name, EnrollmentDirectory directory) {
                     authority.certificate(grant),
                     authority.issuer().certificate(),
                     authority.root(),
-                    Enrollment.recordsFor(name, published));
+                    OfflineAuthorityRunner.recordsFor(name, published));
         } catch (IllegalArgumentException untrusted) {
             throw new IOException(
                     ("nodes would not trust the grant that authority %s issued for"

@@ -13,12 +13,15 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether a host may join with a Kubernetes service account token. The token must be bound to the Node that the host joins as. That Node must still exist with the same UID, be part of the desired state, and be an edge or a cloud agent.
+ * Decides whether a host may join with a Kubernetes service account token. The token must be bound
+ * to the Node that the host joins as. That Node must still exist with the same UID, be part of the
+ * desired state, and be an edge or a cloud agent.
+ *
  * @param intentSupplier supplies the desired state in effect, or null if there is none yet
  */
 public record TokenAdmission(
-        BoundToken.Review review,
-        BoundToken.Nodes nodes,
+        BoundServiceAccountToken.Review review,
+        BoundServiceAccountToken.Nodes nodes,
         Supplier<@Nullable Intent> intentSupplier) {
     /** Rejects all tokens, for nodes that accept only invitations. */
     public static final TokenAdmission NONE =
@@ -32,7 +35,7 @@ public record TokenAdmission(
                     _ -> null,
                     () -> null);
 
-    BoundToken verify(JoinRequest request) throws IOException {
+    BoundServiceAccountToken verify(JoinRequest request) throws IOException {
         var token = review.of(new String(request.secret().toArray(), StandardCharsets.UTF_8));
         if (!token.node().equals(request.node())) {
             throw new JoinRejectedException(

@@ -17,7 +17,12 @@ import java.util.stream.Stream;
 
 /**
  * Determines which Kubernetes tokens may be used to join under one node name.
- * <p>Revoking the key of a stolen host is not enough, because its kubelet can obtain a new token and join again. All tokens are therefore rejected while the node has a revoked key that is not listed as harmless. Rebuilding the authority directory loses this list, so nodes with revoked keys then need approval again.
+ *
+ * <p>Revoking the key of a stolen host is not enough, because its kubelet can obtain a new token
+ * and join again. All tokens are therefore rejected while the node has a revoked key that is not
+ * listed as harmless. Rebuilding the authority directory loses this list, so nodes with revoked
+ * keys then need approval again.
+ *
  * @param notBefore the earliest accepted issue time of a token
  * @param harmless the revoked keys that a token join replaced or that an operator has acknowledged
  */
@@ -54,7 +59,8 @@ record TokenPolicy(Instant notBefore, Set<RecordKey> harmless) {
     }
 
     /**
-     * Returns whether a host may join under this node name without operator approval. This requires that every revoked key of the node is listed as harmless.
+     * Returns whether a host may join under this node name without operator approval. This requires
+     * that every revoked key of the node is listed as harmless.
      */
     boolean admits(Set<RecordKey> revoked) {
         return !equals(DENY_ALL) && harmless.containsAll(revoked);
@@ -66,7 +72,8 @@ record TokenPolicy(Instant notBefore, Set<RecordKey> harmless) {
      * @param revoked the node's revoked keys before the join
      * @param revokedAfter the node's revoked keys after the join
      */
-    TokenPolicy after(BoundToken token, Set<RecordKey> revoked, Set<RecordKey> revokedAfter)
+    TokenPolicy after(
+            BoundServiceAccountToken token, Set<RecordKey> revoked, Set<RecordKey> revokedAfter)
             throws JoinRejectedException {
         if (!admits(revoked)) {
             throw new JoinRejectedException(

@@ -3,7 +3,7 @@
 package io.selvedge.enrollment;
 
 import io.selvedge.authority.files.AuthorityDirectories;
-import io.selvedge.kube.client.ApiAccess;
+import io.selvedge.kube.client.KubeApiConnectionConfig;
 import io.selvedge.node.settings.NodeSettings;
 import org.jspecify.annotations.Nullable;
 
@@ -14,7 +14,10 @@ import org.jspecify.annotations.Nullable;
  * @param serviceAccount the service account whose tokens are accepted, as {@code namespace:name}
  */
 public record TokenSettings(
-        AuthorityDirectory authority, ApiAccess access, int port, String serviceAccount) {
+        AuthorityDirectory authority,
+        KubeApiConnectionConfig access,
+        int port,
+        String serviceAccount) {
     /**
      * Reads the settings. Returns null if token enrollment is disabled.
      *

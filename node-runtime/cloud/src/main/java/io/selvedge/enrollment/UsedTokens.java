@@ -23,7 +23,9 @@ import java.util.stream.Collectors;
  */
 record UsedTokens(String node, List<Use> uses) {
     /**
-     * The maximum number of times per day that a node may join with a token. Joins are limited because each one revokes the node's previous key, and all nodes store that revocation permanently.
+     * The maximum number of times per day that a node may join with a token. Joins are limited
+     * because each one revokes the node's previous key, and all nodes store that revocation
+     * permanently.
      */
     static final int MAX_JOINS_PER_DAY = 5;
 
@@ -68,7 +70,8 @@ record UsedTokens(String node, List<Use> uses) {
      * Returns the history after a join request with this token. The same key may reuse the token,
      * but any other key is rejected.
      */
-    UsedTokens with(BoundToken token, RecordKey key, Instant now) throws JoinRejectedException {
+    UsedTokens with(BoundServiceAccountToken token, RecordKey key, Instant now)
+            throws JoinRejectedException {
         for (var use : uses) {
             if (use.token().equals(token.id())) {
                 if (use.key().equals(key)) {

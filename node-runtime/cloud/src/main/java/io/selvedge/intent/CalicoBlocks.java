@@ -3,10 +3,10 @@
 package io.selvedge.intent;
 
 import io.selvedge.intent.CidrOverlapIndex.Claim;
-import io.selvedge.intent.Declaration.OfBlock;
-import io.selvedge.intent.Declaration.OfFabric;
-import io.selvedge.intent.Declaration.OfNode;
-import io.selvedge.intent.Declaration.OfPool;
+import io.selvedge.intent.DeclaredObject.OfBlock;
+import io.selvedge.intent.DeclaredObject.OfFabric;
+import io.selvedge.intent.DeclaredObject.OfNode;
+import io.selvedge.intent.DeclaredObject.OfPool;
 import io.selvedge.model.Cidr;
 import java.util.List;
 import java.util.Map;
@@ -20,12 +20,12 @@ import java.util.stream.Collectors;
  * so a block never causes the removal of a node.
  */
 final class CalicoBlocks {
-    private final EffectiveObjects objects;
+    private final EffectiveManifestObjects objects;
     private final List<OfBlock> blocks;
     private final Map<String, List<OfBlock>> byNode;
     private final boolean isCalicoPresent;
 
-    CalicoBlocks(EffectiveObjects objects) {
+    CalicoBlocks(EffectiveManifestObjects objects) {
         this.objects = objects;
         this.blocks = objects.all(OfBlock.class);
         this.byNode = blocks.stream().collect(Collectors.groupingBy(OfBlock::node));
@@ -50,7 +50,9 @@ final class CalicoBlocks {
     }
 
     /**
-     * Checks the pod CIDRs of edges against the Calico IPAM blocks. A new or changed edge that overlaps an existing block is rejected. If the block is new or the edge is unchanged, an error is reported but the edge stays in the fabric.
+     * Checks the pod CIDRs of edges against the Calico IPAM blocks. A new or changed edge that
+     * overlaps an existing block is rejected. If the block is new or the edge is unchanged, an
+     * error is reported but the edge stays in the fabric.
      */
     void checkEdges(CidrOverlapIndex nodes) {
         for (var block : blocks) {
@@ -70,11 +72,14 @@ final class CalicoBlocks {
     }
 
     /**
-     * Reports each Calico IPAM block that overlaps a pod pool of the Fabric. This happens, for example, if Calico allocated the block before its IPPool was disabled.
+     * Reports each Calico IPAM block that overlaps a pod pool of the Fabric. This happens, for
+     * example, if Calico allocated the block before its IPPool was disabled.
      */
     void reportPoolOverlaps(OfFabric fabric) {
         for (var pool : fabric.podPools()) {
-            var other = new Claim(fabric, new LocatedValue<>(pool.value().cidr(), pool.location()));
+            var other =
+                    new Claim(
+                            fabric, new ValueWithLocation<>(pool.value().cidr(), pool.location()));
             blocks.stream()
                     .filter(block -> block.cidr().value().overlaps(pool.value().cidr()))
                     .forEach(block ->

@@ -2,11 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent;
 
-import io.selvedge.intent.Declaration.OfCluster;
-import io.selvedge.intent.Declaration.OfFabric;
-import io.selvedge.intent.Declaration.OfNode;
-import io.selvedge.intent.Declaration.OfPool;
-import io.selvedge.intent.Declaration.OfServiceCidr;
+import io.selvedge.intent.DeclaredObject.OfCluster;
+import io.selvedge.intent.DeclaredObject.OfFabric;
+import io.selvedge.intent.DeclaredObject.OfNode;
+import io.selvedge.intent.DeclaredObject.OfPool;
+import io.selvedge.intent.DeclaredObject.OfServiceCidr;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork.Cni;
 import io.selvedge.model.Intent.PodPool;
@@ -15,10 +15,10 @@ import java.util.stream.Stream;
 
 /** Rejects manifest objects whose CIDRs overlap, so that no address can be assigned twice. */
 final class CidrOverlapCheck {
-    private final EffectiveObjects objects;
+    private final EffectiveManifestObjects objects;
     private final OfFabric fabric;
 
-    CidrOverlapCheck(EffectiveObjects objects, OfFabric fabric) {
+    CidrOverlapCheck(EffectiveManifestObjects objects, OfFabric fabric) {
         this.objects = objects;
         this.fabric = fabric;
     }
@@ -59,7 +59,7 @@ final class CidrOverlapCheck {
      * Returns the ranges that must not contain pod addresses: the service CIDRs and the fabric
      * CIDR.
      */
-    private Stream<LocatedValue<Cidr>> reserved() {
+    private Stream<ValueWithLocation<Cidr>> reserved() {
         return Stream.concat(
                 fabric.serviceCidrs().stream(), Stream.ofNullable(fabric.fabricCidr()));
     }
@@ -74,8 +74,8 @@ final class CidrOverlapCheck {
                 .forEach(cluster -> cluster.cidrs().forEach(cidr -> index.claim(cluster, cidr)));
     }
 
-    private static LocatedValue<Cidr> cidr(LocatedValue<PodPool> pool) {
-        return new LocatedValue<>(pool.value().cidr(), pool.location());
+    private static ValueWithLocation<Cidr> cidr(ValueWithLocation<PodPool> pool) {
+        return new ValueWithLocation<>(pool.value().cidr(), pool.location());
     }
 
     /** Checks the nodes' pod CIDRs against each other and against the Fabric's CIDRs. */
@@ -105,7 +105,9 @@ final class CidrOverlapCheck {
     }
 
     /**
-     * Handles a cloud node that has no pod CIDR. A new or changed node is rejected. For an unchanged node the errors are only reported, because uninstalling Calico removes the node's pod addresses and must not remove the node from the fabric.
+     * Handles a cloud node that has no pod CIDR. A new or changed node is rejected. For an
+     * unchanged node the errors are only reported, because uninstalling Calico removes the node's
+     * pod addresses and must not remove the node from the fabric.
      */
     private void checkWithoutPods(OfNode node, List<ManifestError> errors) {
         errors.forEach(

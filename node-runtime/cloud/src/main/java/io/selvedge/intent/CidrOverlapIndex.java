@@ -11,13 +11,13 @@ import org.jspecify.annotations.Nullable;
  * new CIDR only has to be compared with its two neighbours.
  */
 final class CidrOverlapIndex {
-    private final EffectiveObjects objects;
+    private final EffectiveManifestObjects objects;
     private final TreeMap<Cidr, Claim> claims = new TreeMap<>();
 
     /** A CIDR and the manifest object that declares it. */
-    record Claim(Declaration owner, LocatedValue<Cidr> cidr) {}
+    record Claim(DeclaredObject owner, ValueWithLocation<Cidr> cidr) {}
 
-    CidrOverlapIndex(EffectiveObjects objects) {
+    CidrOverlapIndex(EffectiveManifestObjects objects) {
         this.objects = objects;
     }
 
@@ -25,7 +25,7 @@ final class CidrOverlapIndex {
      * Adds a CIDR to the index. If the CIDR overlaps an existing entry, one of the two owners is
      * rejected instead.
      */
-    void claim(Declaration owner, LocatedValue<Cidr> cidr) {
+    void claim(DeclaredObject owner, ValueWithLocation<Cidr> cidr) {
         var claim = new Claim(owner, cidr);
         var other = overlapping(cidr.value());
         if (other == null) {

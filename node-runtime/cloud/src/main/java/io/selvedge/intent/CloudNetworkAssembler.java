@@ -2,10 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent;
 
-import io.selvedge.intent.Declaration.OfBlock;
-import io.selvedge.intent.Declaration.OfFabric;
-import io.selvedge.intent.Declaration.OfNode;
-import io.selvedge.intent.Declaration.OfPool;
+import io.selvedge.intent.DeclaredObject.OfBlock;
+import io.selvedge.intent.DeclaredObject.OfFabric;
+import io.selvedge.intent.DeclaredObject.OfNode;
+import io.selvedge.intent.DeclaredObject.OfPool;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudAccess;
 import io.selvedge.model.CloudNetwork;
@@ -39,7 +39,7 @@ final class CloudNetworkAssembler {
      */
     private static final int ENTRY_OVERHEAD = 7;
 
-    private final EffectiveObjects objects;
+    private final EffectiveManifestObjects objects;
     private final OfFabric fabric;
     private final List<OfNode> nodes;
     private final Map<IpAddress, Long> addressCounts;
@@ -51,7 +51,7 @@ final class CloudNetworkAssembler {
     private final Set<String> deniedNodes = new HashSet<>();
 
     CloudNetworkAssembler(
-            EffectiveObjects objects, OfFabric fabric, DeclaredObjects.Snapshot declared) {
+            EffectiveManifestObjects objects, OfFabric fabric, DeclaredObjects.Snapshot declared) {
         this.objects = objects;
         for (var each : declared.declarations()) {
             if (each instanceof OfNode node && node.node().cloudAccess().denied()) {
@@ -67,7 +67,9 @@ final class CloudNetworkAssembler {
     }
 
     /**
-     * Returns a node's effective roles. If the cloud uses Flannel or Calico, an ordinary cloud node gets only the agent role, unless it is labeled to run the authority. Selvedge runs on every node of such a cloud, and not all of them should host the authority.
+     * Returns a node's effective roles. If the cloud uses Flannel or Calico, an ordinary cloud node
+     * gets only the agent role, unless it is labeled to run the authority. Selvedge runs on every
+     * node of such a cloud, and not all of them should host the authority.
      */
     SortedSet<Role> roles(OfNode node) {
         var roles = node.node().roles();
@@ -79,7 +81,7 @@ final class CloudNetworkAssembler {
     }
 
     SortedSet<Cidr> podCidrs(OfNode node) {
-        return LocatedValue.values(node.podCidrsUnder(fabric.cni()));
+        return ValueWithLocation.values(node.podCidrsUnder(fabric.cni()));
     }
 
     CloudAccess access(OfNode node) {
@@ -123,7 +125,9 @@ final class CloudNetworkAssembler {
     }
 
     /**
-     * Returns the address ranges of cloud pods if the cloud uses Calico. The ranges are whole IPPools instead of per-node blocks, because Calico adds and removes blocks and lets nodes borrow addresses from each other. Blocks that remain from disabled IPPools are also included.
+     * Returns the address ranges of cloud pods if the cloud uses Calico. The ranges are whole
+     * IPPools instead of per-node blocks, because Calico adds and removes blocks and lets nodes
+     * borrow addresses from each other. Blocks that remain from disabled IPPools are also included.
      */
     private SortedSet<Cidr> pools() {
         var pools = new TreeSet<Cidr>();
@@ -138,7 +142,7 @@ final class CloudNetworkAssembler {
                                     .noneMatch(pool -> pool.value().cidr().overlaps(block)))
                     .forEach(pools::add);
         }
-        return Cidr.intersection(pools, LocatedValue.values(fabric.clusterCidrs()));
+        return Cidr.intersection(pools, ValueWithLocation.values(fabric.clusterCidrs()));
     }
 
     /**
@@ -158,7 +162,9 @@ final class CloudNetworkAssembler {
                                                 ("the connector uses address %s, which Calico may"
                                                                 + " also assign to a pod")
                                                         .formatted(cluster.value().base()),
-                                                "specify one cluster CIDR that contains all" + " IPPools, or a cluster CIDR whose first address is" + " outside the IPPools")));
+                                                "specify one cluster CIDR that contains all"
+                                                        + " IPPools, or a cluster CIDR whose first address is"
+                                                        + " outside the IPPools")));
     }
 
     private CloudNetwork truncateToFit(
@@ -170,7 +176,10 @@ final class CloudNetworkAssembler {
             objects.report(
                     fabric.location()
                             .error(
-                                    ("the cloud has %d pod prefixes and %d node" + " addresses, which do not fit in the fabric" + " settings record, so some of them are not sent to" + " edges")
+                                    ("the cloud has %d pod prefixes and %d node"
+                                                    + " addresses, which do not fit in the fabric"
+                                                    + " settings record, so some of them are not sent to"
+                                                    + " edges")
                                             .formatted(pods.size(), hosts.size()),
                                     "narrow spec.nodeCIDRs.cloud, and assign adjacent"
                                             + " pod CIDRs to the cloud nodes"));

@@ -3,9 +3,9 @@
 package io.selvedge.intent;
 
 import io.selvedge.intent.CidrOverlapIndex.Claim;
-import io.selvedge.intent.Declaration.OfFabric;
-import io.selvedge.intent.Declaration.OfNode;
-import io.selvedge.intent.Declaration.OfService;
+import io.selvedge.intent.DeclaredObject.OfFabric;
+import io.selvedge.intent.DeclaredObject.OfNode;
+import io.selvedge.intent.DeclaredObject.OfService;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import java.util.List;
@@ -14,7 +14,7 @@ import java.util.List;
 final class ConflictErrors {
     private ConflictErrors() {}
 
-    static ManifestError declaredTwice(Declaration extra, Declaration first) {
+    static ManifestError declaredTwice(DeclaredObject extra, DeclaredObject first) {
         return extra instanceof OfFabric
                 ? extra.location()
                         .error(
@@ -66,7 +66,7 @@ final class ConflictErrors {
                                 + " change those nodes first");
     }
 
-    static ManifestError sameAddress(LocatedValue<IpAddress> address, OfService before) {
+    static ManifestError sameAddress(ValueWithLocation<IpAddress> address, OfService before) {
         return address.location()
                 .error(
                         "address %s is already used by %s, declared at %s"
@@ -95,7 +95,7 @@ final class ConflictErrors {
     }
 
     static ManifestError memberOfOtherCluster(
-            LocatedValue<String> member, String cluster, boolean isKnown, String own) {
+            ValueWithLocation<String> member, String cluster, boolean isKnown, String own) {
         return isKnown
                 ? member.location()
                         .error(
@@ -111,7 +111,7 @@ final class ConflictErrors {
                                 "use the form %s.NODE".formatted(own));
     }
 
-    static ManifestError connectorDeleted(LocatedValue<String> node) {
+    static ManifestError connectorDeleted(ValueWithLocation<String> node) {
         return node.location()
                 .error(
                         ("Node %s was deleted, but its last valid version remains in"
@@ -120,7 +120,7 @@ final class ConflictErrors {
                         "also remove the node from spec.connectors");
     }
 
-    static ManifestError unresolved(LocatedValue<String> host) {
+    static ManifestError unresolved(ValueWithLocation<String> host) {
         return host.location()
                 .error(
                         ("host name %s does not resolve to an address that other"
@@ -129,7 +129,7 @@ final class ConflictErrors {
                         "correct the host name, or check the DNS resolver of this host");
     }
 
-    static ManifestError overlapsFabricCidr(LocatedValue<Cidr> range, Cidr own) {
+    static ManifestError overlapsFabricCidr(ValueWithLocation<Cidr> range, Cidr own) {
         return range.location()
                 .error(
                         ("%s overlaps the fabric CIDR %s, which contains the nodes'"

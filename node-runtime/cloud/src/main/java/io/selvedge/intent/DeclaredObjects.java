@@ -13,7 +13,7 @@ public sealed interface DeclaredObjects {
     /**
      * The complete content of an intent source: its valid declarations and its rejected objects.
      */
-    record Snapshot(List<Declaration> declarations, List<Rejection> rejections)
+    record Snapshot(List<DeclaredObject> declarations, List<Rejection> rejections)
             implements DeclaredObjects {
         public Snapshot {
             declarations = List.copyOf(declarations);
@@ -28,7 +28,9 @@ public sealed interface DeclaredObjects {
         }
 
         /**
-         * Returns a snapshot with only the essential objects: the Fabric, Nodes and Communities. Callers validate these objects separately, because errors in other kinds cannot remove a node from the fabric.
+         * Returns a snapshot with only the essential objects: the Fabric, Nodes and Communities.
+         * Callers validate these objects separately, because errors in other kinds cannot remove a
+         * node from the fabric.
          */
         public Snapshot essential() {
             return new Snapshot(
@@ -37,11 +39,13 @@ public sealed interface DeclaredObjects {
         }
 
         /**
-         * Returns the declaration if it is a Fabric, Node or Community, and an empty stream for other kinds. As an exception, a Calico IPPool is returned without its CIDR, because validating Nodes depends on whether Calico is installed.
+         * Returns the declaration if it is a Fabric, Node or Community, and an empty stream for
+         * other kinds. As an exception, a Calico IPPool is returned without its CIDR, because
+         * validating Nodes depends on whether Calico is installed.
          */
-        private static Stream<Declaration> essential(Declaration declaration) {
-            return declaration instanceof Declaration.OfPool(var name, var location, _)
-                    ? Stream.of(new Declaration.OfPool(name, location, null))
+        private static Stream<DeclaredObject> essential(DeclaredObject declaration) {
+            return declaration instanceof DeclaredObject.OfPool(var name, var location, _)
+                    ? Stream.of(new DeclaredObject.OfPool(name, location, null))
                     : Stream.of(declaration).filter(each -> isEssential(each.key()));
         }
 
@@ -62,8 +66,8 @@ public sealed interface DeclaredObjects {
      * An object that is invalid on its own, or an invalid part of an object that is otherwise
      * accepted.
      *
-     * @param key the object's {@link Declaration#key}; empty if the object cannot be identified, in
-     *     which case it may be any object that the file previously declared
+     * @param key the object's {@link DeclaredObject#key}; empty if the object cannot be identified,
+     *     in which case it may be any object that the file previously declared
      */
     record Rejection(String key, ManifestError error) {}
 }

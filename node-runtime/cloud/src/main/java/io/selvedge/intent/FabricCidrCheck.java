@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent;
 
-import io.selvedge.intent.Declaration.OfFabric;
-import io.selvedge.intent.Declaration.OfNode;
+import io.selvedge.intent.DeclaredObject.OfFabric;
+import io.selvedge.intent.DeclaredObject.OfNode;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork.Cni;
 import io.selvedge.model.IpAddress;
@@ -17,7 +17,7 @@ record FabricCidrCheck(OfFabric fabric) {
     /** Returns the errors in the Fabric's own CIDRs and pod pools. */
     List<ManifestError> errors() {
         var errors = new ArrayList<ManifestError>();
-        var seen = new ArrayList<LocatedValue<Cidr>>();
+        var seen = new ArrayList<ValueWithLocation<Cidr>>();
         var all = new ArrayList<>(fabric.clusterCidrs());
         all.addAll(fabric.serviceCidrs());
         if (fabric.fabricCidr() != null) {
@@ -54,9 +54,9 @@ record FabricCidrCheck(OfFabric fabric) {
     }
 
     private void addPoolErrors(List<ManifestError> errors) {
-        var seen = new ArrayList<LocatedValue<Cidr>>();
+        var seen = new ArrayList<ValueWithLocation<Cidr>>();
         for (var pool : fabric.podPools()) {
-            var cidr = new LocatedValue<>(pool.value().cidr(), pool.location());
+            var cidr = new ValueWithLocation<>(pool.value().cidr(), pool.location());
             var other = overlapping(cidr, seen);
             if (other != null) {
                 errors.add(overlap(cidr, other));
@@ -95,7 +95,8 @@ record FabricCidrCheck(OfFabric fabric) {
                                             cidr.value()
                                                     + " is outside the Fabric's podPools, and Calico"
                                                     + " manages all other pod addresses",
-                                            "remove the fabedge.io/subnets annotation so that" + " the edge gets a pod CIDR from a pod pool"))
+                                            "remove the fabedge.io/subnets annotation so that"
+                                                    + " the edge gets a pod CIDR from a pod pool"))
                     .toList();
         }
         return podCidrs.stream()
@@ -113,7 +114,7 @@ record FabricCidrCheck(OfFabric fabric) {
         return fabric.clusterCidrs().stream().anyMatch(each -> each.value().contains(cidr));
     }
 
-    private ManifestError outside(LocatedValue<Cidr> cidr) {
+    private ManifestError outside(ValueWithLocation<Cidr> cidr) {
         return cidr.location()
                 .error(
                         "%s is outside the cluster CIDRs of the Fabric".formatted(cidr.value()),
@@ -122,15 +123,16 @@ record FabricCidrCheck(OfFabric fabric) {
                                 + fabric.location().brief());
     }
 
-    private static @Nullable LocatedValue<Cidr> overlapping(
-            LocatedValue<Cidr> cidr, List<LocatedValue<Cidr>> others) {
+    private static @Nullable ValueWithLocation<Cidr> overlapping(
+            ValueWithLocation<Cidr> cidr, List<ValueWithLocation<Cidr>> others) {
         return others.stream()
                 .filter(other -> cidr.value().overlaps(other.value()))
                 .findFirst()
                 .orElse(null);
     }
 
-    private static ManifestError overlap(LocatedValue<Cidr> cidr, LocatedValue<Cidr> other) {
+    private static ManifestError overlap(
+            ValueWithLocation<Cidr> cidr, ValueWithLocation<Cidr> other) {
         return cidr.location()
                 .error(
                         "%s overlaps %s in %s"

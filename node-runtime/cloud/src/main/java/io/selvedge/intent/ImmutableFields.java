@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent;
 
-import io.selvedge.intent.Declaration.OfFabric;
+import io.selvedge.intent.DeclaredObject.OfFabric;
 import io.selvedge.model.Cidr;
 import java.util.ArrayList;
 import java.util.stream.Stream;
@@ -23,7 +23,7 @@ public record ImmutableFields(String cluster, @Nullable Cidr fabricCidr) {
      * settings.
      */
     public DeclaredObjects.Snapshot check(DeclaredObjects.Snapshot declared) {
-        var good = new ArrayList<Declaration>();
+        var good = new ArrayList<DeclaredObject>();
         var rejections = new ArrayList<>(declared.rejections());
         for (var declaration : declared.declarations()) {
             var fault = declaration instanceof OfFabric fabric ? fault(fabric) : null;
@@ -37,7 +37,9 @@ public record ImmutableFields(String cluster, @Nullable Cidr fabricCidr) {
     }
 
     /**
-     * Adds an error for each address range that overlaps the fabric CIDR, if the authority chose that CIDR automatically. Checks the ranges of other clusters, Kubernetes ServiceCIDRs and Calico IPPools.
+     * Adds an error for each address range that overlaps the fabric CIDR, if the authority chose
+     * that CIDR automatically. Checks the ranges of other clusters, Kubernetes ServiceCIDRs and
+     * Calico IPPools.
      */
     public IntentResult check(IntentResult result) {
         if (fabricCidr != null

@@ -2,12 +2,12 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent;
 
-import io.selvedge.intent.Declaration.Connector;
-import io.selvedge.intent.Declaration.OfCommunity;
-import io.selvedge.intent.Declaration.OfEndpoints;
-import io.selvedge.intent.Declaration.OfFabric;
-import io.selvedge.intent.Declaration.OfNode;
-import io.selvedge.intent.Declaration.OfService;
+import io.selvedge.intent.DeclaredObject.Connector;
+import io.selvedge.intent.DeclaredObject.OfCommunity;
+import io.selvedge.intent.DeclaredObject.OfEndpoints;
+import io.selvedge.intent.DeclaredObject.OfFabric;
+import io.selvedge.intent.DeclaredObject.OfNode;
+import io.selvedge.intent.DeclaredObject.OfService;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork.Cni;
 import io.selvedge.model.Intent;
@@ -16,7 +16,7 @@ import io.selvedge.model.Intent.FabricIntent;
 import io.selvedge.model.Intent.NodeIntent;
 import io.selvedge.model.Intent.ServiceIntent;
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.Memo;
+import io.selvedge.model.MemoizingCache;
 import io.selvedge.model.Role;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -45,7 +45,7 @@ public final class IntentAssembler {
     /** The member name that FabEdge uses in a Community to refer to all connectors of a cluster. */
     private static final String ANY_CONNECTOR = "connector";
 
-    private final EffectiveObjects objects;
+    private final EffectiveManifestObjects objects;
     private final LastGoodObjects last;
     private final Cache cache;
 
@@ -54,10 +54,11 @@ public final class IntentAssembler {
      * thread-safe.
      */
     public static final class Cache {
-        private final Memo<ServiceAssembler.Inputs, ServiceIntent> services = new Memo<>();
+        private final MemoizingCache<ServiceAssembler.Inputs, ServiceIntent> services =
+                new MemoizingCache<>();
     }
 
-    private IntentAssembler(EffectiveObjects objects, LastGoodObjects last, Cache cache) {
+    private IntentAssembler(EffectiveManifestObjects objects, LastGoodObjects last, Cache cache) {
         this.cache = cache;
         this.objects = objects;
         this.last = last;
@@ -78,13 +79,13 @@ public final class IntentAssembler {
     /** Assembles an intent using a cache of services. The cache does not affect the result. */
     public static IntentResult assemble(
             String source, DeclaredObjects.Snapshot read, LastGoodObjects last, Cache cache) {
-        var objects = new EffectiveObjects(source, read, last);
+        var objects = new EffectiveManifestObjects(source, read, last);
         var assembler = new IntentAssembler(objects, last, cache);
         OfFabric fabric = null;
         int before;
         do {
             before = objects.rejectionCount();
-            if (!(objects.get(EffectiveObjects.FABRIC) instanceof OfFabric effective)) {
+            if (!(objects.get(EffectiveManifestObjects.FABRIC) instanceof OfFabric effective)) {
                 break;
             }
             fabric = effective;
@@ -160,14 +161,16 @@ public final class IntentAssembler {
     }
 
     /**
-     * Validates a connector that the Fabric lists. If the connector is unusable, falls back to the last valid Fabric. If the Fabric has not changed, falls back to the last valid version of the connector's deleted or changed Node.
+     * Validates a connector that the Fabric lists. If the connector is unusable, falls back to the
+     * last valid Fabric. If the Fabric has not changed, falls back to the last valid version of the
+     * connector's deleted or changed Node.
      */
     private void checkConnector(OfFabric fabric, Connector connector) {
         var error = connectorError(connector);
         if (error == null) {
             return;
         }
-        var key = Declaration.key("Node", connector.node().value());
+        var key = DeclaredObject.key("Node", connector.node().value());
         var now = objects.get(key);
         if (objects.canFallBack(fabric)) {
             objects.reject(fabric, error);
@@ -200,21 +203,22 @@ public final class IntentAssembler {
                 : null;
     }
 
-    private static boolean isConnector(Declaration declaration) {
+    private static boolean isConnector(DeclaredObject declaration) {
         return declaration instanceof OfNode node && node.node().roles().contains(Role.CONNECTOR);
     }
 
-    private void reportUnresolvedHosts(List<LocatedValue<String>> hosts) {
+    private void reportUnresolvedHosts(List<ValueWithLocation<String>> hosts) {
         hosts.stream()
                 .filter(host -> !last.hosts().containsKey(host.value()))
                 .forEach(host -> objects.report(ConflictErrors.unresolved(host)));
     }
 
     private @Nullable OfNode node(String name) {
-        return objects.get(Declaration.key("Node", name)) instanceof OfNode node ? node : null;
+        return objects.get(DeclaredObject.key("Node", name)) instanceof OfNode node ? node : null;
     }
 
-    private List<IpAddress> addresses(List<IpAddress> literals, List<LocatedValue<String>> hosts) {
+    private List<IpAddress> addresses(
+            List<IpAddress> literals, List<ValueWithLocation<String>> hosts) {
         var all = new LinkedHashSet<>(literals);
         hosts.forEach(host -> all.addAll(last.hosts().getOrDefault(host.value(), List.of())));
         return List.copyOf(all);
@@ -234,7 +238,7 @@ public final class IntentAssembler {
                 connectors.put(
                         name, addresses(connector.publicAddresses(), connector.publicHosts()));
             } else {
-                objects.reportUnresolved(Declaration.key("Node", name), error);
+                objects.reportUnresolved(DeclaredObject.key("Node", name), error);
             }
         }
         var calico = new CalicoBlocks(objects);
@@ -256,17 +260,17 @@ public final class IntentAssembler {
             communities.put(community.name(), new CommunityIntent(community.name(), members));
         }
         var services = services(fabric);
-        if (connectors.isEmpty() || objects.get(EffectiveObjects.FABRIC) == null) {
+        if (connectors.isEmpty() || objects.get(EffectiveManifestObjects.FABRIC) == null) {
             return new IntentResult.Rejected(objects.errors());
         }
         return new IntentResult.Loaded(
                 new Intent(
                         new FabricIntent(
                                 fabric.cluster(),
-                                LocatedValue.values(fabric.clusterCidrs()),
-                                LocatedValue.values(fabric.serviceCidrs()),
+                                ValueWithLocation.values(fabric.clusterCidrs()),
+                                ValueWithLocation.values(fabric.serviceCidrs()),
                                 connectors,
-                                LocatedValue.values(fabric.podPools()),
+                                ValueWithLocation.values(fabric.podPools()),
                                 fabric.fabricCidr() == null ? null : fabric.fabricCidr().value(),
                                 cloud.network(),
                                 fabric.ports()),
@@ -350,7 +354,7 @@ public final class IntentAssembler {
             String of = member.value().substring(0, dot);
             String node = member.value().substring(dot + 1);
             if (!of.equals(cluster)) {
-                boolean isKnown = objects.get(Declaration.key("Cluster", of)) != null;
+                boolean isKnown = objects.get(DeclaredObject.key("Cluster", of)) != null;
                 objects.report(ConflictErrors.memberOfOtherCluster(member, of, isKnown, cluster));
             } else if (node(node) != null) {
                 known.add(member.value());
@@ -358,7 +362,7 @@ public final class IntentAssembler {
                 connectors.forEach(connector -> known.add(cluster + "." + connector));
             } else {
                 objects.reportUnresolved(
-                        Declaration.key("Node", node),
+                        DeclaredObject.key("Node", node),
                         member.location()
                                 .error(
                                         "Node " + node + " does not exist",

@@ -74,7 +74,8 @@ public enum IntentKind implements ApiKind {
     }
 
     /**
-     * Returns whether this kind is required to build the desired state, so that missing permission to read it is a fatal error. This is true for Fabric, Node and Community.
+     * Returns whether this kind is required to build the desired state, so that missing permission
+     * to read it is a fatal error. This is true for Fabric, Node and Community.
      */
     public boolean isEssential() {
         return this == FABRIC || this == NODE || this == COMMUNITY;

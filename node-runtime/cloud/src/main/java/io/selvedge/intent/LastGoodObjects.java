@@ -12,7 +12,7 @@ import java.util.TreeMap;
  * The objects from which the last intent was assembled. If a new version of an object is rejected,
  * the version stored here is used instead.
  *
- * @param objects the objects, by {@link Declaration#key}
+ * @param objects the objects, by {@link DeclaredObject#key}
  * @param hosts the resolved addresses of each DNS host name
  */
 public record LastGoodObjects(
@@ -30,7 +30,7 @@ public record LastGoodObjects(
      *
      * @param file the file in which the source declared the object
      */
-    public record AcceptedObject(String file, Declaration declaration) {}
+    public record AcceptedObject(String file, DeclaredObject declaration) {}
 
     /** Returns a copy with the same objects and the given addresses of DNS host names. */
     public LastGoodObjects with(SortedMap<String, List<IpAddress>> addresses) {
@@ -41,7 +41,7 @@ public record LastGoodObjects(
      * Returns whether the stored version of an object has the same content as the given
      * declaration, ignoring source locations.
      */
-    boolean containsSame(Declaration declaration) {
+    boolean containsSame(DeclaredObject declaration) {
         var before = objects.get(declaration.key());
         return before != null
                 && (before.declaration().equals(declaration)

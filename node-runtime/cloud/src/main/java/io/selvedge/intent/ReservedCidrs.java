@@ -2,9 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent;
 
-import io.selvedge.intent.Declaration.OfCluster;
-import io.selvedge.intent.Declaration.OfPool;
-import io.selvedge.intent.Declaration.OfServiceCidr;
+import io.selvedge.intent.DeclaredObject.OfCluster;
+import io.selvedge.intent.DeclaredObject.OfPool;
+import io.selvedge.intent.DeclaredObject.OfServiceCidr;
 import io.selvedge.model.Cidr;
 import java.util.List;
 import java.util.SortedSet;
@@ -36,7 +36,7 @@ public record ReservedCidrs(LastGoodObjects accepted) {
                 .toList();
     }
 
-    private Stream<LocatedValue<Cidr>> ranges() {
+    private Stream<ValueWithLocation<Cidr>> ranges() {
         return accepted.objects().values().stream()
                 .flatMap(object ->
                         switch (object.declaration()) {

@@ -2,11 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent;
 
-import io.selvedge.intent.Declaration.OfEndpoints;
-import io.selvedge.intent.Declaration.OfService;
+import io.selvedge.intent.DeclaredObject.OfEndpoints;
+import io.selvedge.intent.DeclaredObject.OfService;
 import io.selvedge.model.Intent.ServiceIntent;
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.Memo;
+import io.selvedge.model.MemoizingCache;
 import io.selvedge.model.ServiceSpec.Nearness;
 import io.selvedge.model.ServiceSpec.Pod;
 import io.selvedge.model.ServiceSpec.Port;
@@ -26,7 +26,7 @@ import java.util.stream.Collectors;
 final class ServiceAssembler {
     private final Map<String, List<OfEndpoints>> slices;
     private final UnaryOperator<String> zones;
-    private final Memo<Inputs, ServiceIntent> memo;
+    private final MemoizingCache<Inputs, ServiceIntent> memo;
 
     /**
      * All inputs of an assembled service, used as its cache key. The zones of the pods' nodes are
@@ -46,7 +46,7 @@ final class ServiceAssembler {
     ServiceAssembler(
             Collection<OfEndpoints> slices,
             UnaryOperator<String> zones,
-            Memo<Inputs, ServiceIntent> memo) {
+            MemoizingCache<Inputs, ServiceIntent> memo) {
         this.memo = memo;
         this.slices = slices.stream().collect(Collectors.groupingBy(OfEndpoints::service));
         this.zones = zones;
@@ -106,7 +106,9 @@ final class ServiceAssembler {
     }
 
     /**
-     * Returns the target ports of an EndpointSlice that differ from the service's defaults, by port name. A port that the slice does not list is mapped to 0, which means that the slice's pods do not serve it.
+     * Returns the target ports of an EndpointSlice that differ from the service's defaults, by port
+     * name. A port that the slice does not list is mapped to 0, which means that the slice's pods
+     * do not serve it.
      */
     private static SortedMap<String, Integer> targets(OfEndpoints slice, Collection<Port> ports) {
         var others = new TreeMap<String, Integer>();
@@ -120,7 +122,8 @@ final class ServiceAssembler {
     }
 
     /**
-     * Adds target port overrides and topology hints to a pod. The EndpointSlice controller normally sets the hints, but no such controller runs when the manifests come from a directory.
+     * Adds target port overrides and topology hints to a pod. The EndpointSlice controller normally
+     * sets the hints, but no such controller runs when the manifests come from a directory.
      */
     private Pod withTraits(
             Pod pod, String node, SortedMap<String, Integer> targets, Nearness prefers) {

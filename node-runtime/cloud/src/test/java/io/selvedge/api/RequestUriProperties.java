@@ -48,7 +48,8 @@ class RequestUriProperties {
         var answer = api.get(target);
 
         assertThat(answer.status()).isEqualTo(ApiResponse.BAD_REQUEST);
-        assertThat(answer.body().get("problem").textValue()).contains("the year must be between 1970 and 9999");
+        assertThat(answer.body().get("problem").textValue())
+                .contains("the year must be between 1970 and 9999");
     }
 
     @Provide

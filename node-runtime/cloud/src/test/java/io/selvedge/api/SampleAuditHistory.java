@@ -4,15 +4,15 @@ package io.selvedge.api;
 
 import io.selvedge.actors.audit.AuditEvent;
 import io.selvedge.actors.audit.AuditFact;
+import io.selvedge.actors.audit.AuditFactChange;
 import io.selvedge.actors.audit.AuditTrail;
-import io.selvedge.actors.audit.FactChange;
 import io.selvedge.actors.audit.HistoryEntry;
 import io.selvedge.actors.audit.MemoryAuditTrail;
 import io.selvedge.actors.audit.TunnelHealth;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
-import io.selvedge.model.Cause;
-import io.selvedge.model.Hlc;
+import io.selvedge.model.HybridTimestamp;
+import io.selvedge.model.ReportCause;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
 import java.time.Instant;
 import java.util.List;
@@ -26,8 +26,8 @@ import org.jspecify.annotations.Nullable;
 public final class SampleAuditHistory {
     public static final Instant START = Instant.parse("2026-11-22T10:00:00Z");
     public static final Instant END = START.plusSeconds(600);
-    private static final Cause CAUSE =
-            new Cause("planned", List.of("Community beijing/community:line@1.3"));
+    private static final ReportCause CAUSE =
+            new ReportCause("planned", List.of("Community beijing/community:line@1.3"));
 
     private final MemoryAuditTrail trail = new MemoryAuditTrail();
 
@@ -56,8 +56,8 @@ public final class SampleAuditHistory {
      * Returns a live status in which edge1 was last seen a minute before {@link #END} and one
      * manifest is invalid.
      */
-    public static LiveStatus liveStatus() {
-        return new LiveStatus(
+    public static LiveFabricStatus liveStatus() {
+        return new LiveFabricStatus(
                 Map.of("edge1", END.minusSeconds(60)),
                 List.of("a.yaml:1:1: is wrong; fix it"),
                 "5e1f0c3a9b7d2e46");
@@ -185,7 +185,7 @@ public final class SampleAuditHistory {
                 null,
                 "declared",
                 name + " added to the fabric",
-                new FactChange("desired", fact),
+                new AuditFactChange("desired", fact),
                 name);
     }
 
@@ -197,7 +197,7 @@ public final class SampleAuditHistory {
                 null,
                 "declared",
                 "declared",
-                new FactChange("desired", fact),
+                new AuditFactChange("desired", fact),
                 null);
     }
 
@@ -211,7 +211,8 @@ public final class SampleAuditHistory {
                 reporter,
                 event,
                 description,
-                new FactChange(reporter, new AuditFact.TunnelEnd(reporter, health, description)),
+                new AuditFactChange(
+                        reporter, new AuditFact.TunnelEnd(reporter, health, description)),
                 null);
     }
 
@@ -222,7 +223,7 @@ public final class SampleAuditHistory {
             @Nullable String reporter,
             String event,
             String description,
-            FactChange change,
+            AuditFactChange change,
             @Nullable String name) {
         var at = START.plusSeconds(second);
         var entry =
@@ -231,7 +232,7 @@ public final class SampleAuditHistory {
                         sequence,
                         event,
                         description,
-                        new Hlc(at.toEpochMilli(), 0),
+                        new HybridTimestamp(at.toEpochMilli(), 0),
                         reporter == null ? null : at,
                         at.plusSeconds(1),
                         reporter,

@@ -5,7 +5,7 @@ package io.selvedge.apply;
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.enrollment.AuthorityDirectory;
 import io.selvedge.enrollment.NodeEnrollment;
-import io.selvedge.enrollment.OfflineAuthority;
+import io.selvedge.enrollment.OfflineGrantIssuer;
 import io.selvedge.enrollment.RootKeyDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -40,7 +40,9 @@ public record DemoCloudNode(Path directory) {
             nodes.put(node, directory.resolve("enrolled").resolve(node));
         }
         new NodeEnrollment(
-                        authority, demo.manifests(), new OfflineAuthority(journal, new TreeSet<>()))
+                        authority,
+                        demo.manifests(),
+                        new OfflineGrantIssuer(journal, new TreeSet<>()))
                 .enroll(nodes);
         Files.writeString(
                 demo.config(),

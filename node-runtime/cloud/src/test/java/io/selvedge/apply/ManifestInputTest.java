@@ -26,7 +26,8 @@ class ManifestInputTest {
 
     @Test
     void rejectsEmptyStandardInput() {
-        assertThatThrownBy(this::pipe).hasMessageContaining("standard input is empty or not valid UTF-8");
+        assertThatThrownBy(this::pipe)
+                .hasMessageContaining("standard input is empty or not valid UTF-8");
     }
 
     /**

@@ -90,7 +90,8 @@ class RolloutTest {
                 .first()
                 .isEqualTo("waiting for the authority to accept the change");
         assertThat(progress.toString())
-                .contains("0 of 4 nodes have applied the change; waiting for cloud1, edge1, edge2, edge4");
+                .contains(
+                        "0 of 4 nodes have applied the change; waiting for cloud1, edge1, edge2, edge4");
     }
 
     @Test
@@ -123,7 +124,8 @@ class RolloutTest {
                 metadata: { name: edge8, labels: { node-role.kubernetes.io/plant: "" } }
                 spec: { podCIDRs: [10.244.8.0/24] }
                 """);
-        var expectedNote = "these nodes have no node-role.kubernetes.io/edge label and are treated as cloud nodes: edge8";
+        var expectedNote =
+                "these nodes have no node-role.kubernetes.io/edge label and are treated as cloud nodes: edge8";
         assertThat(ProposedChange.of(location, nodes, null).notes()).containsExactly(expectedNote);
         assertThat(ValidationResult.standalone(nodes).notes()).containsExactly(expectedNote);
         assertThat(ValidationResult.standalone(demo.manifests()).notes()).isEmpty();
@@ -184,7 +186,8 @@ class RolloutTest {
         assertThatThrownBy(() -> rollout(1).apply(again)).hasMessageContaining("pending: edge1");
 
         checks.add(all("healthy"));
-        assertThat(rollout(10).apply(again).message()).matches("(?s).*applied on all \\d+ affected nodes");
+        assertThat(rollout(10).apply(again).message())
+                .matches("(?s).*applied on all \\d+ affected nodes");
         assertThat(rollout(10).apply(again).message()).doesNotContain("affected");
     }
 
@@ -196,7 +199,7 @@ class RolloutTest {
 
         assertThat(outcome.message()).contains("did not wait for nodes");
         assertThat(demo.manifests().resolve("communities.yaml")).doesNotExist();
-        assertThat(new PendingNodes(location.directories().pendingNodes()).nodes())
+        assertThat(new PendingRolloutNodes(location.directories().pendingNodes()).nodes())
                 .as("nodes that the next rollout must wait for")
                 .contains("edge1");
     }

@@ -10,7 +10,7 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.Community;
 import io.selvedge.model.Payload.NodeGrant;
-import io.selvedge.model.Slot;
+import io.selvedge.model.RecordSlot;
 import io.selvedge.pki.CertificateAuthority;
 import io.selvedge.postgres.PostgresExtension;
 import io.selvedge.replication.record.SignedRecord;
@@ -52,8 +52,8 @@ class AuthorityScaleIT {
     @RegisterExtension static final PostgresExtension POSTGRES = new PostgresExtension();
 
     private final SecureRandom random = new SecureRandom();
-    private final Map<Slot, SignedRecord> published = new ConcurrentHashMap<>();
-    private final Map<Slot, Payload> payloads = new ConcurrentHashMap<>();
+    private final Map<RecordSlot, SignedRecord> published = new ConcurrentHashMap<>();
+    private final Map<RecordSlot, Payload> payloads = new ConcurrentHashMap<>();
     private final List<CloudNodeProcess> nodes = new ArrayList<>();
 
     @TempDir private Path directory;

@@ -8,7 +8,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.api.SampleAuditHistory;
-import io.selvedge.authority.Enrollment.Result.Enrolled;
+import io.selvedge.authority.OfflineAuthorityRunner.Result.Enrolled;
 import io.selvedge.authority.files.AuthorityDirectories;
 import io.selvedge.authority.files.RegistrationStore;
 import io.selvedge.membership.AkkaClusterManager;
@@ -19,14 +19,14 @@ import io.selvedge.membership.RemoteQueryService;
 import io.selvedge.membership.TlsContexts;
 import io.selvedge.membership.TlsStores;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.RecordSlot;
+import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Role;
-import io.selvedge.model.Slot;
 import io.selvedge.model.Subject;
-import io.selvedge.model.Version;
 import io.selvedge.node.RecordLookup;
 import io.selvedge.pki.CertificateAuthority;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.report.Receipt;
+import io.selvedge.report.ReportAck;
 import io.selvedge.wire.ReportMessage;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -90,7 +90,8 @@ class CloudAuthorityTest {
 
     @Test
     void republishesEnrolledRecordsUnchangedAndThenChanges() throws Exception {
-        var enrolled = (Enrolled) Enrollment.run(directories, journal(), new TreeSet<>());
+        var enrolled =
+                (Enrolled) OfflineAuthorityRunner.run(directories, journal(), new TreeSet<>());
         var before = Set.copyOf(enrolled.published());
 
         run(
@@ -126,12 +127,12 @@ class CloudAuthorityTest {
                                 .contains(record));
     }
 
-    private static Version version(Map<Slot, SignedRecord> of, SignedRecord record) {
+    private static RecordVersion version(Map<RecordSlot, SignedRecord> of, SignedRecord record) {
         return Objects.requireNonNull(of.get(record.slot())).version();
     }
 
-    private static Map<Slot, SignedRecord> newest(Set<SignedRecord> records) {
-        var newest = new HashMap<Slot, SignedRecord>();
+    private static Map<RecordSlot, SignedRecord> newest(Set<SignedRecord> records) {
+        var newest = new HashMap<RecordSlot, SignedRecord>();
         records.forEach(record ->
                 newest.merge(
                         record.slot(),
@@ -146,7 +147,7 @@ class CloudAuthorityTest {
      */
     @Test
     void statusReportsRegistrationRejectedByEntity() throws Exception {
-        Enrollment.run(directories, journal(), new TreeSet<>());
+        OfflineAuthorityRunner.run(directories, journal(), new TreeSet<>());
         var registrations = new RegistrationStore(directories.registrations());
         registrations.put("edge2", registrations.of("edge1"));
 
@@ -176,7 +177,7 @@ class CloudAuthorityTest {
                                             .submit(edge, hello)
                                             .toCompletableFuture()
                                             .join()
-                                            .equals(new Receipt.Opened(1, 0, true)));
+                                            .equals(new ReportAck.Opened(1, 0, true)));
                 });
     }
 
@@ -191,13 +192,14 @@ class CloudAuthorityTest {
 
     @Test
     void servesGrantHistoryOverApi() throws Exception {
-        var enrolled = (Enrolled) Enrollment.run(directories, journal(), new TreeSet<>());
+        var enrolled =
+                (Enrolled) OfflineAuthorityRunner.run(directories, journal(), new TreeSet<>());
         run(Set.copyOf(enrolled.published()), _ -> awaitHistory("edge1", "granted"));
     }
 
     @Test
     void resumesAfterRestartWithoutWaitingForEdges() throws Exception {
-        Enrollment.run(directories, journal(), new TreeSet<>());
+        OfflineAuthorityRunner.run(directories, journal(), new TreeSet<>());
         try (var authority =
                 CloudAuthority.open(parts(), recordLookup(Set.of()), published::addAll)) {
             var cloud =
@@ -238,7 +240,7 @@ class CloudAuthorityTest {
             for (var address : addresses) {
                 int number = managers.size();
                 var singleton =
-                        new SingletonRole(
+                        new SingletonLeaderElection(
                                 "writer", active -> roleChanges.add(number + " " + active));
                 var manager =
                         startManager(

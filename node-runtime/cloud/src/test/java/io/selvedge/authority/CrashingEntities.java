@@ -4,8 +4,8 @@ package io.selvedge.authority;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.actors.authority.MemoryAuthority;
-import io.selvedge.actors.authority.MemoryAuthority.Faults;
+import io.selvedge.actors.authority.InMemoryAuthority;
+import io.selvedge.actors.authority.InMemoryAuthority.Faults;
 import io.selvedge.actors.command.NodeCommand;
 import io.selvedge.actors.command.TunnelId;
 import io.selvedge.actors.entity.CommandEnvelope;
@@ -22,7 +22,7 @@ import io.selvedge.node.report.MemorySink;
 import io.selvedge.node.report.ReportSink;
 import io.selvedge.pki.RecordKeys;
 import io.selvedge.replication.record.RecordSigner;
-import io.selvedge.report.Receipt;
+import io.selvedge.report.ReportAck;
 import io.selvedge.wire.ReportMessage;
 import java.security.SecureRandom;
 import java.time.Instant;
@@ -40,10 +40,10 @@ final class CrashingEntities implements InspectableReportSink, ReportSink {
     private static final RecordSigner SIGNER = signer(RecordKeys.generate(new SecureRandom()));
     private static final Faults FAULTS = new Faults(0.1, 0.1, 0.1);
 
-    private final MemoryAuthority authority;
+    private final InMemoryAuthority authority;
 
     CrashingEntities(long seed) {
-        authority = new MemoryAuthority("beijing", SIGNER, new SplittableRandom(seed));
+        authority = new InMemoryAuthority("beijing", SIGNER, new SplittableRandom(seed));
         authority.injectFaults(FAULTS);
     }
 
@@ -57,7 +57,7 @@ final class CrashingEntities implements InspectableReportSink, ReportSink {
     }
 
     @Override
-    public CompletionStage<Receipt> submit(Subject node, ReportMessage.FromNode message) {
+    public CompletionStage<ReportAck> submit(Subject node, ReportMessage.FromNode message) {
         var command =
                 switch (message) {
                     case ReportMessage.Hello hello -> new NodeCommand.Open(hello, Instant.EPOCH);

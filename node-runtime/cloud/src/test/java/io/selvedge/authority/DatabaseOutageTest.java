@@ -13,12 +13,12 @@ import io.selvedge.membership.AkkaClusterManager;
 import io.selvedge.membership.ClusterSettings;
 import io.selvedge.membership.ClusterTimings;
 import io.selvedge.membership.TlsStores;
-import io.selvedge.model.Cause;
-import io.selvedge.model.Hlc;
+import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Report;
 import io.selvedge.model.Report.Stage;
 import io.selvedge.model.Report.Way;
+import io.selvedge.model.ReportCause;
 import io.selvedge.model.Role;
 import io.selvedge.model.Subject;
 import io.selvedge.model.TimestampedReport;
@@ -28,7 +28,7 @@ import io.selvedge.node.report.ReportSink;
 import io.selvedge.pki.CertificateAuthority;
 import io.selvedge.postgres.TestDatabase;
 import io.selvedge.postgres.TestPostgresServer;
-import io.selvedge.report.Receipt;
+import io.selvedge.report.ReportAck;
 import io.selvedge.wire.ReportMessage.Batch;
 import io.selvedge.wire.ReportMessage.FromNode;
 import io.selvedge.wire.ReportMessage.Hello;
@@ -194,7 +194,7 @@ class DatabaseOutageTest {
         }
 
         void run(ReportSink sink) {
-            while (!stopped && !(send(sink, new Hello(7, 0)) instanceof Receipt.Opened)) {
+            while (!stopped && !(send(sink, new Hello(7, 0)) instanceof ReportAck.Opened)) {
                 pause();
             }
             while (!stopped) {
@@ -202,7 +202,7 @@ class DatabaseOutageTest {
                 var reports =
                         LongStream.range(first, first + BATCH).mapToObj(Edge::report).toList();
                 if (send(sink, new Batch(1, first, first, reports))
-                                instanceof Receipt.Journaled(_, long upTo)
+                                instanceof ReportAck.Journaled(_, long upTo)
                         && upTo >= first) {
                     journaled = upTo;
                     lastAcknowledged = Instant.now();
@@ -212,7 +212,7 @@ class DatabaseOutageTest {
             }
         }
 
-        private @Nullable Receipt send(ReportSink sink, FromNode message) {
+        private @Nullable ReportAck send(ReportSink sink, FromNode message) {
             try {
                 return sink.submit(node, message).toCompletableFuture().join();
             } catch (CompletionException | IllegalStateException notNow) {
@@ -221,12 +221,12 @@ class DatabaseOutageTest {
         }
 
         private static TimestampedReport report(long number) {
-            var cause = Cause.of("no " + number);
+            var cause = ReportCause.of("no " + number);
             var report =
                     number % BATCH == 0
                             ? new Report.Tunnel(PEER, Stage.RELAYED, Way.RELAY, cause)
                             : new Report.Started(cause);
-            return new TimestampedReport(Instant.EPOCH, new Hlc(number, 0), report);
+            return new TimestampedReport(Instant.EPOCH, new HybridTimestamp(number, 0), report);
         }
 
         private static void pause() {

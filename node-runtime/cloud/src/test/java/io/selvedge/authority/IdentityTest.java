@@ -5,14 +5,14 @@ package io.selvedge.authority;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.selvedge.authority.files.OfflineRoot;
+import io.selvedge.authority.files.OfflineRootKey;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.model.AuthorityConstraints;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Payload.TrustBundle.Authority;
+import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
-import io.selvedge.model.Version;
-import io.selvedge.node.settings.Identity;
+import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.store.RecordBundleFile;
 import io.selvedge.node.testing.SmallFabric;
 import io.selvedge.pki.RecordKeys;
@@ -39,7 +39,7 @@ class IdentityTest {
     private final RecordKeys authority = RecordKeys.generate(RANDOM);
     private final RecordKeys node = RecordKeys.generate(RANDOM);
     private final SignedRecord trust =
-            new OfflineRoot(signer(root), "beijing")
+            new OfflineRootKey(signer(root), "beijing")
                     .trust(1, List.of(new Authority(authority.recordKey(), everything())));
 
     @BeforeEach
@@ -51,7 +51,7 @@ class IdentityTest {
 
     @Test
     void loadsIdentityGrantedByTrustedAuthority() throws IOException {
-        var identity = Identity.load(enrollment);
+        var identity = NodeIdentity.load(enrollment);
 
         assertThat(identity.subject()).isEqualTo(SmallFabric.subject(1));
         assertThat(identity.root()).isEqualTo(root.recordKey());
@@ -62,7 +62,7 @@ class IdentityTest {
     @Test
     void rejectsGrantSignedByUntrustedKey() throws IOException {
         RecordBundleFile.write(enrollment.resolve("records"), List.of(trust, grant(node)));
-        assertThatThrownBy(() -> Identity.load(enrollment))
+        assertThatThrownBy(() -> NodeIdentity.load(enrollment))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("enroll the node again");
     }
@@ -70,7 +70,7 @@ class IdentityTest {
     @Test
     void suggestsEnrollingAgainWhenRootKeyIsMissing() throws IOException {
         Files.delete(enrollment.resolve("root.pub"));
-        assertThatThrownBy(() -> Identity.load(enrollment))
+        assertThatThrownBy(() -> NodeIdentity.load(enrollment))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("root.pub is missing; enroll the node again");
     }
@@ -92,7 +92,8 @@ class IdentityTest {
                         template.backbone(),
                         node.recordKey(),
                         template.ikeKey());
-        return signer(writer).sign(subject, new Scope.OfNode(subject), new Version(1, 1), grant);
+        return signer(writer)
+                .sign(subject, new Scope.OfNode(subject), new RecordVersion(1, 1), grant);
     }
 
     private static AuthorityConstraints everything() {

@@ -7,11 +7,11 @@ import static org.awaitility.Awaitility.await;
 
 import io.selvedge.actors.authority.EntityFactory;
 import io.selvedge.actors.behavior.IntentReconciler;
-import io.selvedge.actors.behavior.LocalEntities;
+import io.selvedge.actors.behavior.LocalEntityClient;
 import io.selvedge.actors.persistence.Journal;
 import io.selvedge.actors.persistence.JournalModeCheck;
 import io.selvedge.actors.persistence.JournalSettings;
-import io.selvedge.authority.Enrollment.Result.Enrolled;
+import io.selvedge.authority.OfflineAuthorityRunner.Result.Enrolled;
 import io.selvedge.authority.files.AuthorityDirectories;
 import io.selvedge.authority.files.RecordKeyFile;
 import io.selvedge.authority.files.RegistrationStore;
@@ -50,7 +50,9 @@ class IntentControllerTest {
     void publishesOnlyChangesMadeAfterEnrollment() throws Exception {
         var directories = AuthorityFixtures.demoDirectories(temp);
         var enrolled =
-                (Enrolled) Enrollment.run(directories, journal(directories), new TreeSet<>());
+                (Enrolled)
+                        OfflineAuthorityRunner.run(
+                                directories, journal(directories), new TreeSet<>());
         var before = Set.copyOf(enrolled.published());
         var status = new AtomicReference<>(IntentController.Progress.NONE);
         withController(
@@ -105,7 +107,9 @@ class IntentControllerTest {
     void publishesRevocationWhenFabricChangeIsRejected(String good, String bad) throws Exception {
         var directories = AuthorityFixtures.demoDirectories(temp);
         var enrolled =
-                (Enrolled) Enrollment.run(directories, journal(directories), new TreeSet<>());
+                (Enrolled)
+                        OfflineAuthorityRunner.run(
+                                directories, journal(directories), new TreeSet<>());
         var fabric = directories.intent().resolve("fabric.yaml");
         Files.writeString(fabric, Files.readString(fabric).replace(good, bad));
         var registrations = new RegistrationStore(directories.registrations());
@@ -130,7 +134,9 @@ class IntentControllerTest {
     void reportsInvalidObjectAndAppliesTheRest() throws Exception {
         var directories = AuthorityFixtures.demoDirectories(temp);
         var enrolled =
-                (Enrolled) Enrollment.run(directories, journal(directories), new TreeSet<>());
+                (Enrolled)
+                        OfflineAuthorityRunner.run(
+                                directories, journal(directories), new TreeSet<>());
         var before = Set.copyOf(enrolled.published());
         var communities = directories.intent().resolve("communities.yaml");
         var text = Files.readString(communities);
@@ -161,7 +167,9 @@ class IntentControllerTest {
     void keepsDesiredStateAfterRestartWhenManifestsAreMissing() throws Exception {
         var directories = AuthorityFixtures.demoDirectories(temp);
         var enrolled =
-                (Enrolled) Enrollment.run(directories, journal(directories), new TreeSet<>());
+                (Enrolled)
+                        OfflineAuthorityRunner.run(
+                                directories, journal(directories), new TreeSet<>());
         var before = Set.copyOf(enrolled.published());
         var hashBeforeRestart = desiredHash(directories);
         Files.move(directories.intent(), temp.resolve("away"));
@@ -202,7 +210,7 @@ class IntentControllerTest {
         var cores = new EntityFactory("beijing", RecordKeyFile.read(directories.key()));
         var modeCheck = new JournalModeCheck("beijing", "cloud1", new TreeSet<>(List.of("cloud1")));
         try (var journal = Journal.open(journal(directories), modeCheck);
-                var entities = new LocalEntities(journal, cores);
+                var entities = new LocalEntityClient(journal, cores);
                 var _ =
                         IntentController.start(
                                 directories,

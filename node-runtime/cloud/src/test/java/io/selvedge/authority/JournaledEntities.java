@@ -6,7 +6,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.datatype.jsr310.JavaTimeModule;
 import io.selvedge.actors.authority.EntityFactory;
-import io.selvedge.actors.behavior.LocalEntities;
+import io.selvedge.actors.behavior.LocalEntityClient;
 import io.selvedge.actors.node.NodeEvent;
 import io.selvedge.actors.persistence.Journal;
 import io.selvedge.actors.persistence.JournalException;
@@ -45,7 +45,7 @@ final class JournaledEntities implements InspectableReportSink, AutoCloseable {
     private final JournalSettings settings;
     private volatile Running running;
 
-    private record Running(Journal journal, LocalEntities entities, ReportSink sink) {}
+    private record Running(Journal journal, LocalEntityClient entities, ReportSink sink) {}
 
     JournaledEntities(JournalSettings settings) throws JournalException {
         this.settings = settings;
@@ -58,7 +58,7 @@ final class JournaledEntities implements InspectableReportSink, AutoCloseable {
                         settings,
                         new JournalModeCheck("beijing", "c1", new TreeSet<>(List.of("c1"))));
         var signer = new RecordSigner(KEYS.privateKey(), KEYS.recordKey());
-        var entities = new LocalEntities(journal, new EntityFactory("beijing", signer));
+        var entities = new LocalEntityClient(journal, new EntityFactory("beijing", signer));
         return new Running(
                 journal, entities, new EntityReportSink(entities, InstantSource.system()));
     }

@@ -5,7 +5,7 @@ package io.selvedge.authority;
 import io.selvedge.actors.node.NodeEvent;
 import io.selvedge.model.Subject;
 import io.selvedge.node.report.MemorySink;
-import io.selvedge.report.Inbox;
+import io.selvedge.report.ReceivedReportTracker;
 import java.util.Optional;
 
 /** Converts the events of a Node entity to {@link MemorySink} journal entries. */
@@ -22,7 +22,7 @@ final class JournaledReports {
                             new MemorySink.Missed(
                                     node,
                                     first.epoch(),
-                                    new Inbox.MissingRange(first.number(), last)));
+                                    new ReceivedReportTracker.MissingRange(first.number(), last)));
             default -> Optional.empty();
         };
     }

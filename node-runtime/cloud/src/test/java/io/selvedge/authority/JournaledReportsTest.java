@@ -7,11 +7,11 @@ import static org.awaitility.Awaitility.await;
 
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.actors.tunnel.TunnelEvent;
-import io.selvedge.disk.MemoryDisk;
-import io.selvedge.model.Cause;
+import io.selvedge.disk.InMemoryFileStorage;
 import io.selvedge.model.Report;
 import io.selvedge.model.Report.Stage;
 import io.selvedge.model.Report.Way;
+import io.selvedge.model.ReportCause;
 import io.selvedge.model.Subject;
 import io.selvedge.node.report.MemorySink;
 import io.selvedge.node.report.ReportQueue;
@@ -40,8 +40,11 @@ class JournaledReportsTest {
 
     private final SmallFabric fabric = new SmallFabric("127.0.88.0/24", EDGES);
     private final ReportingNodes nodes = new ReportingNodes(fabric, new UnreliableNetwork(1));
-    private final List<MemoryDisk> disks =
-            List.of(new MemoryDisk(), new MemoryDisk(), new MemoryDisk());
+    private final List<InMemoryFileStorage> disks =
+            List.of(
+                    new InMemoryFileStorage(),
+                    new InMemoryFileStorage(),
+                    new InMemoryFileStorage());
     private final RunningReporter[] runningNodes = new RunningReporter[EDGES + 1];
     @TempDir private Path directory;
 
@@ -140,7 +143,7 @@ class JournaledReportsTest {
     private static List<Report> reports(int from, int count) {
         return IntStream.range(from, from + count)
                 .<Report>mapToObj(number -> {
-                    var cause = Cause.of("no " + number);
+                    var cause = ReportCause.of("no " + number);
                     return number % 2 == 0
                             ? new Report.Started(cause)
                             : new Report.Tunnel(PEER, Stage.RELAYED, Way.RELAY, cause);

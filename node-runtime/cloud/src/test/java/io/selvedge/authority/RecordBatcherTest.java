@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.selvedge.model.Payload;
+import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
-import io.selvedge.model.Version;
 import io.selvedge.pki.RecordKeys;
 import io.selvedge.replication.record.RecordSigner;
 import io.selvedge.replication.record.SignedRecord;
@@ -31,7 +31,7 @@ class RecordBatcherTest {
                                 signer.sign(
                                         new Subject("beijing", "edge1"),
                                         new Scope.Fabric(),
-                                        new Version(0, i),
+                                        new RecordVersion(0, i),
                                         endpoint))
                         .toList();
         var batches = new CopyOnWriteArrayList<List<SignedRecord>>();

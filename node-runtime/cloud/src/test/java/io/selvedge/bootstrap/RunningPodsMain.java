@@ -22,15 +22,18 @@ public final class RunningPodsMain {
      * the service account directory and the pod selector.
      */
     public static void main(String[] arguments) throws IOException {
-        var peers = new CloudPeers(Map::of, List.of(), Path.of(arguments[0]), arguments[1]);
+        var peers = new CloudNodeSources(Map::of, List.of(), Path.of(arguments[0]), arguments[1]);
         var settings =
-                RunningPods.settings(peers.serviceAccount())
+                CloudPodDiscovery.settings(peers.serviceAccount())
                         .withFallback(
-                                ConfigFactory.parseResources(Bootstrap.class, "bootstrap.conf"))
+                                ConfigFactory.parseResources(
+                                        AkkaClusterBootstrap.class, "bootstrap.conf"))
                         .withFallback(
                                 ConfigFactory.parseString(
                                         "akka { loglevel = OFF, stdout-loglevel = OFF }"));
-        var pods = new RunningPods(ActorSystem.create("pods", ConfigFactory.load(settings)), peers);
+        var pods =
+                new CloudPodDiscovery(
+                        ActorSystem.create("pods", ConfigFactory.load(settings)), peers);
         while (System.in.read() >= 0) {
             pods.refresh();
             System.out.println(new TreeSet<>(pods.addresses()));

@@ -5,13 +5,13 @@ package io.selvedge.cloud;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
-import io.selvedge.node.status.Faults;
+import io.selvedge.node.status.ActiveFaults;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class JournalMonitorTest {
-    private final Faults faults = new Faults();
+    private final ActiveFaults faults = new ActiveFaults();
 
     @Test
     void reportsFaultWhileClosedJournalHasFullDisk() {

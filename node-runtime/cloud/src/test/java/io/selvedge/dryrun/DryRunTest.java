@@ -5,14 +5,14 @@ package io.selvedge.dryrun;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.actors.allocation.NodeKeys;
-import io.selvedge.actors.authority.MemoryAuthority;
+import io.selvedge.actors.authority.InMemoryAuthority;
+import io.selvedge.actors.behavior.InMemoryEntityClient;
 import io.selvedge.actors.behavior.IntentReconciler;
-import io.selvedge.actors.behavior.MemoryEntities;
-import io.selvedge.authority.files.OfflineRoot;
-import io.selvedge.dryrun.ChangeForecast.Action;
-import io.selvedge.dryrun.ChangeForecast.PairChange;
-import io.selvedge.dryrun.ChangeForecast.ResourceChange;
-import io.selvedge.dryrun.ChangeForecast.TunnelChange;
+import io.selvedge.authority.files.OfflineRootKey;
+import io.selvedge.dryrun.DryRunResult.Action;
+import io.selvedge.dryrun.DryRunResult.PairChange;
+import io.selvedge.dryrun.DryRunResult.ResourceChange;
+import io.selvedge.dryrun.DryRunResult.TunnelChange;
 import io.selvedge.model.AuthorityConstraints;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Intent;
@@ -65,8 +65,8 @@ class DryRunTest {
     private final RecordSigner signer = signer();
     private final IntentReconciler reconciler =
             new IntentReconciler(
-                    new MemoryEntities(
-                            new MemoryAuthority(CLUSTER, signer, new SplittableRandom(1))),
+                    new InMemoryEntityClient(
+                            new InMemoryAuthority(CLUSTER, signer, new SplittableRandom(1))),
                     CLUSTER,
                     new SplittableRandom(2));
     private final TreeMap<String, NodeKeys> keys = new TreeMap<>();
@@ -136,7 +136,8 @@ class DryRunTest {
 
         assertThat(forecast.nodes())
                 .singleElement()
-                .hasToString("NodeChange[action=add, name=n4, description=edge at site s4, pod CIDRs 10.0.4.0/24]");
+                .hasToString(
+                        "NodeChange[action=add, name=n4, description=edge at site s4, pod CIDRs 10.0.4.0/24]");
         assertThat(forecast.unenrolled()).containsExactly("n4");
         assertThat(forecast.affectedNodes()).contains("n1").doesNotContain("n4");
         assertThat(forecast.resourceChanges()).containsKey("n4");
@@ -203,7 +204,7 @@ class DryRunTest {
         assertThat(cost).isLessThan(Duration.ofSeconds(20));
     }
 
-    private static Set<String> resources(ChangeForecast forecast, String node, Action turn) {
+    private static Set<String> resources(DryRunResult forecast, String node, Action turn) {
         var resources = new TreeSet<String>();
         forecast.resourceChanges().getOrDefault(node, List.of()).stream()
                 .filter(change -> change.action() == turn)
@@ -236,7 +237,7 @@ class DryRunTest {
         return keys;
     }
 
-    private ChangeForecast forecast(Intent now, Intent then) throws Exception {
+    private DryRunResult forecast(Intent now, Intent then) throws Exception {
         var snapshot = new FabricSnapshot(CLUSTER, root.key(), signer.key(), records(), keys);
         return DryRun.of(snapshot, now, then, _ -> HOST);
     }
@@ -245,7 +246,7 @@ class DryRunTest {
         var records = new ArrayList<>(reconciler.published());
         var trusted =
                 new TrustBundle.Authority(signer.key(), new AuthorityConstraints.Everything());
-        records.add(new OfflineRoot(root, CLUSTER).trust(1, List.of(trusted)));
+        records.add(new OfflineRootKey(root, CLUSTER).trust(1, List.of(trusted)));
         return records;
     }
 

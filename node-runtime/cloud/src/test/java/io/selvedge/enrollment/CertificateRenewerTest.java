@@ -14,8 +14,8 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.node.renewal.CertificateRenewal;
 import io.selvedge.node.renewal.NodeCertificate;
-import io.selvedge.node.settings.Identity;
-import io.selvedge.node.status.Faults;
+import io.selvedge.node.settings.NodeIdentity;
+import io.selvedge.node.status.ActiveFaults;
 import io.selvedge.pki.CertificateAuthority;
 import io.selvedge.pki.Certificates;
 import java.io.IOException;
@@ -50,7 +50,7 @@ class CertificateRenewerTest {
 
     private final Set<String> unreachable = new HashSet<>();
     private final List<String> delivered = new ArrayList<>();
-    private final Faults faults = new Faults();
+    private final ActiveFaults faults = new ActiveFaults();
     private Instant now = Instant.now();
     private CertificateLifetime lifetime = new CertificateLifetime(Duration.ZERO);
     private boolean losesReceipts;
@@ -70,7 +70,7 @@ class CertificateRenewerTest {
         var intent = Files.createDirectory(temp.resolve("intent"));
         Files.writeString(intent.resolve("all.yaml"), SampleManifests.fabricOf(1));
         var offline =
-                new OfflineAuthority(
+                new OfflineGrantIssuer(
                         JournalSettings.parse("h2", "", authority.path()), new TreeSet<>());
         nodes =
                 new NodeEnrollment(authority, intent, offline)
@@ -98,7 +98,8 @@ class CertificateRenewerTest {
 
         now = Instant.now();
         ownCertificate("node1").checkExpiry();
-        assertThat(faults.active().get("certificate")).contains("expired at", "tunnels are not affected");
+        assertThat(faults.active().get("certificate"))
+                .contains("expired at", "tunnels are not affected");
         unreachable.clear();
         assertThat(round()).containsExactly("node1");
         assertThat(faults.active()).isEmpty();
@@ -148,7 +149,7 @@ class CertificateRenewerTest {
     void rejectsRenewalFromUntrustedSignerOrCa() throws Exception {
         var ca = List.of(authority.issuer().certificate());
         var right = new CertificateRenewal(authority.certificate(nodes.getLast()), ca);
-        var edge = Identity.load(temp.resolve("node1")).signer();
+        var edge = NodeIdentity.load(temp.resolve("node1")).signer();
         var forged =
                 right.line(edge, authority.issuer())
                         .replace(edge.key().hex(), authority.signer().key().hex());
@@ -170,7 +171,8 @@ class CertificateRenewerTest {
                 .endsWith("the renewal is not signed by a CA that the node trusts");
         AtomicFile.writeSecret(authority.path().resolve("ca.key"), other.keyPem());
         AtomicFile.writeSecret(authority.path().resolve("ca.crt"), other.certificatePem());
-        assertThatThrownBy(this::round).hasMessageContaining("do not match the CAs that this node trusts");
+        assertThatThrownBy(this::round)
+                .hasMessageContaining("do not match the CAs that this node trusts");
     }
 
     /**

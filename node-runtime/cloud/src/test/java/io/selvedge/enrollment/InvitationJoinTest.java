@@ -15,7 +15,7 @@ import io.selvedge.membership.TlsContexts;
 import io.selvedge.membership.TlsStores;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Payload.NodeGrant;
-import io.selvedge.node.settings.Identity;
+import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.pki.CertificateRequest;
 import io.selvedge.ratelimit.FloodLimits;
 import io.selvedge.replication.record.SignedRecord;
@@ -76,7 +76,7 @@ class InvitationJoinTest {
                     temp.resolve("intent").resolve(name));
         }
         var journal = JournalSettings.parse("h2", "", authority.path());
-        var offline = new OfflineAuthority(journal, new TreeSet<>());
+        var offline = new OfflineGrantIssuer(journal, new TreeSet<>());
         enrollment =
                 new NodeEnrollment(
                         authority,
@@ -106,7 +106,7 @@ class InvitationJoinTest {
                 new InvitationIssuer(
                         enrollment,
                         manual.addresses(),
-                        Identity.load(temp.resolve("cloud1")).grant().ikeKey());
+                        NodeIdentity.load(temp.resolve("cloud1")).grant().ikeKey());
         var edges = List.of("edge1", "edge2", "edge4");
         var first = issuer.ensureInvited(edges, Instant.now());
         assertThat(first).map(Invitation::node).containsExactly("edge1");
@@ -132,7 +132,7 @@ class InvitationJoinTest {
 
         var grant = join(invitation, "edge1");
 
-        var identity = Identity.load(temp.resolve("edge1"));
+        var identity = NodeIdentity.load(temp.resolve("edge1"));
         assertThat(identity.grant()).isEqualTo(grant);
         assertThat(grant.name()).isEqualTo("edge1");
         assertThat(grant.possession().size())
@@ -261,7 +261,7 @@ class InvitationJoinTest {
 
         join(at(invitation, listener.port()), "edge1");
 
-        assertThat(Identity.load(temp.resolve("edge1")).signer().key()).isEqualTo(key);
+        assertThat(NodeIdentity.load(temp.resolve("edge1")).signer().key()).isEqualTo(key);
     }
 
     /** A host must be able to retry when the response is lost. */
@@ -302,7 +302,8 @@ class InvitationJoinTest {
 
     @Test
     void invitesOnlyDeclaredNodesWithoutKeys() throws IOException {
-        assertThatThrownBy(() -> invite("edge77")).hasMessageContaining("does not declare node edge77");
+        assertThatThrownBy(() -> invite("edge77"))
+                .hasMessageContaining("does not declare node edge77");
         assertThatThrownBy(() -> invite("edge4")).hasMessageContaining("selvedge revoke edge4");
         assertThatThrownBy(() -> issuer().invite("edge1", Duration.ofDays(31), now.get()))
                 .hasMessageContaining("at most 30 days");
@@ -311,7 +312,7 @@ class InvitationJoinTest {
 
     @Test
     void excludesRevokedNodeUntilItRejoinsWithNewKeys() throws IOException {
-        var before = Identity.load(temp.resolve("edge4"));
+        var before = NodeIdentity.load(temp.resolve("edge4"));
 
         assertThat(enrollment.revoke("edge4")).isEqualTo(before.signer().key());
 
@@ -319,7 +320,7 @@ class InvitationJoinTest {
         var view = view(published);
         assertThat(view.isRevoked(before.signer().key())).isTrue();
         assertThat(view.grants().values()).noneMatch(one -> one.payload().name().equals("edge4"));
-        assertThat(stage("edge4", published)).isEqualTo(ListedNode.Stage.REVOKED);
+        assertThat(stage("edge4", published)).isEqualTo(NodeInventoryEntry.Stage.REVOKED);
         assertThat(enrollment.revoke("edge4")).as("revoking a second time").isNull();
 
         var grant = join(invite("edge4"), "again");
@@ -328,7 +329,7 @@ class InvitationJoinTest {
         assertThat(grant.fabricAddress()).isEqualTo(before.grant().fabricAddress());
         assertThat(grant.podCidrs()).isEqualTo(before.grant().podCidrs());
         assertThat(grant.communities()).isEqualTo(before.grant().communities());
-        assertThat(stage("edge4", published())).isEqualTo(ListedNode.Stage.GRANTED);
+        assertThat(stage("edge4", published())).isEqualTo(NodeInventoryEntry.Stage.GRANTED);
     }
 
     /** New keys must not replace a revocation that has not been published yet. */
@@ -350,7 +351,8 @@ class InvitationJoinTest {
         for (int i = 0; i < FloodLimits.MAX_ENROLL_FAILURES; i++) {
             assertThatThrownBy(() -> join(wrong, "guess")).hasMessageContaining("secret");
         }
-        assertThatThrownBy(() -> join(wrong, "guess")).hasMessageContaining("try again in a minute");
+        assertThatThrownBy(() -> join(wrong, "guess"))
+                .hasMessageContaining("try again in a minute");
         now.set(now.get().plus(Duration.ofMinutes(1)));
         assertThatThrownBy(() -> join(wrong, "guess")).hasMessageContaining("secret");
     }
@@ -377,7 +379,7 @@ class InvitationJoinTest {
         return new InvitationIssuer(
                 enrollment,
                 List.of("127.0.0.1:" + listener.port()),
-                Identity.load(temp.resolve("cloud1")).grant().ikeKey());
+                NodeIdentity.load(temp.resolve("cloud1")).grant().ikeKey());
     }
 
     /** Creates an invitation and parses it from its token, as the invited host does. */
@@ -438,7 +440,7 @@ class InvitationJoinTest {
         var journal = JournalSettings.parse("h2", "", enrollment.authority().path());
         var all =
                 new ArrayList<>(
-                        new OfflineAuthority(journal, new TreeSet<>())
+                        new OfflineGrantIssuer(journal, new TreeSet<>())
                                 .await(
                                         enrollment.authority().with(enrollment.manifests()),
                                         _ -> true)
@@ -453,7 +455,8 @@ class InvitationJoinTest {
                 enrollment.authority().root());
     }
 
-    private ListedNode.Stage stage(String node, List<SignedRecord> records) throws IOException {
+    private NodeInventoryEntry.Stage stage(String node, List<SignedRecord> records)
+            throws IOException {
         return NodeInventory.read(enrollment, records, now.get()).nodes().stream()
                 .filter(each -> each.name().equals(node))
                 .findFirst()

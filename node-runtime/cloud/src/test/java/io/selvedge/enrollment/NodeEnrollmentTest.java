@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.authority.files.RegistrationStore;
 import io.selvedge.model.RecordKey;
-import io.selvedge.node.settings.Identity;
+import io.selvedge.node.settings.NodeIdentity;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -52,7 +52,7 @@ class NodeEnrollmentTest {
     void createsLoadableNodeDirectoryWithOwnerOnlyPermissions() throws IOException {
         var enrolled = enroll("cloud1", "edge1");
 
-        var edge = Identity.load(directory("edge1"));
+        var edge = NodeIdentity.load(directory("edge1"));
         assertThat(edge.grant()).isEqualTo(enrolled.grants().getLast());
         assertThat(edge.root()).isEqualTo(root.signer().key());
         assertThat(directory("cloud1").resolve("authority.key")).exists();
@@ -90,7 +90,7 @@ class NodeEnrollmentTest {
 
         assertThat(second.published().stream().flatMap(each -> each.decode().stream()))
                 .anyMatch(statement -> statement.payload().equals(first));
-        assertThat(Identity.load(directory("edge1")).records()).hasSizeGreaterThan(2);
+        assertThat(NodeIdentity.load(directory("edge1")).records()).hasSizeGreaterThan(2);
     }
 
     /**
@@ -108,7 +108,7 @@ class NodeEnrollmentTest {
 
         enroll("edge1");
 
-        assertThat(Identity.load(directory("edge1")).signer().key()).isEqualTo(registered);
+        assertThat(NodeIdentity.load(directory("edge1")).signer().key()).isEqualTo(registered);
         assertThat(registered("edge1")).isEqualTo(registered);
         assertThat(NodeEnrollment.isIncomplete(directory("edge1"))).isFalse();
     }
@@ -145,7 +145,8 @@ class NodeEnrollmentTest {
                 .hasMessageContaining("is named beijing")
                 .hasMessageContaining("an authority of shanghai");
         authority = new AuthorityDirectory(temp.resolve("none"));
-        assertThatThrownBy(() -> enroll("edge1")).hasMessageContaining("created by 'selvedge enroll authority'");
+        assertThatThrownBy(() -> enroll("edge1"))
+                .hasMessageContaining("created by 'selvedge enroll authority'");
 
         assertThat(temp.resolve("enrolled")).doesNotExist();
     }
@@ -161,7 +162,8 @@ class NodeEnrollmentTest {
                 authority.path().resolve("root.pub"),
                 Files.readString(other.path().resolve("root.pub")));
 
-        assertThatThrownBy(() -> enroll("edge1")).hasMessageContaining("nodes would not trust the grant");
+        assertThatThrownBy(() -> enroll("edge1"))
+                .hasMessageContaining("nodes would not trust the grant");
         assertThat(directory("edge1")).doesNotExist();
     }
 
@@ -172,7 +174,7 @@ class NodeEnrollmentTest {
 
     private NodeEnrollment.Enrolled enroll(String... nodes) throws IOException {
         var journal = JournalSettings.parse("h2", "", authority.path());
-        return enrollment(new OfflineAuthority(journal, new TreeSet<>()))
+        return enrollment(new OfflineGrantIssuer(journal, new TreeSet<>()))
                 .enroll(directories(nodes));
     }
 

@@ -30,7 +30,7 @@ class TokenAdmissionTest {
         var intent = ((IntentResult.Loaded) new ManifestDirectory(directory).read()).intent();
         var admission =
                 new TokenAdmission(
-                        uid -> new BoundToken("id", Instant.EPOCH, "node1", uid),
+                        uid -> new BoundServiceAccountToken("id", Instant.EPOCH, "node1", uid),
                         _ -> "present",
                         () -> intent);
         assertThat(admission.verify(request("present")).node()).isEqualTo("node1");

@@ -39,7 +39,7 @@ class UsedTokensTest {
                 .hasMessageContaining("use a newer token");
     }
 
-    private static BoundToken token(int number) {
-        return new BoundToken("JTI=" + number, Instant.EPOCH, "edge1", "uid");
+    private static BoundServiceAccountToken token(int number) {
+        return new BoundServiceAccountToken("JTI=" + number, Instant.EPOCH, "edge1", "uid");
     }
 }

@@ -7,8 +7,8 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A file on a {@link MemoryDisk}. Tracks both the content that readers see and the part of it that
- * would survive a power failure.
+ * A file on a {@link InMemoryFileStorage}. Tracks both the content that readers see and the part of
+ * it that would survive a power failure.
  */
 final class MemoryFile {
     private static final int SECTOR_BYTES = 512;

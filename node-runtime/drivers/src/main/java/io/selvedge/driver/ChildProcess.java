@@ -69,7 +69,9 @@ public final class ChildProcess implements AutoCloseable {
     }
 
     /**
-     * Kills the program if a signal such as SIGSTOP has suspended it, so that the reader sees the end of the output and can restart the program. Otherwise the reader could not distinguish a suspended program from a program that has nothing to print.
+     * Kills the program if a signal such as SIGSTOP has suspended it, so that the reader sees the
+     * end of the output and can restart the program. Otherwise the reader could not distinguish a
+     * suspended program from a program that has nothing to print.
      */
     public void killIfSuspended() {
         try {

@@ -8,8 +8,12 @@ import java.nio.file.Path;
 import java.util.regex.Pattern;
 
 /**
- * Detects whether the host's CPUs are overloaded, so that low-priority work can be delayed in favor of urgent work. Thread-safe.
- * <p>The host is considered overloaded only if pressure stall information (PSI) is high and the run queue is long. PSI alone is not sufficient, because it also rises when tasks are throttled by their own CPU limit while processors are idle.
+ * Detects whether the host's CPUs are overloaded, so that low-priority work can be delayed in favor
+ * of urgent work. Thread-safe.
+ *
+ * <p>The host is considered overloaded only if pressure stall information (PSI) is high and the run
+ * queue is long. PSI alone is not sufficient, because it also rises when tasks are throttled by
+ * their own CPU limit while processors are idle.
  */
 public final class CpuPressure {
     /**

@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver;
 
-import io.selvedge.plan.Diff;
-import io.selvedge.plan.Resource;
+import io.selvedge.plan.HostResource;
+import io.selvedge.plan.HostResourceDiff;
 import java.io.IOException;
 import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * again and retries with backoff, which repairs a partially applied diff. Resources that Selvedge
  * does not manage are neither reported nor changed.
  */
-public interface Driver<R extends Resource> {
+public interface Driver<R extends HostResource> {
     /**
      * Returns the short name that labels this driver's operations in metrics: ip, nft, cni or
      * ipsec.
@@ -25,7 +25,8 @@ public interface Driver<R extends Resource> {
     String name();
 
     /**
-     * Returns the {@link Resource#key} of every managed resource that currently exists on the host.
+     * Returns the {@link HostResource#key} of every managed resource that currently exists on the
+     * host.
      */
     SortedSet<String> observe() throws IOException;
 
@@ -43,5 +44,5 @@ public interface Driver<R extends Resource> {
      * Applies exactly the given diff to the host. Additions are applied before removals wherever
      * the two could overlap.
      */
-    void apply(Diff<R> diff) throws IOException;
+    void apply(HostResourceDiff<R> diff) throws IOException;
 }

@@ -27,7 +27,8 @@ public interface IpsecBackend extends Driver<IpsecResource> {
     void initiate(IpsecResource.Connection connection) throws IOException;
 
     /**
-     * Initiates a connection's second CHILD_SA, which is for relayed (transit) traffic, within the existing IKE SA. Returns immediately.
+     * Initiates a connection's second CHILD_SA, which is for relayed (transit) traffic, within the
+     * existing IKE SA. Returns immediately.
      */
     void initiateTransit(IpsecResource.Connection connection) throws IOException;
 

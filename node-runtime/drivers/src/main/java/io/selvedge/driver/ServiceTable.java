@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver;
 
-import io.selvedge.plan.service.Frontend;
 import io.selvedge.plan.service.ServiceBaseConfig;
+import io.selvedge.plan.service.ServiceFrontend;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.Consumer;
@@ -22,7 +22,7 @@ public interface ServiceTable extends AutoCloseable {
     /** Supplies Service frontends one at a time. */
     @FunctionalInterface
     interface Frontends {
-        void forEach(Consumer<Frontend> consumer);
+        void forEach(Consumer<ServiceFrontend> consumer);
     }
 
     /**
@@ -35,13 +35,14 @@ public interface ServiceTable extends AutoCloseable {
      * Replaces the frontends in {@code before} with those in {@code after}, without reading the
      * current rules.
      */
-    int change(List<Frontend> before, List<Frontend> after) throws IOException;
+    int change(List<ServiceFrontend> before, List<ServiceFrontend> after) throws IOException;
 
     /** Removes all Service rules from the host. */
     int remove() throws IOException;
 
     /**
-     * Returns true if it is certain that no other program has modified the Service rules since this object last synchronized them. False means only that they may have been modified.
+     * Returns true if it is certain that no other program has modified the Service rules since this
+     * object last synchronized them. False means only that they may have been modified.
      */
     boolean isUntouched() throws IOException;
 

@@ -4,10 +4,10 @@ package io.selvedge.driver;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.plan.Diff;
-import io.selvedge.plan.Planned;
-import io.selvedge.plan.Reason;
-import io.selvedge.plan.Resource;
+import io.selvedge.plan.HostResource;
+import io.selvedge.plan.HostResourceDiff;
+import io.selvedge.plan.PlanReason;
+import io.selvedge.plan.PlannedResource;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,8 +20,8 @@ import org.junit.jupiter.api.Test;
  * Contract tests for the {@link Driver} behavior that the reconciler relies on: applying a diff
  * produces exactly the desired state.
  */
-public abstract class DriverContract<R extends Resource> {
-    private static final Reason TEST_REASON = new Reason("required by a test", List.of());
+public abstract class DriverContract<R extends HostResource> {
+    private static final PlanReason TEST_REASON = new PlanReason("required by a test", List.of());
 
     /**
      * Returns a driver for the host under test that has no cached state, as after a process
@@ -51,14 +51,16 @@ public abstract class DriverContract<R extends Resource> {
      */
     protected abstract void drift(String key) throws IOException;
 
-    protected static <R extends Resource> SortedMap<String, Planned<R>> desired(List<R> resources) {
-        var desired = new TreeMap<String, Planned<R>>();
-        resources.forEach(each -> desired.put(each.key(), new Planned<>(each, TEST_REASON)));
+    protected static <R extends HostResource> SortedMap<String, PlannedResource<R>> desired(
+            List<R> resources) {
+        var desired = new TreeMap<String, PlannedResource<R>>();
+        resources.forEach(
+                each -> desired.put(each.key(), new PlannedResource<>(each, TEST_REASON)));
         return desired;
     }
 
-    protected Diff<R> diffTo(List<R> resources) throws IOException {
-        return Diff.between(openDriver().observe(), desired(resources));
+    protected HostResourceDiff<R> diffTo(List<R> resources) throws IOException {
+        return HostResourceDiff.between(openDriver().observe(), desired(resources));
     }
 
     /**
@@ -72,7 +74,7 @@ public abstract class DriverContract<R extends Resource> {
     protected void assertApplied(List<R> resources) throws IOException {
         var driver = openDriver();
         for (int observation = 0; observation < 2; observation++) {
-            var diff = Diff.between(driver.observe(), desired(resources));
+            var diff = HostResourceDiff.between(driver.observe(), desired(resources));
             assertThat(diff.add()).as("missing resources in observation %d", observation).isEmpty();
             assertThat(diff.remove())
                     .as("unexpected resources in observation %d", observation)
@@ -111,7 +113,7 @@ public abstract class DriverContract<R extends Resource> {
 
     @Test
     void emptyDiffChangesNothing() throws IOException {
-        openDriver().apply(new Diff<>(new TreeSet<>(), List.of()));
+        openDriver().apply(new HostResourceDiff<>(new TreeSet<>(), List.of()));
         assertThat(openDriver().observe()).allMatch(this::isPermanent);
     }
 

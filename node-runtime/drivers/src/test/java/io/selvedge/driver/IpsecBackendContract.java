@@ -6,18 +6,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.selvedge.driver.ipsec.OwnIkeKey;
+import io.selvedge.driver.ipsec.LocalIkeKeyPair;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
 import io.selvedge.paths.IkeSa;
-import io.selvedge.plan.Diff;
+import io.selvedge.plan.HostResourceDiff;
 import io.selvedge.plan.IpsecResource;
 import io.selvedge.plan.IpsecResource.Connection;
 import io.selvedge.plan.IpsecResource.OwnKey;
-import io.selvedge.plan.Planned;
-import io.selvedge.plan.Reason;
+import io.selvedge.plan.PlanReason;
+import io.selvedge.plan.PlannedResource;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
 import java.security.KeyPairGenerator;
@@ -37,8 +37,8 @@ import org.junit.jupiter.api.Test;
  * left} and {@code right}.
  */
 public abstract class IpsecBackendContract {
-    protected static final OwnIkeKey LEFT_KEY = newKey();
-    protected static final OwnIkeKey RIGHT_KEY = newKey();
+    protected static final LocalIkeKeyPair LEFT_KEY = newKey();
+    protected static final LocalIkeKeyPair RIGHT_KEY = newKey();
     private static final IkeKey UNKNOWN_KEY = newKey().publicKey();
     private static final SortedSet<Cidr> LEFT = cidrs("10.50.1.0/24", "100.71.0.1/32");
     private static final SortedSet<Cidr> RIGHT = cidrs("10.50.2.0/24", "100.71.0.2/32");
@@ -77,7 +77,7 @@ public abstract class IpsecBackendContract {
         apply(left(), LEFT_KEY.publicKey());
         assertThat(left().observe()).containsExactly(new OwnKey(LEFT_KEY.publicKey()).key());
 
-        left().apply(Diff.between(left().observe(), new TreeMap<>()));
+        left().apply(HostResourceDiff.between(left().observe(), new TreeMap<>()));
         assertThat(left().observe()).isEmpty();
     }
 
@@ -85,7 +85,7 @@ public abstract class IpsecBackendContract {
     void keepsForeignConnections() throws IOException {
         loadForeignConnection("office");
         apply(left(), LEFT_KEY.publicKey(), leftToRight());
-        left().apply(Diff.between(left().observe(), new TreeMap<>()));
+        left().apply(HostResourceDiff.between(left().observe(), new TreeMap<>()));
 
         assertThat(left().observe()).isEmpty();
         assertThat(foreignConnections()).containsExactly("office");
@@ -99,7 +99,7 @@ public abstract class IpsecBackendContract {
                         () -> {
                             var desired = desired(LEFT_KEY.publicKey(), leftToRight());
                             desired.put(unknownKey.key(), planned(unknownKey));
-                            left().apply(Diff.between(left().observe(), desired));
+                            left().apply(HostResourceDiff.between(left().observe(), desired));
                         })
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining(unknownKey.key());
@@ -394,7 +394,7 @@ public abstract class IpsecBackendContract {
 
     protected Connection connection(
             String localId,
-            OwnIkeKey localKey,
+            LocalIkeKeyPair localKey,
             String remoteId,
             IkeKey remoteKey,
             boolean initiator,
@@ -412,9 +412,9 @@ public abstract class IpsecBackendContract {
                 remote);
     }
 
-    private static Diff<IpsecResource> diff(
+    private static HostResourceDiff<IpsecResource> diff(
             IpsecBackend backend, IkeKey key, Connection... connections) throws IOException {
-        return Diff.between(backend.observe(), desired(key, connections));
+        return HostResourceDiff.between(backend.observe(), desired(key, connections));
     }
 
     protected static void apply(IpsecBackend backend, IkeKey key, Connection... connections)
@@ -423,9 +423,9 @@ public abstract class IpsecBackendContract {
         assertThat(diff(backend, key, connections).isEmpty()).isTrue();
     }
 
-    private static SortedMap<String, Planned<IpsecResource>> desired(
+    private static SortedMap<String, PlannedResource<IpsecResource>> desired(
             IkeKey key, Connection... connections) {
-        var desired = new TreeMap<String, Planned<IpsecResource>>();
+        var desired = new TreeMap<String, PlannedResource<IpsecResource>>();
         desired.put(new OwnKey(key).key(), planned(new OwnKey(key)));
         for (var connection : connections) {
             desired.put(connection.key(), planned(connection));
@@ -433,8 +433,9 @@ public abstract class IpsecBackendContract {
         return desired;
     }
 
-    private static Planned<IpsecResource> planned(IpsecResource resource) {
-        return new Planned<>(resource, new Reason("required by the contract test", List.of()));
+    private static PlannedResource<IpsecResource> planned(IpsecResource resource) {
+        return new PlannedResource<>(
+                resource, new PlanReason("required by the contract test", List.of()));
     }
 
     protected static SortedSet<Cidr> cidrs(String... texts) {
@@ -445,12 +446,12 @@ public abstract class IpsecBackendContract {
         return cidrs;
     }
 
-    protected static OwnIkeKey newKey() {
+    protected static LocalIkeKeyPair newKey() {
         try {
             var generator = KeyPairGenerator.getInstance("EC");
             generator.initialize(new ECGenParameterSpec("secp256r1"));
             var pair = generator.generateKeyPair();
-            return new OwnIkeKey(
+            return new LocalIkeKeyPair(
                     new IkeKey(Bytes.of(pair.getPublic().getEncoded())),
                     Bytes.of(pair.getPrivate().getEncoded()));
         } catch (GeneralSecurityException impossible) {

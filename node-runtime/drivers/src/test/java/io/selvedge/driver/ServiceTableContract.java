@@ -7,10 +7,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
-import io.selvedge.plan.service.Frontend;
-import io.selvedge.plan.service.Frontend.Backend;
-import io.selvedge.plan.service.Frontend.Entry;
 import io.selvedge.plan.service.ServiceBaseConfig;
+import io.selvedge.plan.service.ServiceFrontend;
+import io.selvedge.plan.service.ServiceFrontend.Backend;
+import io.selvedge.plan.service.ServiceFrontend.Entry;
 import java.io.IOException;
 import java.util.List;
 import java.util.SortedSet;
@@ -30,8 +30,9 @@ public abstract class ServiceTableContract {
                     "cni0",
                     new TreeSet<>());
 
-    private static final Frontend IPV4_FRONTEND = tcp("10.96.0.5", "10.244.1.10", "10.244.2.10");
-    private static final Frontend IPV6_FRONTEND = tcp("fd96::6", "fd44:0:0:2::10");
+    private static final ServiceFrontend IPV4_FRONTEND =
+            tcp("10.96.0.5", "10.244.1.10", "10.244.2.10");
+    private static final ServiceFrontend IPV6_FRONTEND = tcp("fd96::6", "fd44:0:0:2::10");
 
     protected abstract ServiceTable table();
 
@@ -91,24 +92,30 @@ public abstract class ServiceTableContract {
         assertThat(table().conflictingProxy()).isNull();
     }
 
-    protected final int syncAll(Frontend... all) throws IOException {
+    protected final int syncAll(ServiceFrontend... all) throws IOException {
         return table().sync(BASE_CONFIG, List.of(all)::forEach);
     }
 
-    protected static Frontend tcp(String address, String... backends) {
-        return frontend(Frontend.Kind.CLUSTER_IP, address, Frontend.Protocol.TCP, 80, 0, backends);
+    protected static ServiceFrontend tcp(String address, String... backends) {
+        return frontend(
+                ServiceFrontend.Kind.CLUSTER_IP,
+                address,
+                ServiceFrontend.Protocol.TCP,
+                80,
+                0,
+                backends);
     }
 
     /** Returns a frontend whose backends listen on port 8080. */
-    protected static Frontend frontend(
-            Frontend.Kind kind,
+    protected static ServiceFrontend frontend(
+            ServiceFrontend.Kind kind,
             String address,
-            Frontend.Protocol protocol,
+            ServiceFrontend.Protocol protocol,
             int port,
             int affinity,
             String... backends) {
         var all = Stream.of(backends).map(IpAddress::parse).sorted().toList();
-        return new Frontend(
+        return new ServiceFrontend(
                 "shop/till",
                 new Entry(kind, IpAddress.parse(address), protocol, port),
                 all.stream().map(each -> new Backend(each, 8080)).toList(),
@@ -116,7 +123,7 @@ public abstract class ServiceTableContract {
                 affinity,
                 all.stream()
                         .filter(each ->
-                                kind == Frontend.Kind.CLUSTER_IP
+                                kind == ServiceFrontend.Kind.CLUSTER_IP
                                         && BASE_CONFIG.pods().stream()
                                                 .anyMatch(own -> own.contains(each)))
                         .toList());

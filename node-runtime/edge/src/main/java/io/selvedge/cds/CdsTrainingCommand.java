@@ -16,9 +16,9 @@ import akka.actor.typed.javadsl.TimerScheduler;
 import com.fasterxml.jackson.jr.ob.JSON;
 import com.typesafe.config.ConfigFactory;
 import io.selvedge.dns.message.DnsQuery;
+import io.selvedge.dns.message.DnsQuestion;
 import io.selvedge.dns.message.DnsType;
 import io.selvedge.dns.message.DomainName;
-import io.selvedge.dns.message.Question;
 import io.selvedge.dns.resolve.ResolveSettings;
 import io.selvedge.dns.server.DnsServer;
 import io.selvedge.dns.zone.ZoneSettings;
@@ -33,23 +33,23 @@ import io.selvedge.membership.EdgeSerializerConfig;
 import io.selvedge.membership.TlsStores;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
+import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Role;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
-import io.selvedge.model.Version;
 import io.selvedge.node.Node;
 import io.selvedge.node.NodeAuthority;
 import io.selvedge.pki.RecordKeys;
 import io.selvedge.plan.HostConfig;
 import io.selvedge.plan.Planner;
-import io.selvedge.plan.service.ServiceFacts;
+import io.selvedge.plan.service.ServiceDnsSnapshot;
 import io.selvedge.replication.gossip.GossipSettings;
 import io.selvedge.replication.index.RecordSet;
-import io.selvedge.replication.node.FabricInput;
 import io.selvedge.replication.node.RecordReplica;
+import io.selvedge.replication.node.ReplicaInput;
 import io.selvedge.replication.record.RecordSigner;
 import io.selvedge.replication.record.RecordVerifier;
-import io.selvedge.replication.service.Services;
+import io.selvedge.replication.service.TrustedServices;
 import io.selvedge.replication.trust.View;
 import java.io.IOException;
 import java.net.DatagramPacket;
@@ -193,16 +193,16 @@ public final class CdsTrainingCommand implements Callable<Integer> {
         var self = new Subject("train", "edge");
         var signer = new RecordSigner(keys.privateKey(), keys.recordKey());
         var endpoint = new Payload.Endpoint(List.of(), 500, "userspace", 1);
-        var record = signer.sign(self, new Scope.Fabric(), new Version(0, 1), endpoint);
+        var record = signer.sign(self, new Scope.Fabric(), new RecordVersion(0, 1), endpoint);
         var node =
                 new RecordReplica(
                         new RecordReplica.Identity(self, signer, keys.recordKey()),
                         new RecordSet(),
-                        new Version(1, 0),
+                        new RecordVersion(1, 0),
                         new RecordVerifier(),
                         GossipSettings.DEFAULT);
         node.start(List.of(record), now, random);
-        node.on(new FabricInput.Tick(), now, random);
+        node.on(new ReplicaInput.Tick(), now, random);
         JSON.std.mapFrom(JSON.std.asString(Map.of("nodes", List.of(self.uid()))));
     }
 
@@ -214,8 +214,8 @@ public final class CdsTrainingCommand implements Callable<Integer> {
         var self = new Subject("train", "edge");
         var view = View.of(List.of(), RecordKeys.generate(random).recordKey());
         var facts =
-                new ServiceFacts(
-                        Services.NONE,
+                new ServiceDnsSnapshot(
+                        TrustedServices.NONE,
                         view,
                         Planner.plan(
                                 self,
@@ -255,7 +255,8 @@ public final class CdsTrainingCommand implements Callable<Integer> {
                 var query =
                         DnsQuery.write(
                                 1,
-                                new DnsQuery.Request(new Question(name, DnsType.A), false, false),
+                                new DnsQuery.Request(
+                                        new DnsQuestion(name, DnsType.A), false, false),
                                 true);
                 socket.send(new DatagramPacket(query, query.length, at));
                 socket.receive(new DatagramPacket(query, query.length));

@@ -54,7 +54,9 @@ public final class ClassPreloader {
     }
 
     /**
-     * Links all lambdas of a class, so that the class data sharing (CDS) archive includes them. CDS archives a lambda only if its call site has been linked. The outermost enclosing class must be linked too.
+     * Links all lambdas of a class, so that the class data sharing (CDS) archive includes them. CDS
+     * archives a lambda only if its call site has been linked. The outermost enclosing class must
+     * be linked too.
      */
     private static void linkLambdas(Class<?> type) throws Throwable {
         var _ = type.getNestHost().getDeclaredConstructors();

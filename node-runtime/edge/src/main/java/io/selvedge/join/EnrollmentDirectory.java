@@ -9,7 +9,7 @@ import io.selvedge.membership.TlsStores;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.RecordKey;
 import io.selvedge.node.renewal.NodeCertificate;
-import io.selvedge.node.settings.Identity;
+import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.store.RecordBundleFile;
 import io.selvedge.pki.IkeKeys;
 import io.selvedge.pki.RecordKeys;
@@ -95,6 +95,6 @@ public record EnrollmentDirectory(SecretDirectory files, RecordKeys record, IkeK
         TlsStores.write(files.stagingDir(), tls, new SecureRandom());
         files.put("root.pub", root.hex() + "\n");
         RecordBundleFile.write(files.stagingDir().resolve("records"), records);
-        Identity.load(files.stagingDir());
+        NodeIdentity.load(files.stagingDir());
     }
 }

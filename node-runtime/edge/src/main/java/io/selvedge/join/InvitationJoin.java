@@ -23,7 +23,8 @@ import java.time.InstantSource;
  */
 public record InvitationJoin(Invitation invitation, Path directory, InstantSource clock) {
     /**
-     * The name of the file that stores a hash of the invitation's secret. The file shows whether the existing keys were generated for the same invitation.
+     * The name of the file that stores a hash of the invitation's secret. The file shows whether
+     * the existing keys were generated for the same invitation.
      */
     private static final String MARKER_FILE = "invitation";
 
@@ -93,7 +94,8 @@ public record InvitationJoin(Invitation invitation, Path directory, InstantSourc
     }
 
     /**
-     * Confirms the join to the cloud node, so that {@code selvedge invite} can stop waiting. If the confirmation is lost, that command waits until the invitation expires.
+     * Confirms the join to the cloud node, so that {@code selvedge invite} can stop waiting. If the
+     * confirmation is lost, that command waits until the invitation expires.
      */
     private static void confirm(JoinClient client, JoinRequest request) {
         try {

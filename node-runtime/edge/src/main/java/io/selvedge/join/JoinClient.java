@@ -32,14 +32,16 @@ public final class JoinClient implements AutoCloseable {
     public static final String BY_TOKEN = "/v1/join-by-token";
 
     /**
-     * The HTTP header with the fingerprint of the CA that the joining host expects. The server can then detect a CA mismatch before it uses up the one-time invitation.
+     * The HTTP header with the fingerprint of the CA that the joining host expects. The server can
+     * then detect a CA mismatch before it uses up the one-time invitation.
      */
     public static final String CA_HEADER = "Selvedge-Ca";
 
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(10);
 
     /**
-     * The timeout for the response to a join request. It is longer than the authority needs to admit the node.
+     * The timeout for the response to a join request. It is longer than the authority needs to
+     * admit the node.
      */
     private static final Duration RESPONSE_TIMEOUT = Duration.ofMinutes(2);
 

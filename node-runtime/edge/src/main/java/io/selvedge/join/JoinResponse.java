@@ -62,7 +62,10 @@ public record JoinResponse(
     }
 
     /**
-     * Checks that the new certificate is already valid according to this host's clock. The check catches a clock that is days slow, which would give the node's reports timestamps from before it joined.
+     * Checks that the new certificate is already valid according to this host's clock. The check
+     * catches a clock that is days slow, which would give the node's reports timestamps from before
+     * it joined.
+     *
      * @throws IOException if the certificate's validity period starts after {@code now}
      */
     void requireValidAt(Instant now) throws IOException {

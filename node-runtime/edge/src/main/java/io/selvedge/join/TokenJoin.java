@@ -8,7 +8,7 @@ import io.selvedge.file.BoundedFile;
 import io.selvedge.file.SecretFile;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Payload.NodeGrant;
-import io.selvedge.node.settings.Identity;
+import io.selvedge.node.settings.NodeIdentity;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -44,14 +44,16 @@ public record TokenJoin(JoinEndpoint endpoint, Path tokenFile, Path directory) {
             joining.join(JoinClient.BY_TOKEN, joining.prepare(UID_FILE, uid));
             activateNext();
         }
-        return Identity.load(directory).grant();
+        return NodeIdentity.load(directory).grant();
     }
 
     /**
-     * Returns whether this host was enrolled for a Kubernetes Node that has since been deleted and recreated with the same name, by comparing Node UIDs. If the enrollment has no stored UID, the given UID is stored and the result is false.
+     * Returns whether this host was enrolled for a Kubernetes Node that has since been deleted and
+     * recreated with the same name, by comparing Node UIDs. If the enrollment has no stored UID,
+     * the given UID is stored and the result is false.
      */
     private boolean isForDeletedNode(String name, String uid) throws IOException {
-        var enrolledName = Identity.load(directory).grant().name();
+        var enrolledName = NodeIdentity.load(directory).grant().name();
         if (!enrolledName.equals(name)) {
             throw new JoinRejectedException(
                     ("this host is enrolled as node %s, but the token is bound to"
@@ -92,7 +94,8 @@ public record TokenJoin(JoinEndpoint endpoint, Path tokenFile, Path directory) {
     }
 
     /**
-     * Reads the name or UID of the Kubernetes Node from the JWT claims of a service account token. The token is not verified here; the authority verifies it with the Kubernetes API.
+     * Reads the name or UID of the Kubernetes Node from the JWT claims of a service account token.
+     * The token is not verified here; the authority verifies it with the Kubernetes API.
      */
     private String claim(String token, String name) throws IOException {
         var parts = token.split("\\.", -1);

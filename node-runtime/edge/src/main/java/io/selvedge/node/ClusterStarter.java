@@ -24,15 +24,15 @@ import io.selvedge.node.diagnostics.DiagnosticsService;
 import io.selvedge.node.renewal.CertificateRenewal;
 import io.selvedge.node.renewal.NodeCertificate;
 import io.selvedge.node.report.ReportSink;
-import io.selvedge.node.settings.Identity;
+import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.settings.NodeSettings;
-import io.selvedge.node.status.Backlog;
 import io.selvedge.node.status.MonotonicClock;
+import io.selvedge.node.status.QueueStats;
 import io.selvedge.node.status.StatusRegistry;
-import io.selvedge.paths.Health;
+import io.selvedge.paths.PathHealth;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.View;
-import io.selvedge.report.Receipt;
+import io.selvedge.report.ReportAck;
 import io.selvedge.wire.ReportMessage;
 import java.io.IOException;
 import java.time.Duration;
@@ -74,7 +74,7 @@ final class ClusterStarter implements AutoCloseable {
     private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(5);
 
     private final NodeSettings settings;
-    private final Identity identity;
+    private final NodeIdentity identity;
     private final StatusRegistry statusRegistry;
     private final BooleanSupplier overloaded;
     private final ClusterJoinGate joinGate;
@@ -99,7 +99,7 @@ final class ClusterStarter implements AutoCloseable {
      */
     ClusterStarter(
             NodeSettings settings,
-            Identity identity,
+            NodeIdentity identity,
             StatusRegistry statusRegistry,
             BooleanSupplier overloaded,
             DiagnosticsService.EchoSender pods) {
@@ -125,7 +125,9 @@ final class ClusterStarter implements AutoCloseable {
     }
 
     /**
-     * Returns the current paths to this node's peers, and whether the set of peers is final. More peers may still appear while the node's records differ from those of its gossip neighbors, or while it lacks the records of some Community members.
+     * Returns the current paths to this node's peers, and whether the set of peers is final. More
+     * peers may still appear while the node's records differ from those of its gossip neighbors, or
+     * while it lacks the records of some Community members.
      */
     private StatusRegistry.Paths paths() {
         var view = currentView();
@@ -141,7 +143,8 @@ final class ClusterStarter implements AutoCloseable {
     }
 
     /**
-     * Returns the current view, which is the trusted state derived from the node's records. Must not be called before the first {@link #update}.
+     * Returns the current view, which is the trusted state derived from the node's records. Must
+     * not be called before the first {@link #update}.
      */
     private View currentView() {
         return Objects.requireNonNull(latest);
@@ -203,7 +206,7 @@ final class ClusterStarter implements AutoCloseable {
         return identity.grant().roles().contains(Role.CLOUD) ? this::submitReport : null;
     }
 
-    private CompletionStage<Receipt> submitReport(Subject node, ReportMessage.FromNode message) {
+    private CompletionStage<ReportAck> submitReport(Subject node, ReportMessage.FromNode message) {
         var open = authority;
         if (open == null) {
             return CompletableFuture.failedFuture(
@@ -223,7 +226,9 @@ final class ClusterStarter implements AutoCloseable {
     }
 
     /**
-     * Applies a new view (the trusted state derived from the node's records) by updating the Akka seed nodes. The first call starts the Akka cluster member in the background. Never waits for the authority's journal.
+     * Applies a new view (the trusted state derived from the node's records) by updating the Akka
+     * seed nodes. The first call starts the Akka cluster member in the background. Never waits for
+     * the authority's journal.
      */
     synchronized void update(View view, ActorRef<NodeGuardian.Message> guardian) {
         latest = view;
@@ -254,7 +259,9 @@ final class ClusterStarter implements AutoCloseable {
     private void join() {
         // Let the first health probes finish, because they take less time than starting the Akka
         // cluster.
-        for (int i = 0; i < FIRST_PROBE_POLLS && statusRegistry.health() == Health.UNKNOWN; i++) {
+        for (int i = 0;
+                i < FIRST_PROBE_POLLS && statusRegistry.health() == PathHealth.UNKNOWN;
+                i++) {
             LockSupport.parkNanos(POLL_INTERVAL.toNanos());
         }
         joinGate.await();
@@ -345,7 +352,9 @@ final class ClusterStarter implements AutoCloseable {
             clusterManager = started;
             statusRegistry.registerQueue(
                     "cluster-mailboxes",
-                    () -> new Backlog(started.mailboxes().queued(), started.mailboxes().dropped()));
+                    () ->
+                            new QueueStats(
+                                    started.mailboxes().queued(), started.mailboxes().dropped()));
             if (latest != null) {
                 updateSeeds(started, latest);
             }

@@ -10,9 +10,9 @@ import io.selvedge.driver.ipsec.CharonSettings;
 import io.selvedge.driver.ipsec.ConnectorIpsec;
 import io.selvedge.driver.ipsec.EspBackend;
 import io.selvedge.driver.ipsec.IkeWorkerClient;
-import io.selvedge.driver.ipsec.OwnIkeKey;
+import io.selvedge.driver.ipsec.LocalIkeKeyPair;
 import io.selvedge.node.reconcile.ReconcileStage;
-import io.selvedge.node.settings.Identity;
+import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.plan.IkeWorker;
 import io.selvedge.plan.IpsecResource;
@@ -35,17 +35,17 @@ record IkeDaemons(
         CharonDaemon relay,
         @Nullable CharonDaemon direct,
         SequencedMap<IkeWorker, CharonDaemon> workers,
-        OwnIkeKey key) {
+        LocalIkeKeyPair key) {
     /**
      * Creates the daemons that the node's role requires.
      *
      * @param onRepair receives the reason whenever a daemon is replaced or its state is repaired;
      *     may be called on any thread
      */
-    static IkeDaemons of(NodeSettings settings, Identity identity, Consumer<String> onRepair)
+    static IkeDaemons of(NodeSettings settings, NodeIdentity identity, Consumer<String> onRepair)
             throws IOException {
         var esp = EspBackend.parse(settings.backend());
-        var key = OwnIkeKey.read(identity.ikeKeyFile(), identity.grant().ikeKey());
+        var key = LocalIkeKeyPair.read(identity.ikeKeyFile(), identity.grant().ikeKey());
         if (identity.grant().isConnector()) {
             var main =
                     new CharonDaemon(
@@ -98,7 +98,9 @@ record IkeDaemons(
 
     /**
      * Returns one reconcile stage for each of a connector's worker IKE daemons.
-     * @param onReconnect called when a worker responds again, in which case it may have lost its configuration
+     *
+     * @param onReconnect called when a worker responds again, in which case it may have lost its
+     *     configuration
      */
     List<ReconcileStage<IpsecResource>> workerStages(Runnable onReconnect) {
         return workers.entrySet().stream()

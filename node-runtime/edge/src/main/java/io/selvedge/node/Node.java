@@ -23,17 +23,17 @@ import io.selvedge.node.core.NodeInput;
 import io.selvedge.node.diagnostics.FlightRecordWriter;
 import io.selvedge.node.diagnostics.NodeStatus;
 import io.selvedge.node.dns.DnsController;
-import io.selvedge.node.install.DataFormat;
+import io.selvedge.node.install.DataFormatVersionCheck;
 import io.selvedge.node.install.SysctlBackup;
 import io.selvedge.node.metrics.MetricsServer;
 import io.selvedge.node.paths.ProbeCounts;
 import io.selvedge.node.paths.ProbeRate;
 import io.selvedge.node.reconcile.FileWatch;
-import io.selvedge.node.settings.Identity;
+import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.settings.NodeSettings;
-import io.selvedge.node.status.Backlog;
+import io.selvedge.node.status.DriverOperationCounter;
 import io.selvedge.node.status.MonotonicClock;
-import io.selvedge.node.status.OperationLedger;
+import io.selvedge.node.status.QueueStats;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.uplinks.UplinkController;
 import io.selvedge.plan.IncrementalPlanner;
@@ -66,7 +66,9 @@ public final class Node implements LivenessCheck, AutoCloseable {
     private static final Duration HUNG_AFTER = Duration.ofMinutes(1);
 
     /**
-     * The time without a heartbeat after which a component is considered hung while the host is overloaded. The timeout is longer than usual because a restart would not help: the new process would also wait for the CPU.
+     * The time without a heartbeat after which a component is considered hung while the host is
+     * overloaded. The timeout is longer than usual because a restart would not help: the new
+     * process would also wait for the CPU.
      */
     private static final Duration HUNG_AFTER_OVERLOADED = Duration.ofMinutes(5);
 
@@ -116,7 +118,7 @@ public final class Node implements LivenessCheck, AutoCloseable {
                 new MailboxMonitor(actor ->
                         statusRegistry.heartbeats().markFailed(actor + " (its mailbox was full)"));
         statusRegistry.registerQueue(
-                "mailboxes", () -> new Backlog(mailboxes.queued(), mailboxes.dropped()));
+                "mailboxes", () -> new QueueStats(mailboxes.queued(), mailboxes.dropped()));
         var agent =
                 CompletableFuture.supplyAsync(
                         () ->
@@ -145,16 +147,16 @@ public final class Node implements LivenessCheck, AutoCloseable {
             StatusRegistry statusRegistry,
             Function<Behavior<NodeGuardian.Message>, ActorSystem<NodeGuardian.Message>> system)
             throws IOException {
-        var identity = Identity.load(settings.enrollment());
+        var identity = NodeIdentity.load(settings.enrollment());
         Files.createDirectories(
                 settings.dataDir(),
                 PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
-        DataFormat.requireSupported(settings.dataDir());
+        DataFormatVersionCheck.requireSupported(settings.dataDir());
         var lock = DirectoryLock.acquire(settings.dataDir());
         new SysctlBackup(settings.dataDir()).save(settings.cniBridge());
         var reporting = new ReportWiring();
         statusRegistry.faults().setListener(reporting::fault);
-        var ledger = new OperationLedger(reporting::operation);
+        var ledger = new DriverOperationCounter(reporting::operation);
         var host = new CommandRunner(List.of());
         var pods = new PodPinger(host, new ProbeNamespace(host, settings.probeNamespace()));
         var cluster =
@@ -162,7 +164,7 @@ public final class Node implements LivenessCheck, AutoCloseable {
                         settings, identity, statusRegistry, PRESSURE::isHigh, pods::send);
         if (!identity.grant()
                 .isConnector()) { // connectors write no tunnel failure logs, which would duplicate
-                                  // those of thousands of edge nodes
+            // those of thousands of edge nodes
             var flights =
                     new FlightRecordWriter(
                             identity.grant().name(),
@@ -240,7 +242,7 @@ public final class Node implements LivenessCheck, AutoCloseable {
                 () -> agent.tell(new NodeGuardian.InputReceived(new NodeInput.DriftSuspected())));
     }
 
-    private static NodeCore core(NodeSettings settings, Identity identity) {
+    private static NodeCore core(NodeSettings settings, NodeIdentity identity) {
         var defaults = settings.hostConfig(identity.grant().roles());
         var reconcile = settings.reconcile();
         return new NodeCore(

@@ -7,9 +7,9 @@ import io.selvedge.membership.ClusterSettings;
 import io.selvedge.model.IpAddress;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
 import io.selvedge.node.report.ReportSink;
-import io.selvedge.node.settings.Identity;
+import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.settings.NodeSettings;
-import io.selvedge.node.status.Faults;
+import io.selvedge.node.status.ActiveFaults;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.View;
 import java.io.IOException;
@@ -40,7 +40,9 @@ public interface NodeAuthority extends AutoCloseable {
     String answer(String line);
 
     /**
-     * Returns the reason why the named node is not currently part of the fabric, for use in a "not found" error. Returns empty if the node is part of the fabric or the authority does not know the name.
+     * Returns the reason why the named node is not currently part of the fabric, for use in a "not
+     * found" error. Returns empty if the node is part of the fabric or the authority does not know
+     * the name.
      */
     Optional<String> absenceReason(String name);
 
@@ -71,9 +73,13 @@ public interface NodeAuthority extends AutoCloseable {
     @FunctionalInterface
     interface IntentListener {
         /**
-         * Called before a new desired state is sent to the authority's entity actors, and whenever {@code pendingId} or {@code deliveredId} changes.
-         * @param pendingId the ID of the desired state that is being sent to the entities, or null if none has been sent yet
-         * @param deliveredId the ID of the last desired state that the entities have received completely, or null if there is none yet
+         * Called before a new desired state is sent to the authority's entity actors, and whenever
+         * {@code pendingId} or {@code deliveredId} changes.
+         *
+         * @param pendingId the ID of the desired state that is being sent to the entities, or null
+         *     if none has been sent yet
+         * @param deliveredId the ID of the last desired state that the entities have received
+         *     completely, or null if there is none yet
          */
         void onIntentChanged(@Nullable String pendingId, @Nullable String deliveredId);
     }
@@ -90,9 +96,9 @@ public interface NodeAuthority extends AutoCloseable {
      * @param publish receives the records that the local entities publish; does not block
      */
     record Host(
-            Identity identity,
+            NodeIdentity identity,
             Supplier<View> view,
-            Faults faults,
+            ActiveFaults faults,
             RenewalSender renewalSender,
             Supplier<Map<String, Instant>> lastSeen,
             Function<DiagnosticsRequest, String> diagnostics,

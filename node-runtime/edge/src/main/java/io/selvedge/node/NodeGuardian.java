@@ -91,7 +91,8 @@ final class NodeGuardian extends AbstractBehavior<NodeGuardian.Message> {
         void onPlanFailure(@Nullable RuntimeException cause);
 
         /**
-         * Called with the host's own network prefixes that overlap the fabric's address ranges. Each host prefix is mapped to the fabric prefix that it overlaps.
+         * Called with the host's own network prefixes that overlap the fabric's address ranges.
+         * Each host prefix is mapped to the fabric prefix that it overlaps.
          */
         void onOverlap(SortedMap<Cidr, Cidr> prefixes);
 
@@ -102,7 +103,9 @@ final class NodeGuardian extends AbstractBehavior<NodeGuardian.Message> {
         void report(List<Report> reports);
 
         /**
-         * Starts or updates the node's Akka cluster member. Called once the node's fabric address is assigned to the host, and then whenever the view (the trusted state from the records) changes.
+         * Starts or updates the node's Akka cluster member. Called once the node's fabric address
+         * is assigned to the host, and then whenever the view (the trusted state from the records)
+         * changes.
          */
         void cluster(View view, ActorRef<Message> guardian);
     }
@@ -190,7 +193,9 @@ final class NodeGuardian extends AbstractBehavior<NodeGuardian.Message> {
     }
 
     /**
-     * Updates the tracker that measures how long changes take to apply. If one event both finishes a reconcile pass and produces a new plan, the pass is recorded first, because it applied the previous plan.
+     * Updates the tracker that measures how long changes take to apply. If one event both finishes
+     * a reconcile pass and produces a new plan, the pass is recorded first, because it applied the
+     * previous plan.
      */
     @SuppressWarnings("ReferenceEquality") // the core returns the same plan instance until the plan
     // changes

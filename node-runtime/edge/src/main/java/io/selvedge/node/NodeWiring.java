@@ -24,7 +24,7 @@ import io.selvedge.node.core.NodeEffect;
 import io.selvedge.node.core.NodeInput;
 import io.selvedge.node.dns.DnsController;
 import io.selvedge.node.health.HealthActor;
-import io.selvedge.node.health.RelayTrace;
+import io.selvedge.node.health.RelayDropTracer;
 import io.selvedge.node.paths.FpingProber;
 import io.selvedge.node.paths.FpingProber.Purpose;
 import io.selvedge.node.paths.HostNatTraversal;
@@ -39,12 +39,12 @@ import io.selvedge.node.reconcile.Reconciler;
 import io.selvedge.node.replication.ReplicationActor;
 import io.selvedge.node.report.ReportsActor;
 import io.selvedge.node.services.ServicesActor;
-import io.selvedge.node.settings.Identity;
+import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.node.status.ChangeLatencies;
 import io.selvedge.node.status.ConfigFaults;
+import io.selvedge.node.status.DriverOperationCounter;
 import io.selvedge.node.status.MonotonicClock;
-import io.selvedge.node.status.OperationLedger;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.uplinks.UplinkController;
 import io.selvedge.node.uplinks.UplinksActor;
@@ -64,9 +64,9 @@ import org.jspecify.annotations.Nullable;
  */
 record NodeWiring(
         NodeSettings settings,
-        Identity identity,
+        NodeIdentity identity,
         StatusRegistry statusRegistry,
-        OperationLedger ledger,
+        DriverOperationCounter ledger,
         ReportWiring reporting,
         ClusterStarter cluster,
         IkeDaemons daemons,
@@ -172,7 +172,7 @@ record NodeWiring(
     public Behavior<HealthActor.Command> health(Consumer<NodeInput> core) {
         var host = new CommandRunner(List.of());
         if (identity.grant().isConnector()) {
-            armAlarm(NftQuotaAlarm.UNRELAYED, new RelayTrace(host, statusRegistry.faults()));
+            armAlarm(NftQuotaAlarm.UNRELAYED, new RelayDropTracer(host, statusRegistry.faults()));
         }
         return HealthActor.create(
                 new HealthActor.Dependencies(

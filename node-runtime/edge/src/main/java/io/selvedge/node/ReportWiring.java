@@ -4,24 +4,24 @@ package io.selvedge.node;
 
 import akka.actor.typed.Behavior;
 import akka.actor.typed.javadsl.Behaviors;
-import io.selvedge.disk.DirectoryDisk;
+import io.selvedge.disk.DirectoryFileStorage;
 import io.selvedge.model.Bytes;
-import io.selvedge.model.Cause;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Report;
+import io.selvedge.model.ReportCause;
 import io.selvedge.node.core.NodeInput;
 import io.selvedge.node.replication.GossipSocket;
 import io.selvedge.node.report.RejectionCounter;
 import io.selvedge.node.report.ReportQueue;
 import io.selvedge.node.report.ReportSink;
 import io.selvedge.node.report.ReportsActor;
-import io.selvedge.node.settings.Identity;
+import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.settings.NodeSettings;
+import io.selvedge.node.status.DriverOperationCounter;
 import io.selvedge.node.status.FloodDetector;
 import io.selvedge.node.status.MonotonicClock;
-import io.selvedge.node.status.OperationLedger;
 import io.selvedge.node.status.StatusRegistry;
-import io.selvedge.replication.gossip.RateClass;
+import io.selvedge.replication.gossip.GossipRateLimitTier;
 import io.selvedge.report.OutboxSettings;
 import java.security.SecureRandom;
 import java.time.InstantSource;
@@ -50,24 +50,25 @@ final class ReportWiring {
     }
 
     void fault(String part, String message, boolean resolved) {
-        queue.offer(new Report.Fault(part, resolved, Cause.of(message)));
+        queue.offer(new Report.Fault(part, resolved, ReportCause.of(message)));
     }
 
     /**
      * Reports an operation if it repaired drift, that is, if it reverted a change made by another
      * program.
      */
-    void operation(OperationLedger.Operation operation) {
+    void operation(DriverOperationCounter.Operation operation) {
         if (operation.isDrift()) {
-            var cause = operation.cause().substring(OperationLedger.DRIFT_PREFIX.length());
+            var cause = operation.cause().substring(DriverOperationCounter.DRIFT_PREFIX.length());
             queue.offer(
-                    new Report.DriftHealed(operation.driver(), operation.count(), Cause.of(cause)));
+                    new Report.DriftHealed(
+                            operation.driver(), operation.count(), ReportCause.of(cause)));
         }
     }
 
     /** Reports that a driver replaced something that was damaged. */
     void repaired(String driver, String reason) {
-        queue.offer(new Report.DriftHealed(driver, 1, Cause.of(reason)));
+        queue.offer(new Report.DriftHealed(driver, 1, ReportCause.of(reason)));
     }
 
     /**
@@ -78,7 +79,7 @@ final class ReportWiring {
      */
     Behavior<ReportsActor.Command> behavior(
             NodeSettings settings,
-            Identity identity,
+            NodeIdentity identity,
             StatusRegistry statusRegistry,
             Consumer<NodeInput> core,
             @Nullable ReportSink sink) {
@@ -87,9 +88,10 @@ final class ReportWiring {
                         new ReportsActor.Dependencies(
                                 identity.subject(),
                                 identity.signer(),
-                                DirectoryDisk.at(settings.dataDir().resolve("outbox")),
+                                DirectoryFileStorage.at(settings.dataDir().resolve("outbox")),
                                 OutboxSettings.DEFAULT.with(
-                                        settings.outboxBytes(), RateClass.of(identity.grant())),
+                                        settings.outboxBytes(),
+                                        GossipRateLimitTier.of(identity.grant())),
                                 queue,
                                 rejections,
                                 (address, received) ->

@@ -11,7 +11,7 @@ import io.selvedge.node.core.NodeInput;
 import io.selvedge.node.dns.DnsController;
 import io.selvedge.node.services.ServicesActor;
 import io.selvedge.node.settings.NodeSettings;
-import io.selvedge.node.status.OperationLedger;
+import io.selvedge.node.status.DriverOperationCounter;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.plan.HostConfig;
 import java.util.List;
@@ -27,7 +27,7 @@ final class ServicesWiring {
     static Behavior<ServicesActor.Command> of(
             NodeSettings settings,
             KernelMonitor kernel,
-            OperationLedger ledger,
+            DriverOperationCounter ledger,
             StatusRegistry statusRegistry,
             Consumer<NodeInput> core,
             DnsController dns) {

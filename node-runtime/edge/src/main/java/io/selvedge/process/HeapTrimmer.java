@@ -12,14 +12,17 @@ package io.selvedge.process;
  */
 public final class HeapTrimmer {
     /**
-     * The number of calls of {@link #trimIfGrown} between two checks of the heap size on an edge node.
+     * The number of calls of {@link #trimIfGrown} between two checks of the heap size on an edge
+     * node.
      */
     private static final int CHECK_EVERY = 10;
 
     private static final long GROWTH_MIN = 2 << 20;
 
     /**
-     * The heap limit ({@code -Xmx}) in bytes below which the process is assumed to be an edge node. Larger heaps belong to cloud nodes and are collected less often, because their collection pauses are longer.
+     * The heap limit ({@code -Xmx}) in bytes below which the process is assumed to be an edge node.
+     * Larger heaps belong to cloud nodes and are collected less often, because their collection
+     * pauses are longer.
      */
     private static final long SMALL_HEAP_MAX = 192 << 20;
 

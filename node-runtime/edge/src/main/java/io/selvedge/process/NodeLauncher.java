@@ -5,7 +5,7 @@ package io.selvedge.process;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.model.Role;
-import io.selvedge.node.settings.Identity;
+import io.selvedge.node.settings.NodeIdentity;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -50,7 +50,7 @@ public record NodeLauncher(Path dist) {
      * Returns the command line that starts the given node. A cloud node gets a longer class path
      * and a larger heap.
      */
-    public List<String> command(Identity node, Path config) throws IOException {
+    public List<String> command(NodeIdentity node, Path config) throws IOException {
         boolean cloud = node.grant().roles().contains(Role.CLOUD);
         var command = new ArrayList<String>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());

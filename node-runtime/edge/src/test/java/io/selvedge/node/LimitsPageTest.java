@@ -5,8 +5,8 @@ package io.selvedge.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.ratelimit.FloodLimits;
-import io.selvedge.ratelimit.Quota;
-import io.selvedge.ratelimit.Rate;
+import io.selvedge.ratelimit.RecordQuota;
+import io.selvedge.ratelimit.TokenBucketRate;
 import io.selvedge.replication.gossip.GossipSettings;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -35,7 +35,7 @@ class LimitsPageTest {
         for (var field : FloodLimits.class.getFields()) {
             expected.put(
                     "`" + field.getName() + "`",
-                    field.get(null) instanceof Rate rate
+                    field.get(null) instanceof TokenBucketRate rate
                             ? numbers(rate)
                             : List.of((long) field.getInt(null)));
         }
@@ -59,12 +59,12 @@ class LimitsPageTest {
     @Test
     void listsWriterQuotas() throws IOException {
         assertThat(rows())
-                .containsEntry("Unknown writer", numbers(Quota.UNKNOWN_WRITER))
-                .containsEntry("Edge or cloud agent", numbers(Quota.NODE))
-                .containsEntry("Cloud node", numbers(Quota.forCloudNode(1_024)))
+                .containsEntry("Unknown writer", numbers(RecordQuota.UNKNOWN_WRITER))
+                .containsEntry("Edge or cloud agent", numbers(RecordQuota.NODE))
+                .containsEntry("Cloud node", numbers(RecordQuota.forCloudNode(1_024)))
                 .containsEntry(
-                        "Connector, on a cloud node", numbers(Quota.betweenCloudNodes(1_024)))
-                .containsEntry("Authority key", numbers(Quota.AUTHORITY));
+                        "Connector, on a cloud node", numbers(RecordQuota.betweenCloudNodes(1_024)))
+                .containsEntry("Authority key", numbers(RecordQuota.AUTHORITY));
     }
 
     @Test
@@ -101,11 +101,11 @@ class LimitsPageTest {
         return quantities;
     }
 
-    private static List<Long> numbers(Rate rate) {
+    private static List<Long> numbers(TokenBucketRate rate) {
         return List.of((long) rate.tokens(), (long) rate.seconds(), (long) rate.burst());
     }
 
-    private static List<Long> numbers(Quota quota) {
+    private static List<Long> numbers(RecordQuota quota) {
         var numbers = new ArrayList<>(numbers(quota.rate()));
         numbers.addAll(List.of((long) quota.recordsMax(), quota.bytesMax()));
         return numbers;

@@ -9,7 +9,7 @@ import io.selvedge.node.diagnostics.NodeStatus;
 import io.selvedge.node.metrics.MetricsServer;
 import io.selvedge.node.paths.ProbeCounts;
 import io.selvedge.node.settings.NodeSettings;
-import io.selvedge.node.status.OperationLedger;
+import io.selvedge.node.status.DriverOperationCounter;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.testing.SmallFabric;
 import java.io.IOException;
@@ -50,7 +50,7 @@ class NodeAnswersTest {
                 new NodeStatus(
                         "node1",
                         statusRegistry,
-                        new OperationLedger(),
+                        new DriverOperationCounter(),
                         () -> Duration.ZERO,
                         () -> null,
                         () -> EspBackend.AUTO,

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.testing.SmallFabric;
-import io.selvedge.paths.Health;
+import io.selvedge.paths.PathHealth;
 import org.junit.jupiter.api.Test;
 
 class StartingHealthTest {
@@ -15,6 +15,6 @@ class StartingHealthTest {
         var statusRegistry = new StatusRegistry();
         statusRegistry.publish(
                 new StatusRegistry.HostState(new SmallFabric("127.0.86.0/24", 1).plan(1), true));
-        assertThat(statusRegistry.health()).isEqualTo(Health.UNKNOWN);
+        assertThat(statusRegistry.health()).isEqualTo(PathHealth.UNKNOWN);
     }
 }

@@ -4,7 +4,7 @@ package io.selvedge.lab.demo;
 
 import io.selvedge.lab.Await;
 import io.selvedge.lab.LabException;
-import io.selvedge.lab.NetworkCut;
+import io.selvedge.lab.NetworkPartition;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -26,7 +26,7 @@ record CloudOutageStep(Duration duration) implements DemoStep {
         var detector = new TunnelChangeDetector(lab, edgePairs);
         var pingers = context.ping(PingFlow.of(lab, edgePairs));
         lab.disableIntentSource();
-        context.pairs().cloudSites().forEach(site -> lab.cut(NetworkCut.of(site, null)));
+        context.pairs().cloudSites().forEach(site -> lab.cut(NetworkPartition.of(site, null)));
         long end = System.nanoTime() + duration.toNanos();
         while (System.nanoTime() < end) {
             Await.sleep(Duration.ofMillis(500));

@@ -55,8 +55,8 @@ final class DemoContext {
         return service;
     }
 
-    NodePairs pairs() {
-        return new NodePairs(lab().topology(), lab().fabric());
+    DemoNodePairs pairs() {
+        return new DemoNodePairs(lab().topology(), lab().fabric());
     }
 
     List<Pinger> ping(List<PingFlow> flows) {

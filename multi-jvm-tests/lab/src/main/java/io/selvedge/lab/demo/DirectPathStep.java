@@ -50,7 +50,9 @@ record DirectPathStep() implements DemoStep {
     }
 
     /**
-     * Verifies that the TTL of the ping replies changed on every flow that should have moved to a direct tunnel. Bypassing the relay removes one hop, so the TTL confirms the new path independently of the nodes' status.
+     * Verifies that the TTL of the ping replies changed on every flow that should have moved to a
+     * direct tunnel. Bypassing the relay removes one hop, so the TTL confirms the new path
+     * independently of the nodes' status.
      */
     private static void requireTtlChange(DemoContext context, List<PingReport> reports) {
         Set<String> direct = new HashSet<>();

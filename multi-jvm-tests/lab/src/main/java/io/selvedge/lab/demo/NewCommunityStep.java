@@ -3,9 +3,9 @@
 package io.selvedge.lab.demo;
 
 import io.selvedge.lab.Await;
-import io.selvedge.lab.Exec;
 import io.selvedge.lab.Lab;
 import io.selvedge.lab.LabException;
+import io.selvedge.lab.ProcessRunner;
 import java.time.Duration;
 import java.util.List;
 
@@ -39,12 +39,12 @@ record NewCommunityStep() implements DemoStep {
                 spec: { members: [%1$s.%2$s, %1$s.%3$s] }
                 """
                         .formatted(clusterName(lab), isolatedPair.a(), isolatedPair.b());
-        Exec.runOrThrow(lab.kubectl(List.of("apply", "-f", "-")), community);
+        ProcessRunner.runOrThrow(lab.kubectl(List.of("apply", "-f", "-")), community);
         long appliedAt = System.nanoTime();
         var pod = lab.netns(PingFlow.firstPod(lab, isolatedPair.a()));
         var to = lab.podAddress(PingFlow.firstPod(lab, isolatedPair.b()));
         var ping = pod.command(List.of("ping", "-n", "-c", "1", "-W", "0.5", to));
-        if (!Await.until(TIMEOUT, () -> Exec.run(ping, "").code() == 0)) {
+        if (!Await.until(TIMEOUT, () -> ProcessRunner.run(ping, "").code() == 0)) {
             throw new LabException(
                     "the pods of %s still cannot communicate after %d s"
                             .formatted(isolatedPair, TIMEOUT.toSeconds()));
@@ -59,10 +59,10 @@ record NewCommunityStep() implements DemoStep {
 
     private static String clusterName(Lab lab) {
         var name = List.of("get", "fabrics", "-o", "jsonpath={.items[0].metadata.name}");
-        if (!Await.until(TIMEOUT, () -> Exec.run(lab.kubectl(name), "").code() == 0)) {
+        if (!Await.until(TIMEOUT, () -> ProcessRunner.run(lab.kubectl(name), "").code() == 0)) {
             throw new LabException(
                     "the API server has not recovered; check it with 'selvedge lab kubectl'");
         }
-        return Exec.runOrThrow(lab.kubectl(name), "");
+        return ProcessRunner.runOrThrow(lab.kubectl(name), "");
     }
 }

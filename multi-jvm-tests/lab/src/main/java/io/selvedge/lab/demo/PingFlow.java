@@ -33,7 +33,7 @@ record PingFlow(String name, Netns from, @Nullable String source, String to) {
      * Returns two flows for each node pair: one between their pods, and one in the opposite
      * direction between their fabric addresses.
      */
-    static List<PingFlow> of(Lab lab, Collection<NodePairs.Pair> pairs) {
+    static List<PingFlow> of(Lab lab, Collection<DemoNodePairs.Pair> pairs) {
         var flows = new ArrayList<PingFlow>();
         for (var pair : pairs) {
             flows.add(betweenPods(lab, firstPod(lab, pair.a()), firstPod(lab, pair.b())));

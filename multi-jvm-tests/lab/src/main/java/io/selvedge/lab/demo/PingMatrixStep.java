@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.lab.demo;
 
-import io.selvedge.cli.support.Table;
+import io.selvedge.cli.support.TextTable;
 import io.selvedge.lab.Lab;
 import io.selvedge.lab.LabException;
 import io.selvedge.lab.LabTopology;
@@ -30,7 +30,7 @@ record PingMatrixStep() implements DemoStep {
     public String run(DemoContext context) {
         var lab = context.lab();
         var received = measure(lab);
-        var table = new Table(header(lab));
+        var table = new TextTable(header(lab));
         var mismatches = new ArrayList<String>();
         int allowed = 0;
         int forbidden = 0;

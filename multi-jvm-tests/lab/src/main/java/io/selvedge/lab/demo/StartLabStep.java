@@ -28,8 +28,8 @@ record StartLabStep(LabSession session, Path manifests) implements DemoStep {
                 session.up(
                         manifests,
                         (topology, fabric) ->
-                                new NodePairs(topology, fabric)
-                                        .direct().stream().map(NodePairs.Pair::cut).toList(),
+                                new DemoNodePairs(topology, fabric)
+                                        .direct().stream().map(DemoNodePairs.Pair::cut).toList(),
                         TIMEOUT);
         context.setLab(lab);
         if (!Await.until(
@@ -49,7 +49,7 @@ record StartLabStep(LabSession session, Path manifests) implements DemoStep {
     private static List<String> notRelayed(DemoContext context) {
         var mismatches = new ArrayList<String>();
         for (var pair : context.pairs().direct()) {
-            for (var direction : List.of(pair, new NodePairs.Pair(pair.b(), pair.a()))) {
+            for (var direction : List.of(pair, new DemoNodePairs.Pair(pair.b(), pair.a()))) {
                 var path = TunnelPaths.of(context.lab(), direction);
                 if (!path.equals("relay")) {
                     mismatches.add("%s %s".formatted(direction, path));

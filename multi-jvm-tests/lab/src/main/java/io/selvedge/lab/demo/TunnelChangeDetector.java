@@ -14,8 +14,12 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Detects whether the tunnels between given node pairs change during a demo step, checking both ends. Their SA ids and routes must stay the same, and the IPsec driver must not modify them.
- * <p>If a node reports an operation count per tunnel, that count must not increase. Otherwise the node's total IPsec operation count is checked, and it may increase only because of peers outside the given pairs.
+ * Detects whether the tunnels between given node pairs change during a demo step, checking both
+ * ends. Their SA ids and routes must stay the same, and the IPsec driver must not modify them.
+ *
+ * <p>If a node reports an operation count per tunnel, that count must not increase. Otherwise the
+ * node's total IPsec operation count is checked, and it may increase only because of peers outside
+ * the given pairs.
  */
 final class TunnelChangeDetector {
     private final Lab lab;
@@ -27,7 +31,7 @@ final class TunnelChangeDetector {
     private final Set<String> unrelatedOperations = new LinkedHashSet<>();
     private final Set<String> violations = new LinkedHashSet<>();
 
-    TunnelChangeDetector(Lab lab, Collection<NodePairs.Pair> pairs) {
+    TunnelChangeDetector(Lab lab, Collection<DemoNodePairs.Pair> pairs) {
         this.lab = lab;
         for (var pair : pairs) {
             peers.computeIfAbsent(pair.a(), _ -> new LinkedHashSet<>()).add(pair.b());
@@ -54,7 +58,8 @@ final class TunnelChangeDetector {
     }
 
     /**
-     * Records a violation if the path, the SA ids or the operation count of one tunnel has changed since the first poll. Returns whether the node reports an operation count for this tunnel.
+     * Records a violation if the path, the SA ids or the operation count of one tunnel has changed
+     * since the first poll. Returns whether the node reports an operation count for this tunnel.
      */
     private boolean checkTunnel(NodeStatusReply status, String node, String other) {
         var tunnel = status.tunnel(other);

@@ -14,7 +14,7 @@ final class TunnelPaths {
      * Returns the tunnel path that the first node of the pair reports, or an explanation in
      * parentheses if the node is down or has no such tunnel.
      */
-    static String of(Lab lab, NodePairs.Pair pair) {
+    static String of(Lab lab, DemoNodePairs.Pair pair) {
         var status = lab.status(pair.a());
         if (status == null) {
             return "(" + pair.a() + " is down)";
@@ -30,7 +30,7 @@ final class TunnelPaths {
     static List<String> notDirect(DemoContext context) {
         var mismatches = new ArrayList<String>();
         for (var pair : context.pairs().direct()) {
-            for (var direction : List.of(pair, new NodePairs.Pair(pair.b(), pair.a()))) {
+            for (var direction : List.of(pair, new DemoNodePairs.Pair(pair.b(), pair.a()))) {
                 var status = context.lab().status(direction.a());
                 var tunnel = status == null ? null : status.tunnel(direction.b());
                 var expected = context.pairs().expectedPath(pair);

@@ -56,8 +56,9 @@ public record ControlPlaneCommands(
                 "--enable-admission-plugins=NodeRestriction",
                 "--anonymous-auth=false",
                 "--allow-privileged=true",
-                "--feature-gates=RelaxedServiceNameValidation=true", // This feature gate is enabled by default
-                                                                     // from Kubernetes 1.36.
+                "--feature-gates=RelaxedServiceNameValidation=true", // This feature gate is enabled
+                // by default
+                // from Kubernetes 1.36.
                 "--kubelet-preferred-address-types=InternalIP",
                 "--audit-policy-file=" + ControlPlaneFiles.AUDIT_POLICY,
                 "--audit-log-path=" + AUDIT_LOG,

@@ -9,9 +9,9 @@ import io.selvedge.driver.cni.CniDriver;
 import io.selvedge.driver.testing.NetworkNamespace;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
-import io.selvedge.plan.Diff;
-import io.selvedge.plan.Planned;
-import io.selvedge.plan.Reason;
+import io.selvedge.plan.HostResourceDiff;
+import io.selvedge.plan.PlanReason;
+import io.selvedge.plan.PlannedResource;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,7 +29,8 @@ class CniPluginsNetnsIT {
     @Test
     void connectsPodsAndReleasesAndReusesAddresses() throws IOException {
         var conflist = CniContract.conflist(1400, "10.244.1.0/24", "fd44:0:0:1::/64");
-        var planned = new Planned<>(conflist, new Reason("required by the test", List.of()));
+        var planned =
+                new PlannedResource<>(conflist, new PlanReason("required by the test", List.of()));
         var ipam = directory.resolve("ipam");
         var plugins = directory.resolve("plugins");
         Files.createDirectory(plugins);
@@ -38,7 +39,7 @@ class CniPluginsNetnsIT {
                     plugins.resolve(plugin), CniChain.DEBIAN_PLUGIN_DIR.resolve(plugin));
         }
         new CniDriver(directory, ipam, plugins)
-                .apply(new Diff<>(new TreeSet<>(), List.of(planned)));
+                .apply(new HostResourceDiff<>(new TreeSet<>(), List.of(planned)));
 
         try (var node = NetworkNamespace.create("machine-cni");
                 var one = NetworkNamespace.create("machine-cni");
@@ -106,9 +107,10 @@ class CniPluginsNetnsIT {
                         "172.20.1.0/24",
                         "fd44:0:0:1::/64",
                         "fd45:0:0:1::/64");
-        var planned = new Planned<>(conflist, new Reason("required by the test", List.of()));
+        var planned =
+                new PlannedResource<>(conflist, new PlanReason("required by the test", List.of()));
         var driver = new CniDriver(directory, directory.resolve("ipam"), null);
-        driver.apply(new Diff<>(new TreeSet<>(), List.of(planned)));
+        driver.apply(new HostResourceDiff<>(new TreeSet<>(), List.of(planned)));
         assertThat(driver.observe()).containsExactly(conflist.key());
 
         try (var node = NetworkNamespace.create("machine-cni");

@@ -6,10 +6,13 @@ import io.selvedge.sim.ike.OverlayPacket;
 import io.selvedge.sim.scenario.ScenarioEvent;
 import io.selvedge.sim.world.InvariantViolation;
 import io.selvedge.sim.world.PacketVerdict;
-import io.selvedge.sim.world.SimWorld;
+import io.selvedge.sim.world.SimulatedFabric;
 
 /**
- * Checks that configuration changes never interrupt pod connectivity in a scenario without faults. Once two pods can communicate, they must stay connected for as long as the desired state allows it. A brief loss is tolerated during an IKE handshake, when only the responder has installed the new SA.
+ * Checks that configuration changes never interrupt pod connectivity in a scenario without faults.
+ * Once two pods can communicate, they must stay connected for as long as the desired state allows
+ * it. A brief loss is tolerated during an IKE handshake, when only the responder has installed the
+ * new SA.
  */
 final class ConnectivityInvariant {
     /**
@@ -18,12 +21,12 @@ final class ConnectivityInvariant {
      */
     private static final long LEAVE_GRACE_MILLIS = 30_000;
 
-    private final SimWorld world;
+    private final SimulatedFabric world;
     private final PacketInvariants packetChecks;
     private final boolean applies;
     private final boolean[][] reached;
 
-    ConnectivityInvariant(SimWorld world, PacketInvariants packetChecks) {
+    ConnectivityInvariant(SimulatedFabric world, PacketInvariants packetChecks) {
         this.world = world;
         this.packetChecks = packetChecks;
         this.applies = world.scenario().isFaultFree();

@@ -2,21 +2,21 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.check;
 
+import io.selvedge.dns.message.DnsQuestion;
 import io.selvedge.dns.message.DnsType;
 import io.selvedge.dns.message.DomainName;
-import io.selvedge.dns.message.Question;
 import io.selvedge.dns.message.Rcode;
-import io.selvedge.dns.zone.LocalZones;
+import io.selvedge.dns.zone.LocalDnsZones;
 import io.selvedge.dns.zone.ZoneSettings;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.LocalPods;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.node.core.NodeEffect;
-import io.selvedge.paths.Health;
-import io.selvedge.plan.service.ServiceFacts;
+import io.selvedge.paths.PathHealth;
+import io.selvedge.plan.service.ServiceDnsSnapshot;
 import io.selvedge.sim.world.SimNode;
 import io.selvedge.sim.world.SimWorkloads;
-import io.selvedge.sim.world.SimWorld;
+import io.selvedge.sim.world.SimulatedFabric;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -25,18 +25,20 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks the DNS answers of simulated nodes. After every change, a node's answers must agree with what that node knows about the pods. After faults have stopped, the answers must match the pods that actually run. Each service is checked both as a ClusterIP service and as a headless service.
+ * Checks the DNS answers of simulated nodes. After every change, a node's answers must agree with
+ * what that node knows about the pods. After faults have stopped, the answers must match the pods
+ * that actually run. Each service is checked both as a ClusterIP service and as a headless service.
  */
 public final class DnsChecks {
     private static final ZoneSettings SETTINGS =
             new ZoneSettings(DomainName.parse("cluster.local"), 30, List.of());
 
-    private final SimWorld world;
+    private final SimulatedFabric world;
     private final ServiceChecks services;
-    private final Map<SimNode, ServiceFacts> last = new HashMap<>();
+    private final Map<SimNode, ServiceDnsSnapshot> last = new HashMap<>();
     private long answers;
 
-    DnsChecks(SimWorld world) {
+    DnsChecks(SimulatedFabric world) {
         this.world = world;
         this.services = new ServiceChecks(world);
     }
@@ -46,7 +48,7 @@ public final class DnsChecks {
         return answers;
     }
 
-    void check(SimNode node, NodeEffect.UpdateServices update, ServiceFacts facts) {
+    void check(SimNode node, NodeEffect.UpdateServices update, ServiceDnsSnapshot facts) {
         var before = last.put(node, facts);
         if ((before != null && before.isSameAs(facts))
                 || update.view().grant(node.subject()) == null) {
@@ -98,7 +100,7 @@ public final class DnsChecks {
                     "DNS answers exclude pods known to be gone",
                     explanation);
             SafetyInvariants.check(
-                    ServiceChecks.health(update, owner) != Health.DOWN
+                    ServiceChecks.health(update, owner) != PathHealth.DOWN
                             || addresses.subList(0, index).containsAll(alive),
                     "DNS answers list endpoints known to be down last",
                     explanation);
@@ -136,11 +138,11 @@ public final class DnsChecks {
         return null;
     }
 
-    private static ServiceFacts headless(ServiceFacts facts, int service) {
+    private static ServiceDnsSnapshot headless(ServiceDnsSnapshot facts, int service) {
         var known = facts.services().get(SimWorkloads.name(service));
         return known == null
                 ? facts
-                : new ServiceFacts(
+                : new ServiceDnsSnapshot(
                         facts.services().toBuilder()
                                 .put(
                                         known.spec().id(),
@@ -152,11 +154,11 @@ public final class DnsChecks {
                         facts.links());
     }
 
-    private List<IpAddress> resolve(ServiceFacts facts, int service, String zone) {
+    private List<IpAddress> resolve(ServiceDnsSnapshot facts, int service, String zone) {
         var name =
                 DomainName.parse(
                         SimWorkloads.name(service).replaceFirst("(.*)/(.*)", "$2.$1.svc." + zone));
-        var answer = new LocalZones(SETTINGS, facts).answer(new Question(name, DnsType.A));
+        var answer = new LocalDnsZones(SETTINGS, facts).answer(new DnsQuestion(name, DnsType.A));
         answers++;
         SafetyInvariants.check(
                 answer != null && answer.sections().rcode() != Rcode.SERVFAIL,

@@ -2,14 +2,14 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.check;
 
+import io.selvedge.model.RecordSlot;
 import io.selvedge.model.Scope;
-import io.selvedge.model.Slot;
 import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.Plan;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.sim.world.PacketVerdict;
 import io.selvedge.sim.world.SimNode;
-import io.selvedge.sim.world.SimWorld;
+import io.selvedge.sim.world.SimulatedFabric;
 import java.util.ArrayList;
 import java.util.Map;
 import java.util.Set;
@@ -23,16 +23,18 @@ import org.jspecify.annotations.Nullable;
  * satisfied.
  */
 public final class LivenessConditions {
-    private final SimWorld world;
+    private final SimulatedFabric world;
     private final PacketInvariants packetChecks;
 
-    public LivenessConditions(SimWorld world) {
+    public LivenessConditions(SimulatedFabric world) {
         this.world = world;
         this.packetChecks = new PacketInvariants(world);
     }
 
     /**
-     * Checks that each node has noticed when one of its drivers reported success without applying a change (an injected fault). Returns a description of the first undetected case, or null if there is none.
+     * Checks that each node has noticed when one of its drivers reported success without applying a
+     * change (an injected fault). Returns a description of the first undetected case, or null if
+     * there is none.
      */
     public @Nullable String checkDrivers() {
         for (var node : world.declaredNodes()) {
@@ -46,7 +48,9 @@ public final class LivenessConditions {
     }
 
     /**
-     * Checks that replication has converged: all nodes that subscribe to a scope (a group of records) store the same records for it. Returns a description of the first difference, or null if there is none.
+     * Checks that replication has converged: all nodes that subscribe to a scope (a group of
+     * records) store the same records for it. Returns a description of the first difference, or
+     * null if there is none.
      */
     public @Nullable String checkRecordsConverged() {
         var replicas = new TreeMap<Scope, SimNode>();
@@ -81,7 +85,9 @@ public final class LivenessConditions {
     }
 
     /**
-     * Checks that each node's endpoint record, which lists its IKE addresses, has been accepted by the node itself and by all nodes that replicate it. Returns the problem, or null if there is none.
+     * Checks that each node's endpoint record, which lists its IKE addresses, has been accepted by
+     * the node itself and by all nodes that replicate it. Returns the problem, or null if there is
+     * none.
      */
     public @Nullable String checkEndpointsTrusted() {
         for (var node : world.declaredNodes()) {
@@ -117,10 +123,12 @@ public final class LivenessConditions {
     }
 
     /**
-     * Returns the records that a node stores in a scope, except those signed by hostile nodes. A hostile node may exceed its storage quota, and each node may then store a different subset of its records.
+     * Returns the records that a node stores in a scope, except those signed by hostile nodes. A
+     * hostile node may exceed its storage quota, and each node may then store a different subset of
+     * its records.
      */
-    private Map<Slot, Set<String>> honestRecords(SimNode node, Scope scope) {
-        var honestRecords = new TreeMap<Slot, Set<String>>();
+    private Map<RecordSlot, Set<String>> honestRecords(SimNode node, Scope scope) {
+        var honestRecords = new TreeMap<RecordSlot, Set<String>>();
         for (SignedRecord record : node.records().records(scope)) {
             if (world.signatures().isHonest(record.header().writer())) {
                 honestRecords
@@ -132,7 +140,9 @@ public final class LivenessConditions {
     }
 
     /**
-     * Checks that every node has applied its plan (its desired host configuration), and that the two ends of each tunnel have matching keys and traffic selectors. Returns the problem, or null if there is none.
+     * Checks that every node has applied its plan (its desired host configuration), and that the
+     * two ends of each tunnel have matching keys and traffic selectors. Returns the problem, or
+     * null if there is none.
      */
     public @Nullable String checkPlansSymmetric() {
         var plans = new ArrayList<Plan>();

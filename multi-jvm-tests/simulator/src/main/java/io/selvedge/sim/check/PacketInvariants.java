@@ -10,7 +10,7 @@ import io.selvedge.sim.ike.OverlayPacket;
 import io.selvedge.sim.world.InvariantViolation;
 import io.selvedge.sim.world.PacketVerdict;
 import io.selvedge.sim.world.SimNode;
-import io.selvedge.sim.world.SimWorld;
+import io.selvedge.sim.world.SimulatedFabric;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;
@@ -20,7 +20,7 @@ import java.util.TreeSet;
  * leaves a host unencrypted.
  */
 final class PacketInvariants {
-    private final SimWorld world;
+    private final SimulatedFabric world;
     private final List<Cidr> pods = new ArrayList<>();
 
     /** Decides whether a node is authorized to forward packets between a pair of pod CIDRs. */
@@ -29,7 +29,7 @@ final class PacketInvariants {
         boolean allows(int node, Pair pair);
     }
 
-    PacketInvariants(SimWorld world) {
+    PacketInvariants(SimulatedFabric world) {
         this.world = world;
         for (var node : world.nodes()) {
             pods.add(Cidr.parse("10.244." + node.number() + ".0/24"));
@@ -86,7 +86,8 @@ final class PacketInvariants {
     }
 
     /**
-     * Checks that a host with a pod network fails closed: it must have the unreachable routes and the packet filter that block pod traffic when no tunnel exists.
+     * Checks that a host with a pod network fails closed: it must have the unreachable routes and
+     * the packet filter that block pod traffic when no tunnel exists.
      */
     private void checkFailsClosed(SimNode node) {
         var host = node.host();

@@ -81,7 +81,8 @@ final class PolicyOracle {
     }
 
     /**
-     * Returns the stored records that the authority has signed. If several conflicting records have the same record identifier (slot), all of them are omitted.
+     * Returns the stored records that the authority has signed. If several conflicting records have
+     * the same record identifier (slot), all of them are omitted.
      */
     private List<DecodedRecord> authorityRecords(RecordSet stored) {
         var bySlot = new HashMap<Object, List<SignedRecord>>();

@@ -4,23 +4,23 @@ package io.selvedge.sim.check;
 
 import io.selvedge.model.Bytes;
 import io.selvedge.model.RecordKey;
-import io.selvedge.model.Slot;
-import io.selvedge.model.Version;
+import io.selvedge.model.RecordSlot;
+import io.selvedge.model.RecordVersion;
 import io.selvedge.node.core.NodeEffect;
 import io.selvedge.plan.FilterResource.Pair;
 import io.selvedge.plan.Plan;
-import io.selvedge.plan.Planned;
-import io.selvedge.plan.Reason;
-import io.selvedge.plan.service.ServiceFacts;
+import io.selvedge.plan.PlanReason;
+import io.selvedge.plan.PlannedResource;
+import io.selvedge.plan.service.ServiceDnsSnapshot;
 import io.selvedge.replication.gossip.SignedDatagram;
-import io.selvedge.replication.node.FabricEffect;
+import io.selvedge.replication.node.ReplicaEffect;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.View;
 import io.selvedge.sim.ike.SimIkeSa;
 import io.selvedge.sim.world.InvariantObserver;
 import io.selvedge.sim.world.InvariantViolation;
 import io.selvedge.sim.world.SimNode;
-import io.selvedge.sim.world.SimWorld;
+import io.selvedge.sim.world.SimulatedFabric;
 import io.selvedge.wire.GossipMessage;
 import io.selvedge.wire.MalformedRecord;
 import java.util.ArrayList;
@@ -36,7 +36,7 @@ import java.util.function.Supplier;
  * Throws {@link InvariantViolation} when an invariant is violated.
  */
 public final class SafetyInvariants implements InvariantObserver {
-    private final SimWorld world;
+    private final SimulatedFabric world;
     private final PolicyOracle oracle;
     private final DnsChecks dnsChecks;
     private final PacketInvariants packetChecks;
@@ -48,21 +48,24 @@ public final class SafetyInvariants implements InvariantObserver {
     /** The state that the invariant checks track for one simulated node. */
     private static final class TrackedNode {
         /**
-         * The highest version of each record that the node has ever stored on disk, keyed by the record's identifier (slot).
+         * The highest version of each record that the node has ever stored on disk, keyed by the
+         * record's identifier (slot).
          */
-        private final Map<Slot, Version> versions = new HashMap<>();
+        private final Map<RecordSlot, RecordVersion> versions = new HashMap<>();
 
         private PolicyOracle.Policy policy = new PolicyOracle.Policy(Set.of(), Set.of(), Map.of());
 
         /**
-         * The pairs of pod CIDRs between which the node may currently forward packets. A pair whose authorization was withdrawn stays in the set until the node has applied the resulting configuration.
+         * The pairs of pod CIDRs between which the node may currently forward packets. A pair whose
+         * authorization was withdrawn stays in the set until the node has applied the resulting
+         * configuration.
          */
         private final Set<Pair> allowed = new HashSet<>();
 
         private long changes;
     }
 
-    public SafetyInvariants(SimWorld world) {
+    public SafetyInvariants(SimulatedFabric world) {
         this.world = world;
         this.oracle = new PolicyOracle(world.authority());
         this.dnsChecks = new DnsChecks(world);
@@ -76,7 +79,7 @@ public final class SafetyInvariants implements InvariantObserver {
 
     @Override
     public void onStoreOpened(SimNode node) {
-        var versions = new HashMap<Slot, Version>();
+        var versions = new HashMap<RecordSlot, RecordVersion>();
         node.records().records().forEach(record -> versions.put(record.slot(), record.version()));
         trackingOf(node)
                 .versions
@@ -124,7 +127,8 @@ public final class SafetyInvariants implements InvariantObserver {
     }
 
     /**
-     * Stops checking the versions of records that the node is about to delete. This must happen before the deletion, because the records may be gone even if the disk reports an error.
+     * Stops checking the versions of records that the node is about to delete. This must happen
+     * before the deletion, because the records may be gone even if the disk reports an error.
      */
     @Override
     public void beforeDelete(SimNode node, List<SignedRecord> records) {
@@ -132,7 +136,9 @@ public final class SafetyInvariants implements InvariantObserver {
     }
 
     /**
-     * Checks that a node writes each record to disk before sending it. Otherwise a crash could lose a record that peers already have, and the node could then sign different content with the same version.
+     * Checks that a node writes each record to disk before sending it. Otherwise a crash could lose
+     * a record that peers already have, and the node could then sign different content with the
+     * same version.
      */
     @Override
     public void beforeSend(SimNode node, Bytes datagram) {
@@ -192,14 +198,15 @@ public final class SafetyInvariants implements InvariantObserver {
         plan.peers().values().forEach(each -> checkReason(node, each.reason(), each.name()));
     }
 
-    private void checkReason(SimNode node, Planned<?> planned) {
+    private void checkReason(SimNode node, PlannedResource<?> planned) {
         checkReason(node, planned.reason(), planned.resource());
     }
 
     /**
-     * Checks that an entry in a node's plan (its desired host configuration) is derived only from records whose signers were authorized to write them.
+     * Checks that an entry in a node's plan (its desired host configuration) is derived only from
+     * records whose signers were authorized to write them.
      */
-    private void checkReason(SimNode node, Reason reason, Object resource) {
+    private void checkReason(SimNode node, PlanReason reason, Object resource) {
         for (var record : reason.records()) {
             boolean authorized =
                     world.signatures().writersOf(record).stream()
@@ -242,7 +249,8 @@ public final class SafetyInvariants implements InvariantObserver {
     }
 
     /**
-     * Checks that a node has no usable IKE SA with a revoked peer once it has applied its latest configuration and updated its tunnels.
+     * Checks that a node has no usable IKE SA with a revoked peer once it has applied its latest
+     * configuration and updated its tunnels.
      */
     @Override
     public void onPathsReconciled(SimNode node, Plan pathPlan) {
@@ -287,7 +295,8 @@ public final class SafetyInvariants implements InvariantObserver {
     }
 
     @Override
-    public void onDnsUpdated(SimNode node, NodeEffect.UpdateServices update, ServiceFacts facts) {
+    public void onDnsUpdated(
+            SimNode node, NodeEffect.UpdateServices update, ServiceDnsSnapshot facts) {
         dnsChecks.check(node, update, facts);
     }
 
@@ -297,7 +306,7 @@ public final class SafetyInvariants implements InvariantObserver {
 
     /** Checks that a node ignores datagrams from peers that it knows to be revoked. */
     @Override
-    public void onReceived(SimNode at, int from, List<FabricEffect> effects) {
+    public void onReceived(SimNode at, int from, List<ReplicaEffect> effects) {
         if (from < 0
                 || !trackingOf(at)
                         .policy
@@ -308,8 +317,8 @@ public final class SafetyInvariants implements InvariantObserver {
         boolean processed =
                 effects.stream()
                         .anyMatch(effect ->
-                                effect instanceof FabricEffect.Store
-                                        || effect instanceof FabricEffect.Send);
+                                effect instanceof ReplicaEffect.Store
+                                        || effect instanceof ReplicaEffect.Send);
         check(
                 !processed,
                 "no revoked key is used",
@@ -337,7 +346,9 @@ public final class SafetyInvariants implements InvariantObserver {
     }
 
     /**
-     * Returns whether a node may forward packets between a pair of pod CIDRs. Every pair is tolerated while an injected fault has made the node's filter driver report a false success, because the node cannot know that outdated rules are still installed.
+     * Returns whether a node may forward packets between a pair of pod CIDRs. Every pair is
+     * tolerated while an injected fault has made the node's filter driver report a false success,
+     * because the node cannot know that outdated rules are still installed.
      */
     private boolean allows(int node, Pair pair) {
         return nodes.get(node).allowed.contains(pair)

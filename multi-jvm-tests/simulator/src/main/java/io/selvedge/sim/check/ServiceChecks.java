@@ -8,23 +8,27 @@ import io.selvedge.model.LocalPods;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.Subject;
 import io.selvedge.node.core.NodeEffect;
-import io.selvedge.paths.Health;
+import io.selvedge.paths.PathHealth;
 import io.selvedge.plan.FilterResource;
-import io.selvedge.plan.service.Frontend;
+import io.selvedge.plan.service.ServiceFrontend;
 import io.selvedge.sim.world.SimNode;
 import io.selvedge.sim.world.SimWorkloads;
-import io.selvedge.sim.world.SimWorld;
+import io.selvedge.sim.world.SimulatedFabric;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks the service backends that simulated nodes select. After every change, a node's backends must agree with what that node knows about the pods. After faults have stopped, the backends must match the pods that actually run.
+ * Checks the service backends that simulated nodes select. After every change, a node's backends
+ * must agree with what that node knows about the pods. After faults have stopped, the backends must
+ * match the pods that actually run.
  */
-public record ServiceChecks(SimWorld world) {
+public record ServiceChecks(SimulatedFabric world) {
     /**
-     * Checks the backends that a node has selected for each service. The node must never select a pod that it knows has stopped. If it knows a running, reachable pod, it must select at least one backend, and no backend on a node that is down.
+     * Checks the backends that a node has selected for each service. The node must never select a
+     * pod that it knows has stopped. If it knows a running, reachable pod, it must select at least
+     * one backend, and no backend on a node that is down.
      */
     void check(SimNode node, NodeEffect.UpdateServices update) {
         for (int service : world.workloads().services()) {
@@ -52,7 +56,7 @@ public record ServiceChecks(SimWorld world) {
                         claims(update, owner, service, address)
                                 .anyMatch(LocalPods.Claim.GONE::equals);
                 SafetyInvariants.check(
-                        !gone && (alive.isEmpty() || health(update, owner) != Health.DOWN),
+                        !gone && (alive.isEmpty() || health(update, owner) != PathHealth.DOWN),
                         "no endpoint known to be down is selected",
                         () ->
                                 ("node %d routes service %d to %s, while its known"
@@ -73,7 +77,7 @@ public record ServiceChecks(SimWorld world) {
                 && update.plan().filter().containsKey(pair.key())
                 && (owner.equals(node.subject())
                         || (update.plan().peers().containsKey(owner)
-                                && health(update, owner) == Health.HEALTHY));
+                                && health(update, owner) == PathHealth.HEALTHY));
     }
 
     static Stream<LocalPods.Claim> claims(
@@ -85,9 +89,9 @@ public record ServiceChecks(SimWorld world) {
                 .map(LocalPods.Entry::claim);
     }
 
-    static Health health(NodeEffect.UpdateServices update, Subject peer) {
+    static PathHealth health(NodeEffect.UpdateServices update, Subject peer) {
         var probed = update.peers().get(peer);
-        return probed == null ? Health.UNKNOWN : probed.health();
+        return probed == null ? PathHealth.UNKNOWN : probed.health();
     }
 
     /**
@@ -135,7 +139,7 @@ public record ServiceChecks(SimWorld world) {
 
     public static List<IpAddress> backends(SimNode node, int service) {
         return node.host().services().backends(SimWorkloads.entry(service)).stream()
-                .map(Frontend.Backend::address)
+                .map(ServiceFrontend.Backend::address)
                 .toList();
     }
 

@@ -3,7 +3,8 @@
 package io.selvedge.sim.host;
 
 /**
- * Crashes a simulated node agent after a chosen number of steps. A step is one side effect of the agent, such as a driver operation or sending a datagram.
+ * Crashes a simulated node agent after a chosen number of steps. A step is one side effect of the
+ * agent, such as a driver operation or sending a datagram.
  */
 public final class CrashPoint {
     private long stepsLeft;

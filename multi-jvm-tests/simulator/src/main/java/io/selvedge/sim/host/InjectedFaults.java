@@ -64,7 +64,9 @@ public final class InjectedFaults {
     }
 
     /**
-     * Called before the node agent reads the driver's complete state. Marks any earlier false success report as detected, because the read shows that the change is missing.
+     * Called before the node agent reads the driver's complete state. Marks any earlier false
+     * success report as detected, because the read shows that the change is missing.
+     *
      * @throws IOException if a query failure has been injected
      */
     public void beforeObserve() throws IOException {

@@ -3,9 +3,9 @@
 package io.selvedge.sim.host;
 
 import io.selvedge.driver.Driver;
-import io.selvedge.plan.Diff;
+import io.selvedge.plan.HostResource;
+import io.selvedge.plan.HostResourceDiff;
 import io.selvedge.plan.IpResource;
-import io.selvedge.plan.Resource;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.SortedSet;
@@ -13,9 +13,11 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * A simulated driver for one kernel subsystem, such as routes or the packet filter. Installed resources survive a crash of the node agent. As in the real kernel, adding a tunnel route replaces an existing route to the same prefix.
+ * A simulated driver for one kernel subsystem, such as routes or the packet filter. Installed
+ * resources survive a crash of the node agent. As in the real kernel, adding a tunnel route
+ * replaces an existing route to the same prefix.
  */
-public final class SimKernelDriver<R extends Resource> implements Driver<R> {
+public final class SimKernelDriver<R extends HostResource> implements Driver<R> {
     private final String name;
     private final InjectedFaults faults;
     private final TreeMap<String, R> installed = new TreeMap<>();
@@ -58,7 +60,7 @@ public final class SimKernelDriver<R extends Resource> implements Driver<R> {
     }
 
     @Override
-    public void apply(Diff<R> diff) throws IOException {
+    public void apply(HostResourceDiff<R> diff) throws IOException {
         int remaining = faults.startChange(diff.size());
         for (var planned : diff.add()) {
             if (remaining-- <= 0) {
@@ -78,7 +80,7 @@ public final class SimKernelDriver<R extends Resource> implements Driver<R> {
         faults.finishChange(diff.size(), () -> isApplied(diff));
     }
 
-    private boolean isApplied(Diff<R> diff) {
+    private boolean isApplied(HostResourceDiff<R> diff) {
         return diff.add().stream()
                         .allMatch(planned -> installed.containsKey(planned.resource().key()))
                 && diff.remove().stream().noneMatch(installed::containsKey);

@@ -23,7 +23,8 @@ final class IkeHandshakes {
     }
 
     /**
-     * Handles an IKE_SA_INIT request. The request does not identify the peer, so the daemon replies whenever it has at least one connection configured.
+     * Handles an IKE_SA_INIT request. The request does not identify the peer, so the daemon replies
+     * whenever it has at least one connection configured.
      */
     void onInitRequest(UdpEndpoint from, long spi) {
         if (!daemon.connections().isEmpty()) {

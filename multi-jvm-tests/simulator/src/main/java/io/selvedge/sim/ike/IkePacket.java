@@ -28,7 +28,9 @@ public sealed interface IkePacket {
 
     /**
      * An IKE_AUTH request, which authenticates the initiator and proposes a CHILD_SA.
-     * @param initiatorKey the initiator's public key; no signature is needed, because the simulation lets only the key's owner create this packet
+     *
+     * @param initiatorKey the initiator's public key; no signature is needed, because the
+     *     simulation lets only the key's owner create this packet
      */
     record AuthRequest(
             long initiatorSpi,
@@ -55,7 +57,9 @@ public sealed interface IkePacket {
             implements IkePacket {}
 
     /**
-     * A CREATE_CHILD_SA request or reply. It either rekeys a CHILD_SA or creates the additional (transit) CHILD_SA through which connectors forward traffic to each other.
+     * A CREATE_CHILD_SA request or reply. It either rekeys a CHILD_SA or creates the additional
+     * (transit) CHILD_SA through which connectors forward traffic to each other.
+     *
      * @param selectors the traffic selectors from the sender's point of view; null in a rejection
      */
     record CreateChild(long spi, @Nullable Selectors selectors, boolean isReply)

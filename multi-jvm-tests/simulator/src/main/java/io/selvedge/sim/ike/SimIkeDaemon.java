@@ -142,7 +142,9 @@ public final class SimIkeDaemon {
     }
 
     /**
-     * Requests the transit CHILD_SA of a connection, through which connectors forward traffic to each other. The request uses the newest established IKE SA that has exactly this connection configuration. Does nothing if there is no such IKE SA.
+     * Requests the transit CHILD_SA of a connection, through which connectors forward traffic to
+     * each other. The request uses the newest established IKE SA that has exactly this connection
+     * configuration. Does nothing if there is no such IKE SA.
      */
     public void addTransitChild(Connection connection) {
         sas.descendingMap().values().stream()
@@ -164,7 +166,9 @@ public final class SimIkeDaemon {
     }
 
     /**
-     * Rekeys all CHILD_SAs, as charon does when their lifetime expires. The replacements have the same traffic selectors and zeroed counters. To simulate a query in the middle of the rekey, the next listing of SAs omits these CHILD_SAs.
+     * Rekeys all CHILD_SAs, as charon does when their lifetime expires. The replacements have the
+     * same traffic selectors and zeroed counters. To simulate a query in the middle of the rekey,
+     * the next listing of SAs omits these CHILD_SAs.
      */
     public void rekeyAll() {
         for (var sa : sas.values()) {
@@ -435,7 +439,8 @@ public final class SimIkeDaemon {
     }
 
     /**
-     * Increments the outgoing packet counter of an IKE SA if the packet belongs to its primary CHILD_SA. This method does not send the packet.
+     * Increments the outgoing packet counter of an IKE SA if the packet belongs to its primary
+     * CHILD_SA. This method does not send the packet.
      */
     public void countOut(SimIkeSa sa, OverlayPacket packet) {
         sa.packetsOut += sa.isPrimaryTraffic(packet.source(), packet.destination()) ? 1 : 0;
@@ -453,7 +458,9 @@ public final class SimIkeDaemon {
     }
 
     /**
-     * Returns the node and port at which the packets of an IKE SA would currently arrive, or null if they would be dropped.
+     * Returns the node and port at which the packets of an IKE SA would currently arrive, or null
+     * if they would be dropped.
+     *
      * @param sent whether a packet is really sent, which refreshes the sender's NAT mapping
      */
     public SimUnderlay.@Nullable Route routeOf(SimIkeSa sa, boolean sent) {

@@ -32,12 +32,14 @@ public final class SimIkeSa {
     SortedSet<Cidr> remoteSelectors = Collections.emptySortedSet();
 
     /**
-     * The traffic selectors of the transit CHILD_SA, through which connectors forward traffic to each other, or null if this IKE SA has none.
+     * The traffic selectors of the transit CHILD_SA, through which connectors forward traffic to
+     * each other, or null if this IKE SA has none.
      */
     @Nullable Selectors transit;
 
     /**
-     * Whether a simulated rekey is in progress. If true, the next listing of SAs shows this IKE SA without any CHILD_SA, as can happen during a real rekey.
+     * Whether a simulated rekey is in progress. If true, the next listing of SAs shows this IKE SA
+     * without any CHILD_SA, as can happen during a real rekey.
      */
     boolean rekeyInProgress;
 
@@ -48,9 +50,7 @@ public final class SimIkeSa {
     long packetsIn;
     long packetsOut;
 
-    /**
-     * The IKE request that is waiting for a reply, or null if there is none.
-     */
+    /** The IKE request that is waiting for a reply, or null if there is none. */
     @Nullable IkePacket pending;
 
     int tries;
@@ -81,7 +81,8 @@ public final class SimIkeSa {
     }
 
     /**
-     * Returns whether this end is the responder and its IKE reply may not have reached the initiator yet. Until the reply arrives, the initiator lacks the new SA and drops its packets.
+     * Returns whether this end is the responder and its IKE reply may not have reached the
+     * initiator yet. Until the reply arrives, the initiator lacks the new SA and drops its packets.
      */
     public boolean isReplyInFlight(long now, long oneWayMillis) {
         return !initiator && now - Math.max(establishedAt, transitAddedAt) <= oneWayMillis;

@@ -5,7 +5,7 @@ package io.selvedge.sim.ike;
 import io.selvedge.driver.IpsecBackend;
 import io.selvedge.model.IkeKey;
 import io.selvedge.paths.IkeSa;
-import io.selvedge.plan.Diff;
+import io.selvedge.plan.HostResourceDiff;
 import io.selvedge.plan.IpsecResource;
 import io.selvedge.sim.host.InjectedFaults;
 import java.io.IOException;
@@ -45,7 +45,7 @@ public final class SimIpsecBackend implements IpsecBackend {
     }
 
     @Override
-    public void apply(Diff<IpsecResource> diff) throws IOException {
+    public void apply(HostResourceDiff<IpsecResource> diff) throws IOException {
         int remaining = faults.startChange(diff.size());
         for (var planned : diff.add()) {
             if (remaining-- <= 0) {
@@ -125,7 +125,7 @@ public final class SimIpsecBackend implements IpsecBackend {
         daemon.onRestart(listener);
     }
 
-    private boolean isApplied(Diff<IpsecResource> diff) {
+    private boolean isApplied(HostResourceDiff<IpsecResource> diff) {
         var loaded = loaded();
         return diff.add().stream().allMatch(planned -> loaded.contains(planned.resource().key()))
                 && diff.remove().stream().noneMatch(loaded::contains);

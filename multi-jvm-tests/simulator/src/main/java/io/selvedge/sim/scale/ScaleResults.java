@@ -16,7 +16,7 @@ record ScaleResults(
         PropagationStats inScope,
         PropagationStats fabricWide,
         IdleTraffic idle,
-        PlanCost plan,
+        PlanningTime plan,
         long heapBytesPerNode,
         @Nullable Recovery recovery,
         RunCost cost) {

@@ -5,8 +5,8 @@ package io.selvedge.sim.scale;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.gossip.Gossip.NeighbourInfo;
-import io.selvedge.replication.gossip.RateClass;
-import io.selvedge.replication.trust.Subscriptions;
+import io.selvedge.replication.gossip.GossipRateLimitTier;
+import io.selvedge.replication.trust.ScopeSubscriptions;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -26,12 +26,14 @@ final class ScaleTopology {
     private static final String CLUSTER = "fabric";
 
     /**
-     * The number of tunnels that each site opens to randomly chosen other sites. These backbone tunnels let gossip spread between sites without the connector.
+     * The number of tunnels that each site opens to randomly chosen other sites. These backbone
+     * tunnels let gossip spread between sites without the connector.
      */
     private static final int LINKS_PER_SITE = 2;
 
     /**
-     * The average number of random neighbors per node with {@code --naive}, the comparison mode in which every node replicates all records.
+     * The average number of random neighbors per node with {@code --naive}, the comparison mode in
+     * which every node replicates all records.
      */
     private static final int NAIVE_NEIGHBOURS = 16;
 
@@ -56,7 +58,9 @@ final class ScaleTopology {
             nearness.add(
                     new NeighbourInfo(
                             siteName(node),
-                            node == CONNECTOR ? RateClass.AUTHORITY : RateClass.EDGE));
+                            node == CONNECTOR
+                                    ? GossipRateLimitTier.AUTHORITY
+                                    : GossipRateLimitTier.EDGE));
             backbone.add(new TreeSet<>());
             naive.add(new TreeSet<>());
             if (node != CONNECTOR) {
@@ -125,7 +129,8 @@ final class ScaleTopology {
     }
 
     /**
-     * Returns the nodes to which a node has tunnels. In the {@code --naive} comparison mode, these neighbors are chosen at random.
+     * Returns the nodes to which a node has tunnels. In the {@code --naive} comparison mode, these
+     * neighbors are chosen at random.
      */
     SortedSet<Integer> neighbours(int node) {
         if (settings.naive()) {
@@ -159,11 +164,13 @@ final class ScaleTopology {
     }
 
     /**
-     * Returns the scopes (groups of records) that a node replicates. An edge replicates those of the fabric, its site, its Community, itself and its peers. The connector replicates all scopes.
+     * Returns the scopes (groups of records) that a node replicates. An edge replicates those of
+     * the fabric, its site, its Community, itself and its peers. The connector replicates all
+     * scopes.
      */
-    Subscriptions subscriptions(int node) {
+    ScopeSubscriptions subscriptions(int node) {
         if (replicatesAll(node)) {
-            return Subscriptions.ALL;
+            return ScopeSubscriptions.ALL;
         }
         var scopes = new ArrayList<Scope>();
         scopes.add(new Scope.Fabric());
@@ -171,7 +178,7 @@ final class ScaleTopology {
         scopes.add(new Scope.OfCommunity(communityName(communityOf[node])));
         scopes.add(ownScope(node));
         knownPeers(node).forEach(peer -> scopes.add(ownScope(peer)));
-        return Subscriptions.of(scopes);
+        return ScopeSubscriptions.of(scopes);
     }
 
     /** Returns the nodes that replicate the records that an edge publishes about itself. */

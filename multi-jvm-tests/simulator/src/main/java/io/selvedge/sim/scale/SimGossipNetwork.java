@@ -10,7 +10,7 @@ import io.selvedge.replication.gossip.Gossip.NeighbourInfo;
 import io.selvedge.replication.gossip.GossipSettings;
 import io.selvedge.replication.index.RecordSet;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.trust.Subscriptions;
+import io.selvedge.replication.trust.ScopeSubscriptions;
 import io.selvedge.wire.GossipCodec;
 import io.selvedge.wire.GossipMessage;
 import io.selvedge.wire.MalformedRecord;
@@ -50,7 +50,7 @@ final class SimGossipNetwork {
     private static final int ANNOUNCE_TICKS = 20;
 
     private final ScaleTopology topology;
-    private final RecordCorpus corpus;
+    private final SimRecordGenerator corpus;
     private final SplittableRandom random;
     private final TimerWheel timers = new TimerWheel();
     private final Map<Subject, Integer> numbers = new HashMap<>();
@@ -66,14 +66,14 @@ final class SimGossipNetwork {
     /** The gossip state of one simulated node, and its latest LAN announcement. */
     private static final class SimulatedNode {
         final Gossip gossip;
-        final Subscriptions subscriptions;
+        final ScopeSubscriptions subscriptions;
         GossipMessage.Push announcement;
         int ticks;
         boolean neighboursChanged = true;
 
         SimulatedNode(
                 Gossip gossip,
-                Subscriptions subscriptions,
+                ScopeSubscriptions subscriptions,
                 GossipMessage.Push announcement,
                 int ticks) {
             this.gossip = gossip;
@@ -86,7 +86,7 @@ final class SimGossipNetwork {
     /**
      * Creates a simulation of all nodes of the topology, in which the nodes share record objects.
      */
-    SimGossipNetwork(ScaleTopology topology, RecordCorpus corpus) {
+    SimGossipNetwork(ScaleTopology topology, SimRecordGenerator corpus) {
         this(topology, corpus, IntStream.range(0, topology.nodes()).boxed().toList(), true);
     }
 
@@ -97,7 +97,10 @@ final class SimGossipNetwork {
      *     own copies, as on separate hosts
      */
     SimGossipNetwork(
-            ScaleTopology topology, RecordCorpus corpus, List<Integer> present, boolean shared) {
+            ScaleTopology topology,
+            SimRecordGenerator corpus,
+            List<Integer> present,
+            boolean shared) {
         var settings = topology.settings();
         this.topology = topology;
         this.corpus = corpus;
@@ -122,7 +125,8 @@ final class SimGossipNetwork {
         corpus.within(subscriptions).forEach(record -> records.merge(copyUnlessShared(record)));
         records.evictBodies();
         var writer = Set.of(corpus.key(node));
-        var gossip = new Gossip(writer, records, CheapSignatures::verify, GossipSettings.DEFAULT);
+        var gossip =
+                new Gossip(writer, records, FakeRecordSignatures::verify, GossipSettings.DEFAULT);
         var announcement = push(corpus.announcement(node, corpus.endpoint(node, 1)));
         int ticks = random.nextInt(ANNOUNCE_TICKS);
         return new SimulatedNode(gossip, subscriptions, announcement, ticks);
@@ -138,7 +142,7 @@ final class SimGossipNetwork {
     }
 
     private SignedRecord copyUnlessShared(SignedRecord record) {
-        return shared ? record : CheapSignatures.copy(record);
+        return shared ? record : FakeRecordSignatures.copy(record);
     }
 
     long now() {
@@ -216,7 +220,8 @@ final class SimGossipNetwork {
     }
 
     /**
-     * Returns whether replication has converged, which means that every node stores the same records as the connector in each scope (group of records) to which it subscribes.
+     * Returns whether replication has converged, which means that every node stores the same
+     * records as the connector in each scope (group of records) to which it subscribes.
      */
     boolean isConverged() {
         var reference = new HashMap<Scope, Bytes>();

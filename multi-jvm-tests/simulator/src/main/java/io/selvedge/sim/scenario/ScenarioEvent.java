@@ -41,7 +41,9 @@ public sealed interface ScenarioEvent {
     record NodeReconnected(long at, int node) implements NodeEvent {}
 
     /**
-     * Crashes a node agent after it has performed the given number of further steps, such as disk writes or driver operations.
+     * Crashes a node agent after it has performed the given number of further steps, such as disk
+     * writes or driver operations.
+     *
      * @param reboot whether the host goes down too, losing its kernel state and IKE daemons
      */
     record NodeCrashed(long at, int node, int steps, boolean reboot) implements NodeEvent {}
@@ -101,7 +103,8 @@ public sealed interface ScenarioEvent {
     record DiskFreed(long at, int node) implements NodeEvent {}
 
     /**
-     * Powers off a host and erases its stored records. The node's keys and enrollment credentials are preserved, so it can start again.
+     * Powers off a host and erases its stored records. The node's keys and enrollment credentials
+     * are preserved, so it can start again.
      */
     record DiskLost(long at, int node) implements NodeEvent {}
 
@@ -145,7 +148,8 @@ public sealed interface ScenarioEvent {
         /** The hostile node signs two different endpoint records with the same version. */
         EQUIVOCATION,
         /**
-         * The hostile node signs its own grant, which only the authority may issue, and declares itself a member of every Community.
+         * The hostile node signs its own grant, which only the authority may issue, and declares
+         * itself a member of every Community.
          */
         SELF_GRANT,
         /** The hostile node signs a Community record that lists all nodes, including itself. */
@@ -153,13 +157,15 @@ public sealed interface ScenarioEvent {
         /** The hostile node signs an endpoint record for another node. */
         FOREIGN_ENDPOINT,
         /**
-         * The hostile node signs a record that reports another node's public address as seen through NAT. Only connectors may publish such records.
+         * The hostile node signs a record that reports another node's public address as seen
+         * through NAT. Only connectors may publish such records.
          */
         FALSE_OBSERVATION,
         /** The hostile node signs a revocation of another node's key. */
         FALSE_REVOCATION,
         /**
-         * The hostile node advertises a pod address as its IKE endpoint, although an endpoint must be an underlay address.
+         * The hostile node advertises a pod address as its IKE endpoint, although an endpoint must
+         * be an underlay address.
          */
         LYING_ENDPOINT,
         /** The hostile node sends a large number of records at once. */

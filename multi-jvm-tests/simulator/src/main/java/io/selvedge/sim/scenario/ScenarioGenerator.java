@@ -15,7 +15,9 @@ import java.util.function.LongConsumer;
 import java.util.function.LongFunction;
 
 /**
- * Generates a random simulation scenario from a seed. Each class of fault is enabled or disabled independently. Some scenarios therefore have few fault classes and others have many, which exposes different bugs.
+ * Generates a random simulation scenario from a seed. Each class of fault is enabled or disabled
+ * independently. Some scenarios therefore have few fault classes and others have many, which
+ * exposes different bugs.
  */
 public final class ScenarioGenerator {
     private static final long HOUR_MILLIS = 3_600_000;
@@ -305,7 +307,8 @@ public final class ScenarioGenerator {
     }
 
     /**
-     * Adds scenario events that create an extra pod CIDR and remove it within three seconds. The events test tunnels whose two ends learn of a CIDR change at different times.
+     * Adds scenario events that create an extra pod CIDR and remove it within three seconds. The
+     * events test tunnels whose two ends learn of a CIDR change at different times.
      */
     private void addCidrChanges() {
         if (coinFlip()) {

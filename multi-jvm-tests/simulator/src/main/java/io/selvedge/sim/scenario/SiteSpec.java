@@ -12,7 +12,9 @@ package io.selvedge.sim.scenario;
  */
 public record SiteSpec(long natTimeoutMillis, boolean strict) {
     /**
-     * Returns whether the site's NAT is symmetric, which means that it uses a different port for each destination. The choice is pseudo-random: a NAT with {@code strict} filtering is symmetric if its timeout is an odd number.
+     * Returns whether the site's NAT is symmetric, which means that it uses a different port for
+     * each destination. The choice is pseudo-random: a NAT with {@code strict} filtering is
+     * symmetric if its timeout is an odd number.
      */
     public boolean symmetric() {
         return strict && natTimeoutMillis % 2 == 1;

@@ -4,7 +4,7 @@ package io.selvedge.sim.world;
 
 import io.selvedge.plan.IncrementalPlanner;
 import io.selvedge.plan.Plan;
-import io.selvedge.replication.node.FabricEffect;
+import io.selvedge.replication.node.ReplicaEffect;
 import io.selvedge.replication.trust.View;
 import java.util.List;
 import java.util.function.Function;
@@ -17,23 +17,28 @@ public interface CodeUnderTest {
     CodeUnderTest PRODUCTION = new CodeUnderTest() {};
 
     /**
-     * Returns the function with which a newly started node agent computes its desired host configuration (plan) from its trusted records (view).
+     * Returns the function with which a newly started node agent computes its desired host
+     * configuration (plan) from its trusted records (view).
      */
     default Function<View, Plan> planner(SimNode node) {
-        return new IncrementalPlanner(node.subject(), SimWorld.DEFAULTS)::next;
+        return new IncrementalPlanner(node.subject(), SimulatedFabric.DEFAULTS)::next;
     }
 
     /**
-     * Returns whether the simulated node performs an action that the replication logic has requested, such as storing or sending a record. A test returns false to simulate a bug that skips the action.
+     * Returns whether the simulated node performs an action that the replication logic has
+     * requested, such as storing or sending a record. A test returns false to simulate a bug that
+     * skips the action.
      */
-    default boolean executes(FabricEffect effect) {
+    default boolean executes(ReplicaEffect effect) {
         return true;
     }
 
     /**
-     * Returns the actions that the replication logic has requested, in the order in which the simulated node performs them. A test reorders them to simulate a bug, such as sending a record before storing it.
+     * Returns the actions that the replication logic has requested, in the order in which the
+     * simulated node performs them. A test reorders them to simulate a bug, such as sending a
+     * record before storing it.
      */
-    default List<FabricEffect> order(List<FabricEffect> effects) {
+    default List<ReplicaEffect> order(List<ReplicaEffect> effects) {
         return effects;
     }
 
@@ -43,7 +48,8 @@ public interface CodeUnderTest {
     }
 
     /**
-     * Returns whether the node agent's file of reserved record version numbers survives a restart. Without that file, the agent could sign two different records with the same version.
+     * Returns whether the node agent's file of reserved record version numbers survives a restart.
+     * Without that file, the agent could sign two different records with the same version.
      */
     default boolean persistsReservations() {
         return true;

@@ -59,7 +59,9 @@ public final class FakeSigner implements Verifier {
     }
 
     /**
-     * Clears the list of record versions that a key has signed, after the key's owner has lost its disk. The owner no longer knows which versions it has used, so signing one again must not be reported as a bug.
+     * Clears the list of record versions that a key has signed, after the key's owner has lost its
+     * disk. The owner no longer knows which versions it has used, so signing one again must not be
+     * reported as a bug.
      */
     void clearHistory(RecordKey key) {
         bodies.remove(key);
@@ -99,6 +101,7 @@ public final class FakeSigner implements Verifier {
 
     /**
      * Returns the keys that have signed a record, or an empty set if the record is unknown.
+     *
      * @param record the record's identifier, in the format {@code "TYPE SUBJECT@VERSION"}
      */
     public Set<RecordKey> writersOf(String record) {

@@ -9,9 +9,9 @@ import io.selvedge.model.Payload.Endpoint;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Payload.Observation;
 import io.selvedge.model.Payload.Revocation;
+import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
-import io.selvedge.model.Version;
 import io.selvedge.replication.gossip.SignedDatagram;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.sim.ike.OverlayPacket;
@@ -33,10 +33,10 @@ final class HostileNode {
 
     private static final int FLOOD_RECORDS = 60;
 
-    private final SimWorld world;
+    private final SimulatedFabric world;
     private long lastSequence = FIRST_SEQUENCE;
 
-    HostileNode(SimWorld world) {
+    HostileNode(SimulatedFabric world) {
         this.world = world;
     }
 
@@ -117,8 +117,8 @@ final class HostileNode {
         };
     }
 
-    private Version version() {
-        return new Version(1, ++lastSequence);
+    private RecordVersion version() {
+        return new RecordVersion(1, ++lastSequence);
     }
 
     /** Signs a record in any scope with the node's key and the next version. */
@@ -127,7 +127,7 @@ final class HostileNode {
     }
 
     private static SignedRecord sign(
-            SimNode node, Subject subject, Version version, Payload payload) {
+            SimNode node, Subject subject, RecordVersion version, Payload payload) {
         return node.signer().sign(subject, new Scope.OfNode(subject), version, payload);
     }
 

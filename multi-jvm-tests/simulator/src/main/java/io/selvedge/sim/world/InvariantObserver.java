@@ -5,8 +5,8 @@ package io.selvedge.sim.world;
 import io.selvedge.model.Bytes;
 import io.selvedge.node.core.NodeEffect;
 import io.selvedge.plan.Plan;
-import io.selvedge.plan.service.ServiceFacts;
-import io.selvedge.replication.node.FabricEffect;
+import io.selvedge.plan.service.ServiceDnsSnapshot;
+import io.selvedge.replication.node.ReplicaEffect;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.View;
 import java.util.List;
@@ -34,12 +34,14 @@ public interface InvariantObserver {
     default void beforeDelete(SimNode node, List<SignedRecord> records) {}
 
     /**
-     * Called when a node has derived a new view (its trusted state of the fabric) from its stored records.
+     * Called when a node has derived a new view (its trusted state of the fabric) from its stored
+     * records.
      */
     default void onViewUpdated(SimNode node, View view) {}
 
     /**
-     * Called when a node has computed a plan (its desired host configuration) that differs from its previous plan.
+     * Called when a node has computed a plan (its desired host configuration) that differs from its
+     * previous plan.
      */
     default void onPlanned(SimNode node, Plan plan) {}
 
@@ -57,16 +59,18 @@ public interface InvariantObserver {
 
     /**
      * Called after a service update has changed the data from which a node answers DNS queries.
+     *
      * @param facts the node's new DNS data
      */
-    default void onDnsUpdated(SimNode node, NodeEffect.UpdateServices update, ServiceFacts facts) {}
+    default void onDnsUpdated(
+            SimNode node, NodeEffect.UpdateServices update, ServiceDnsSnapshot facts) {}
 
     /**
      * Called after a node has processed a gossip datagram, with the resulting effects.
      *
      * @param from the number of the sending node, or a negative value if the sender is unknown
      */
-    default void onReceived(SimNode at, int from, List<FabricEffect> effects) {}
+    default void onReceived(SimNode at, int from, List<ReplicaEffect> effects) {}
 
     /** Called before a node sends a gossip datagram. */
     default void beforeSend(SimNode node, Bytes datagram) {}

@@ -144,7 +144,8 @@ public record KernelTables(
     }
 
     /**
-     * Returns the tunnel route with the longest prefix that matches an address, or null if none matches.
+     * Returns the tunnel route with the longest prefix that matches an address, or null if none
+     * matches.
      */
     IpResource.@Nullable PathRoute path(IpAddress to) {
         IpResource.PathRoute longest = null;

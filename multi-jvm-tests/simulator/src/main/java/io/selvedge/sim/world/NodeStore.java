@@ -2,9 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.world;
 
-import io.selvedge.disk.MemoryDisk;
-import io.selvedge.model.Version;
-import io.selvedge.node.store.RecordFile;
+import io.selvedge.disk.InMemoryFileStorage;
+import io.selvedge.model.RecordVersion;
+import io.selvedge.node.store.FileRecordStore;
 import io.selvedge.node.store.SequenceFile;
 import io.selvedge.replication.index.RecordSet;
 import io.selvedge.replication.record.SignedRecord;
@@ -21,9 +21,9 @@ import org.jspecify.annotations.Nullable;
 final class NodeStore {
     private static final String SEQUENCE_FILE = "sequence";
 
-    private MemoryDisk disk = new MemoryDisk();
-    private MemoryDisk sequenceDisk = new MemoryDisk();
-    private @Nullable RecordFile file;
+    private InMemoryFileStorage disk = new InMemoryFileStorage();
+    private InMemoryFileStorage sequenceDisk = new InMemoryFileStorage();
+    private @Nullable FileRecordStore file;
     private @Nullable SequenceFile versions;
 
     /**
@@ -63,14 +63,15 @@ final class NodeStore {
 
     /** Erases all stored records. The node agent must not be running. */
     void loseRecords() {
-        disk = new MemoryDisk();
+        disk = new InMemoryFileStorage();
     }
 
     /**
-     * Erases the file in which the node agent records which record version numbers it has reserved. The node agent must not be running.
+     * Erases the file in which the node agent records which record version numbers it has reserved.
+     * The node agent must not be running.
      */
     void loseReservations() {
-        sequenceDisk = new MemoryDisk();
+        sequenceDisk = new InMemoryFileStorage();
     }
 
     /** Flips random bits in the record files. */
@@ -92,7 +93,7 @@ final class NodeStore {
             file.close();
             file = null;
         }
-        var opened = RecordFile.open(disk, random, verifier);
+        var opened = FileRecordStore.open(disk, random, verifier);
         file = opened;
         versions = SequenceFile.open(sequenceDisk, SEQUENCE_FILE);
         var loaded = new RecordSet(opened);
@@ -101,11 +102,11 @@ final class NodeStore {
         return loaded;
     }
 
-    Version reserved() throws IOException {
+    RecordVersion reserved() throws IOException {
         return sequence().reserved();
     }
 
-    void reserve(Version upTo) throws IOException {
+    void reserve(RecordVersion upTo) throws IOException {
         sequence().reserve(upTo);
     }
 
@@ -117,7 +118,7 @@ final class NodeStore {
         records().drop(dropped);
     }
 
-    private RecordFile records() throws IOException {
+    private FileRecordStore records() throws IOException {
         if (file == null) {
             throw new IOException("the record file is not open");
         }

@@ -105,7 +105,9 @@ public final class PacketTracer {
     }
 
     /**
-     * Returns whether a node would send a packet through a new SA that its peer has not installed yet, so that the peer would drop the packet. The node agent cannot prevent this brief loss, because userspace ESP always uses the newest SA.
+     * Returns whether a node would send a packet through a new SA that its peer has not installed
+     * yet, so that the peer would drop the packet. The node agent cannot prevent this brief loss,
+     * because userspace ESP always uses the newest SA.
      */
     public boolean isHandshakePending(int at, OverlayPacket packet, long now, long oneWayMillis) {
         return egress(hosts.get(at), packet) instanceof Tunneled(_, var sa)
@@ -164,7 +166,9 @@ public final class PacketTracer {
         var path = tables.pathRules().contains(to.isV6()) ? tables.path(to) : null;
         if (path != null) {
             var daemon =
-                    path.device().equals(SimWorld.DEFAULTS.directDevice()) ? direct : host.relay();
+                    path.device().equals(SimulatedFabric.DEFAULTS.directDevice())
+                            ? direct
+                            : host.relay();
             var sa = daemon == null ? null : daemon.outbound(packet.source(), to);
             return sa == null || daemon == null
                     ? new Blocked("the path route has no tunnel")

@@ -34,10 +34,10 @@ import java.util.function.IntConsumer;
 
 /** Applies the events of a scenario to a simulated fabric. */
 public final class ScenarioRunner {
-    private final SimWorld world;
+    private final SimulatedFabric world;
     private final HostileNode hostileNode;
 
-    public ScenarioRunner(SimWorld world) {
+    public ScenarioRunner(SimulatedFabric world) {
         this.world = world;
         this.hostileNode = new HostileNode(world);
     }

@@ -3,18 +3,18 @@
 package io.selvedge.sim.world;
 
 import io.selvedge.actors.allocation.NodeKeys;
-import io.selvedge.actors.authority.MemoryAuthority;
+import io.selvedge.actors.authority.InMemoryAuthority;
+import io.selvedge.actors.behavior.InMemoryEntityClient;
 import io.selvedge.actors.behavior.IntentReconciler;
-import io.selvedge.actors.behavior.MemoryEntities;
-import io.selvedge.authority.Enrollment;
+import io.selvedge.authority.OfflineAuthorityRunner;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Intent.CommunityIntent;
 import io.selvedge.model.Intent.FabricIntent;
 import io.selvedge.model.Intent.NodeIntent;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.RecordSlot;
 import io.selvedge.model.Role;
-import io.selvedge.model.Slot;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.sim.net.SimUnderlay;
 import io.selvedge.sim.scenario.Scenario;
@@ -37,11 +37,11 @@ import java.util.stream.Stream;
 public final class SimAuthority {
     static final String CLUSTER = "sim";
 
-    private final MemoryAuthority authority;
-    private final MemoryEntities entities;
+    private final InMemoryAuthority authority;
+    private final InMemoryEntityClient entities;
     private final IntentReconciler reconciler;
     private final List<SignedRecord> history = new ArrayList<>();
-    private final TreeMap<Slot, SignedRecord> published = new TreeMap<>();
+    private final TreeMap<RecordSlot, SignedRecord> published = new TreeMap<>();
     private final FakeSigner signatures;
     private final SimTrustRoot trustRoot;
     private final TreeMap<String, NodeIntent> nodes = new TreeMap<>();
@@ -60,8 +60,8 @@ public final class SimAuthority {
         this.signatures = signatures;
         this.trustRoot = trustRoot;
         var random = new SplittableRandom(scenario.seed());
-        this.authority = new MemoryAuthority(CLUSTER, trustRoot.authority(), random);
-        this.entities = new MemoryEntities(authority);
+        this.authority = new InMemoryAuthority(CLUSTER, trustRoot.authority(), random);
+        this.entities = new InMemoryEntityClient(authority);
         this.reconciler = new IntentReconciler(entities, CLUSTER, random);
         scenario.communities().forEach(each -> communities.add(new TreeSet<>(each)));
         for (int node = 0; node < scenario.members().size(); node++) {
@@ -213,7 +213,8 @@ public final class SimAuthority {
     }
 
     List<SignedRecord> enrollment(int node) {
-        var records = new ArrayList<>(Enrollment.recordsFor(name(node), published.values()));
+        var records =
+                new ArrayList<>(OfflineAuthorityRunner.recordsFor(name(node), published.values()));
         if (!records.contains(trustRoot.bundle())) {
             records.add(trustRoot.bundle());
         }

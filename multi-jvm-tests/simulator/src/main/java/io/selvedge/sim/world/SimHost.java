@@ -95,7 +95,8 @@ public final class SimHost {
     }
 
     /**
-     * Returns the host's IKE daemons: first the daemon for tunnels with connectors, then, on an edge, the daemon for direct tunnels between edges.
+     * Returns the host's IKE daemons: first the daemon for tunnels with connectors, then, on an
+     * edge, the daemon for direct tunnels between edges.
      */
     public List<SimIkeDaemon> daemons() {
         return direct == null ? List.of(relay) : List.of(relay, direct);
@@ -149,7 +150,9 @@ public final class SimHost {
     }
 
     /**
-     * Returns whether injected faults have made both the route driver and the filter driver report success without applying a change. Both safeguards against unencrypted traffic may then be missing, so the simulator tolerates a leak from this host.
+     * Returns whether injected faults have made both the route driver and the filter driver report
+     * success without applying a change. Both safeguards against unencrypted traffic may then be
+     * missing, so the simulator tolerates a leak from this host.
      */
     public boolean cannotFailClosed() {
         return ip.faults().hasFalseSuccess() && filter.faults().hasFalseSuccess();

@@ -10,10 +10,10 @@ import io.selvedge.node.paths.PathController;
 import io.selvedge.node.paths.ProbeRate;
 import io.selvedge.node.reconcile.ReconcileStage;
 import io.selvedge.node.reconcile.Reconciler;
-import io.selvedge.node.status.Faults;
+import io.selvedge.node.status.ActiveFaults;
+import io.selvedge.node.status.DriverOperationCounter;
 import io.selvedge.node.status.FlightRecorder;
 import io.selvedge.node.status.Heartbeats;
-import io.selvedge.node.status.OperationLedger;
 import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.plan.Plan;
 import io.selvedge.sim.ike.SimIpsecBackend;
@@ -33,11 +33,11 @@ final class SimHostDriver {
 
     private final SimNode node;
     private final Consumer<NodeInput> core;
-    private final OperationLedger ledger = new OperationLedger();
+    private final DriverOperationCounter ledger = new DriverOperationCounter();
     private final Reconciler reconciler;
     private final PathController paths;
     private final SimIkeProber ikeProber;
-    private final SimTraversal traversal;
+    private final SimNatTraversal traversal;
     private long hangsUntil;
     private long tracedOperations;
     private boolean pathsDue;
@@ -66,12 +66,12 @@ final class SimHostDriver {
                 new Reconciler(
                         stages,
                         ledger,
-                        new Faults(),
+                        new ActiveFaults(),
                         new Heartbeats(node.clock()::monotonicMillis),
                         node.clock());
         var connectorProbeRate = new ProbeRate(node.clock()::monotonicMillis, () -> false);
         ikeProber = new SimIkeProber(node);
-        traversal = new SimTraversal(node);
+        traversal = new SimNatTraversal(node);
         paths =
                 new PathController(
                         new PathController.Dependencies(
@@ -112,7 +112,9 @@ final class SimHostDriver {
 
     /** Returns the number of operations applied to the host so far. */
     long operations() {
-        return ledger.entries().values().stream().mapToLong(OperationLedger.Entry::count).sum();
+        return ledger.entries().values().stream()
+                .mapToLong(DriverOperationCounter.Entry::count)
+                .sum();
     }
 
     void hang(long millis) {
@@ -182,7 +184,7 @@ final class SimHostDriver {
         ikeProber.receive(probe);
     }
 
-    void onStunBinding(UdpEndpoint from, SimTraversal.Binding binding) {
+    void onStunBinding(UdpEndpoint from, SimNatTraversal.Binding binding) {
         traversal.receive(from, binding);
     }
 

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.world;
 
-import io.selvedge.disk.MemoryDisk;
+import io.selvedge.disk.InMemoryFileStorage;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * was left on the host and on the disk.
  */
 public final class SimNode {
-    private final SimWorld world;
+    private final SimulatedFabric world;
     private final int number;
     private final Subject subject;
     private final Signer signer;
@@ -42,7 +42,7 @@ public final class SimNode {
     private @Nullable SimProcess process;
     private boolean rebootsWhenCrashed;
 
-    SimNode(SimWorld world, int number, Signer signer) {
+    SimNode(SimulatedFabric world, int number, Signer signer) {
         this.world = world;
         this.number = number;
         this.subject = new Subject(SimAuthority.CLUSTER, "u" + number);
@@ -96,7 +96,7 @@ public final class SimNode {
         return crashPoint;
     }
 
-    public SimWorld world() {
+    public SimulatedFabric world() {
         return world;
     }
 
@@ -142,7 +142,9 @@ public final class SimNode {
     }
 
     /**
-     * Schedules a crash of the node agent after it has performed a number of further steps, such as disk writes or driver operations. One extra step is counted after 900 ms, so that the count also advances on an idle agent.
+     * Schedules a crash of the node agent after it has performed a number of further steps, such as
+     * disk writes or driver operations. One extra step is counted after 900 ms, so that the count
+     * also advances on an idle agent.
      */
     void crashAfter(int steps, boolean reboot) {
         if (isRunning()) {
@@ -212,7 +214,7 @@ public final class SimNode {
     private void runCatchingCrash(Runnable action) {
         try {
             action.run();
-        } catch (SimulatedCrash | MemoryDisk.PowerCut crash) {
+        } catch (SimulatedCrash | InMemoryFileStorage.PowerCut crash) {
             crash();
         }
     }
@@ -236,7 +238,8 @@ public final class SimNode {
     }
 
     /**
-     * Delivers newly signed records from the authority to the node agent. The authority must run on this node.
+     * Delivers newly signed records from the authority to the node agent. The authority must run on
+     * this node.
      */
     void publish(List<SignedRecord> records) {
         later(1, () -> ifRunning(running -> running.publish(records)));
@@ -255,7 +258,7 @@ public final class SimNode {
         ifRunning(running -> running.onIkeProbeReply(probe));
     }
 
-    void receive(UdpEndpoint from, SimTraversal.Binding binding) {
+    void receive(UdpEndpoint from, SimNatTraversal.Binding binding) {
         ifRunning(running -> running.receive(from, binding));
     }
 

@@ -16,13 +16,12 @@ import java.util.TreeSet;
  * can be lost. It uses the same probe intervals as the real prober.
  */
 final class SimProber implements Prober {
-    /**
-     * The interval between ICMP probes of a healthy tunnel path.
-     */
+    /** The interval between ICMP probes of a healthy tunnel path. */
     static final long PATH_MILLIS = 2_000;
 
-/**
-     * The interval between ICMP probes of each connector, when the node can fail over between several connectors.
+    /**
+     * The interval between ICMP probes of each connector, when the node can fail over between
+     * several connectors.
      */
     static final long CONNECTOR_MILLIS = 400;
 

@@ -10,8 +10,8 @@ import io.selvedge.node.core.NodeEffect;
 import io.selvedge.node.core.NodeInput;
 import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.plan.Plan;
-import io.selvedge.replication.node.FabricInput;
 import io.selvedge.replication.node.RecordReplica;
+import io.selvedge.replication.node.ReplicaInput;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.sim.net.UdpEndpoint;
 import java.time.Duration;
@@ -19,7 +19,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A simulated node agent process, which runs the production {@link NodeCore} without an actor system. Each message between the agent's components becomes a separate simulation event, which emulates an actor mailbox. A simulated crash discards the instance.
+ * A simulated node agent process, which runs the production {@link NodeCore} without an actor
+ * system. Each message between the agent's components becomes a separate simulation event, which
+ * emulates an actor mailbox. A simulated crash discards the instance.
  */
 public final class SimProcess {
     private static final Duration RESYNC_INTERVAL = Duration.ofSeconds(30);
@@ -67,7 +69,8 @@ public final class SimProcess {
     }
 
     /**
-     * Returns the desired host configuration (plan) that the node computed most recently, or null if there is none yet. The plan may not have been applied yet.
+     * Returns the desired host configuration (plan) that the node computed most recently, or null
+     * if there is none yet. The plan may not have been applied yet.
      */
     public @Nullable Plan latestPlan() {
         return core.desiredPlan();
@@ -108,12 +111,13 @@ public final class SimProcess {
         host.onIkeProbeReply(probe);
     }
 
-    void receive(UdpEndpoint from, SimTraversal.Binding binding) {
+    void receive(UdpEndpoint from, SimNatTraversal.Binding binding) {
         host.onStunBinding(from, binding);
     }
 
     /**
-     * Delivers records from the authority, which must run on this node, to the {@link NodeCore} for replication.
+     * Delivers records from the authority, which must run on this node, to the {@link NodeCore} for
+     * replication.
      */
     void publish(List<SignedRecord> records) {
         handle(new NodeInput.RecordsPublished(records));
@@ -150,23 +154,23 @@ public final class SimProcess {
             case NodeEffect.RecheckPaths _ -> node.later(0, host::recheckPaths);
             case NodeEffect.RecheckPath(var peer) -> node.later(0, () -> host.recheckPath(peer));
             case NodeEffect.AnnounceRelayFallback(var peer) ->
-                    input(new FabricInput.DirectPathLeft(peer));
+                    input(new ReplicaInput.DirectPathLeft(peer));
             case NodeEffect.Bind(var address) -> node.later(0, () -> replica.bind(address));
             case NodeEffect.SetReachablePeers(var peers) ->
-                    input(new FabricInput.ReachablePeersChanged(peers));
+                    input(new ReplicaInput.ReachablePeersChanged(peers));
             case NodeEffect.SetObservedEndpoints(var peers) ->
-                    input(new FabricInput.EndpointsObserved(peers));
-            case NodeEffect.Publish(var records) -> input(new FabricInput.Published(records));
+                    input(new ReplicaInput.EndpointsObserved(peers));
+            case NodeEffect.Publish(var records) -> input(new ReplicaInput.Published(records));
             case NodeEffect.UpdateServices update -> services.onUpdate(update);
             case NodeEffect.PublishLocalRecord(var payload) ->
-                    input(new FabricInput.LocalRecordChanged(payload));
+                    input(new ReplicaInput.LocalRecordChanged(payload));
             case NodeEffect.JoinCluster _ -> startAuthority();
             case NodeEffect.UpdateView _,
                     NodeEffect.EnqueueReports _ -> {} // Reports are not simulated.
         }
     }
 
-    private void input(FabricInput input) {
+    private void input(ReplicaInput input) {
         node.later(0, () -> replica.input(input));
     }
 

@@ -6,9 +6,9 @@ import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
 import io.selvedge.node.core.NodeInput;
 import io.selvedge.replication.gossip.GossipSettings;
-import io.selvedge.replication.node.FabricEffect;
-import io.selvedge.replication.node.FabricInput;
 import io.selvedge.replication.node.RecordReplica;
+import io.selvedge.replication.node.ReplicaEffect;
+import io.selvedge.replication.node.ReplicaInput;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.sim.ike.OverlayPacket;
 import java.io.IOException;
@@ -28,12 +28,12 @@ final class SimReplicaDriver {
     private static final long RESTART_MILLIS = 500;
 
     private final SimNode node;
-    private final SimWorld world;
+    private final SimulatedFabric world;
     private final List<SignedRecord> enrollment;
     private final Consumer<NodeInput> core;
 
     /** The inputs that arrived while the replica was restarting. */
-    private final Deque<FabricInput> waiting = new ArrayDeque<>();
+    private final Deque<ReplicaInput> waiting = new ArrayDeque<>();
 
     private @Nullable RecordReplica replica;
     private @Nullable IpAddress boundAddress;
@@ -93,9 +93,9 @@ final class SimReplicaDriver {
     private void tick(long ownIncarnation) {
         if (incarnation == ownIncarnation) {
             process(
-                    new FabricInput.UnderlayChanged(
+                    new ReplicaInput.UnderlayChanged(
                             List.of(world.underlay().addressOf(node.number()))));
-            process(new FabricInput.Tick());
+            process(new ReplicaInput.Tick());
             node.later(TICK_MILLIS, () -> tick(ownIncarnation));
         }
     }
@@ -107,7 +107,7 @@ final class SimReplicaDriver {
     }
 
     /** Processes an input immediately, or queues it if the replica is restarting. */
-    void input(FabricInput input) {
+    void input(ReplicaInput input) {
         if (replica == null) {
             waiting.add(input);
         } else {
@@ -119,7 +119,7 @@ final class SimReplicaDriver {
     void receive(int from, IpAddress source, Bytes datagram) {
         var running = replica;
         if (running != null && boundAddress != null) {
-            var input = new FabricInput.Datagram(source, datagram);
+            var input = new ReplicaInput.Datagram(source, datagram);
             var effects = running.on(input, node.clock().monotonic(), node.random());
             world.observer().onReceived(node, from, effects);
             perform(effects);
@@ -127,17 +127,17 @@ final class SimReplicaDriver {
     }
 
     void onLanAnnouncement(Bytes announcement) {
-        process(new FabricInput.AnnouncementReceived(announcement));
+        process(new ReplicaInput.AnnouncementReceived(announcement));
     }
 
-    private void process(FabricInput input) {
+    private void process(ReplicaInput input) {
         var running = replica;
         if (running != null) {
             perform(running.on(input, node.clock().monotonic(), node.random()));
         }
     }
 
-    private void perform(List<FabricEffect> effects) {
+    private void perform(List<ReplicaEffect> effects) {
         try {
             for (var effect : world.code().order(effects)) {
                 node.crashPoint().step();
@@ -154,41 +154,43 @@ final class SimReplicaDriver {
         }
     }
 
-    private void perform(FabricEffect effect) throws IOException {
+    private void perform(ReplicaEffect effect) throws IOException {
         var store = node.store();
         switch (effect) {
-            case FabricEffect.Reserve(var upTo) -> store.reserve(upTo);
-            case FabricEffect.Store(var records) -> {
+            case ReplicaEffect.Reserve(var upTo) -> store.reserve(upTo);
+            case ReplicaEffect.Store(var records) -> {
                 records.forEach(this::registerIfOwn);
                 store.append(records);
                 world.trace(node.number(), () -> "stored " + records);
                 world.observer().onStored(node, records);
             }
-            case FabricEffect.Delete(var records) -> {
+            case ReplicaEffect.Delete(var records) -> {
                 world.observer().beforeDelete(node, records);
                 store.drop(records);
             }
-            case FabricEffect.Send(var to, var datagram) -> send(to, datagram);
-            case FabricEffect.Announce(var bytes) -> world.announce(node.number(), bytes);
-            case FabricEffect.ViewUpdated(var view) -> {
+            case ReplicaEffect.Send(var to, var datagram) -> send(to, datagram);
+            case ReplicaEffect.Announce(var bytes) -> world.announce(node.number(), bytes);
+            case ReplicaEffect.ViewUpdated(var view) -> {
                 world.observer().onViewUpdated(node, view);
                 core.accept(new NodeInput.ViewUpdated(view));
             }
-            case FabricEffect.ServicesUpdated(var services) ->
+            case ReplicaEffect.ServicesUpdated(var services) ->
                     core.accept(new NodeInput.ServicesUpdated(services));
-            case FabricEffect.PeerLeftDirectPath(var peer) ->
+            case ReplicaEffect.PeerLeftDirectPath(var peer) ->
                     core.accept(new NodeInput.PeerFellBackToRelay(peer));
-            case FabricEffect.Rejected(var from, var cause, var detail) ->
+            case ReplicaEffect.Rejected(var from, var cause, var detail) ->
                     world.trace(
                             node.number(),
                             () -> "rejected input from " + from + ", " + cause + ": " + detail);
-            case FabricEffect.DuplicateIdentity(var seen) ->
+            case ReplicaEffect.DuplicateIdentity(var seen) ->
                     failIfHonest("wrongly reported a duplicate of its identity at version " + seen);
         }
     }
 
     /**
-     * Registers a record with the simulator's signature checks if this node signed it. Registration happens when the record is written to disk, because a record that a crash discards earlier was never sent and cannot cause a conflict.
+     * Registers a record with the simulator's signature checks if this node signed it. Registration
+     * happens when the record is written to disk, because a record that a crash discards earlier
+     * was never sent and cannot cause a conflict.
      */
     private void registerIfOwn(SignedRecord record) {
         if (record.header().writer().equals(node.signer().key())) {

@@ -6,11 +6,11 @@ import io.selvedge.model.Subject;
 import io.selvedge.node.core.NodeEffect;
 import io.selvedge.node.core.NodeInput;
 import io.selvedge.node.services.ServiceController;
-import io.selvedge.node.status.OperationLedger;
+import io.selvedge.node.status.DriverOperationCounter;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.paths.HealthProbeHistory;
 import io.selvedge.plan.service.FlapDamping;
-import io.selvedge.plan.service.ServiceFacts;
+import io.selvedge.plan.service.ServiceDnsSnapshot;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
@@ -26,12 +26,12 @@ final class SimServiceDriver {
 
     private final SimNode node;
     private final Consumer<NodeInput> core;
-    private final OperationLedger ledger = new OperationLedger();
+    private final DriverOperationCounter ledger = new DriverOperationCounter();
     private final ServiceController controller;
     private final HealthProbeHistory probeHistory = new HealthProbeHistory();
     private Map<Subject, FlapDamping.ProbeResult> probed = Map.of();
     private NodeEffect.@Nullable UpdateServices lastUpdate;
-    private @Nullable ServiceFacts facts;
+    private @Nullable ServiceDnsSnapshot facts;
     private long latestGeneration;
 
     SimServiceDriver(SimNode node, Consumer<NodeInput> core) {
@@ -51,7 +51,9 @@ final class SimServiceDriver {
     }
 
     long operations() {
-        return ledger.entries().values().stream().mapToLong(OperationLedger.Entry::count).sum();
+        return ledger.entries().values().stream()
+                .mapToLong(DriverOperationCounter.Entry::count)
+                .sum();
     }
 
     /**

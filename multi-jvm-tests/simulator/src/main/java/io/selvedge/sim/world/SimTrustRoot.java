@@ -6,9 +6,9 @@ import io.selvedge.model.AuthorityConstraints;
 import io.selvedge.model.Payload.TrustBundle;
 import io.selvedge.model.Payload.TrustBundle.Authority;
 import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
-import io.selvedge.model.Version;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.Signer;
 import java.util.List;
@@ -30,7 +30,7 @@ record SimTrustRoot(RecordKey root, Signer authority, SignedRecord bundle) {
                                 new Authority(
                                         authority.key(), new AuthorityConstraints.Everything())));
         var subject = new Subject(SimAuthority.CLUSTER, "trust");
-        var bundle = root.sign(subject, new Scope.Fabric(), new Version(1, 1), payload);
+        var bundle = root.sign(subject, new Scope.Fabric(), new RecordVersion(1, 1), payload);
         signatures.register(bundle);
         return new SimTrustRoot(root.key(), authority, bundle);
     }

@@ -6,8 +6,8 @@ import io.selvedge.driver.PodSource;
 import io.selvedge.model.Intent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.ServiceSpec;
-import io.selvedge.plan.service.Frontend;
 import io.selvedge.plan.service.RunningPod;
+import io.selvedge.plan.service.ServiceFrontend;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -29,7 +29,7 @@ public final class SimWorkloads {
     private static final long REPORT_MILLIS = 2_000;
     private static final long GRACE_MILLIS = 40_000;
 
-    private final SimWorld world;
+    private final SimulatedFabric world;
     private final SortedMap<Integer, Kubelet> kubelets = new TreeMap<>();
     private final SortedSet<Integer> services = new TreeSet<>();
 
@@ -44,7 +44,7 @@ public final class SimWorkloads {
         private int addressesAssigned;
     }
 
-    SimWorkloads(SimWorld world) {
+    SimWorkloads(SimulatedFabric world) {
         this.world = world;
     }
 
@@ -56,11 +56,11 @@ public final class SimWorkloads {
         return NAMESPACE + "/s" + service;
     }
 
-    public static Frontend.Entry entry(int service) {
-        return new Frontend.Entry(
-                Frontend.Kind.CLUSTER_IP,
+    public static ServiceFrontend.Entry entry(int service) {
+        return new ServiceFrontend.Entry(
+                ServiceFrontend.Kind.CLUSTER_IP,
                 IpAddress.parse("10.96.0." + (10 + service)),
-                Frontend.Protocol.TCP,
+                ServiceFrontend.Protocol.TCP,
                 80);
     }
 

@@ -13,7 +13,7 @@ import io.selvedge.sim.world.CodeUnderTest;
 import io.selvedge.sim.world.EventTrace;
 import io.selvedge.sim.world.PacketVerdict;
 import io.selvedge.sim.world.ScenarioRunner;
-import io.selvedge.sim.world.SimWorld;
+import io.selvedge.sim.world.SimulatedFabric;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedSet;
@@ -33,8 +33,8 @@ class RollingUpdateSimulation {
     private static final long PING_MILLIS = 50;
     private static final long DOWNTIME_MILLIS = 3_000;
 
-    private final SimWorld world =
-            new SimWorld(scenario(), CodeUnderTest.PRODUCTION, new EventTrace(0));
+    private final SimulatedFabric world =
+            new SimulatedFabric(scenario(), CodeUnderTest.PRODUCTION, new EventTrace(0));
     private final PacketInvariants packetInvariants = new PacketInvariants(world);
     private long now = START_MILLIS;
     private int pings;

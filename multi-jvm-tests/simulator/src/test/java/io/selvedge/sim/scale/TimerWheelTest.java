@@ -56,7 +56,9 @@ class TimerWheelTest {
     @Test
     void rejectsTimeInPastOrBeyondSpan() {
         wheel.next();
-        assertThatThrownBy(() -> wheel.tick(1, 0)).hasMessage("cannot schedule an event at 1 ms: it is outside the timer wheel's range at the current time of 1 ms");
+        assertThatThrownBy(() -> wheel.tick(1, 0))
+                .hasMessage(
+                        "cannot schedule an event at 1 ms: it is outside the timer wheel's range at the current time of 1 ms");
         assertThatThrownBy(() -> wheel.tick(1 + TimerWheel.SIZE_MILLIS, 0))
                 .hasMessageContaining("at");
         wheel.tick(TimerWheel.SIZE_MILLIS, 0);

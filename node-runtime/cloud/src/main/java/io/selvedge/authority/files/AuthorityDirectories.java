@@ -3,7 +3,7 @@
 package io.selvedge.authority.files;
 
 import io.selvedge.intent.IntentKind;
-import io.selvedge.kube.client.ApiAccess;
+import io.selvedge.kube.client.KubeApiConnectionConfig;
 import java.nio.file.Path;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -27,7 +27,8 @@ public record AuthorityDirectories(
      * @param removalLimit the fraction of objects, from 0 to 1, that may be deleted at once without
      *     confirmation by an operator
      */
-    public record ClusterSource(ApiAccess access, Set<IntentKind> kinds, double removalLimit) {}
+    public record ClusterSource(
+            KubeApiConnectionConfig access, Set<IntentKind> kinds, double removalLimit) {}
 
     public AuthorityDirectories(Path intent, Path registrations, Path state) {
         this(intent, registrations, state, null);
@@ -60,7 +61,9 @@ public record AuthorityDirectories(
     }
 
     /**
-     * Returns the file that stores the API server's resource version as of the last time that all Kubernetes objects were accepted. The version is used to detect a cluster that was restored from a backup.
+     * Returns the file that stores the API server's resource version as of the last time that all
+     * Kubernetes objects were accepted. The version is used to detect a cluster that was restored
+     * from a backup.
      */
     public Path clusterVersion() {
         return state.resolve("kubernetes-version");

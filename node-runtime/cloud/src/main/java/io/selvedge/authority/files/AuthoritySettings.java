@@ -9,7 +9,7 @@ import com.typesafe.config.ConfigException;
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.authority.files.AuthorityDirectories.ClusterSource;
 import io.selvedge.intent.IntentKind;
-import io.selvedge.kube.client.ApiAccess;
+import io.selvedge.kube.client.KubeApiConnectionConfig;
 import io.selvedge.node.settings.NodeSettings;
 import java.nio.file.Path;
 import java.util.EnumSet;
@@ -74,7 +74,7 @@ public record AuthoritySettings(
                             .formatted(limit));
         }
         return new ClusterSource(
-                new ApiAccess(access.equals(IN_CLUSTER) ? null : Path.of(access)),
+                new KubeApiConnectionConfig(access.equals(IN_CLUSTER) ? null : Path.of(access)),
                 config.getBoolean("authority.services")
                         ? EnumSet.allOf(IntentKind.class)
                         : IntentKind.withoutServices(),

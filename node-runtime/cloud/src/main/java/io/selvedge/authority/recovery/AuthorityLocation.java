@@ -86,8 +86,12 @@ public record AuthorityLocation(
     }
 
     /**
-     * Restores a backup into the empty journal, and returns the number of rows written. Also starts a new epoch (the major part of record versions), so that new records supersede those published after the backup was taken.
-     * @param passphrase the passphrase that decrypts the keys in the backup, or null to restore only the journal
+     * Restores a backup into the empty journal, and returns the number of rows written. Also starts
+     * a new epoch (the major part of record versions), so that new records supersede those
+     * published after the backup was taken.
+     *
+     * @param passphrase the passphrase that decrypts the keys in the backup, or null to restore
+     *     only the journal
      */
     public long restore(Path file, char @Nullable [] passphrase) throws IOException {
         new BackupFile(file).verify();

@@ -8,9 +8,9 @@ import io.selvedge.actors.authority.RebuiltJournal;
 import io.selvedge.actors.backup.BackupRow;
 import io.selvedge.actors.backup.BackupRowSource;
 import io.selvedge.actors.serialization.EventRowCodec;
-import io.selvedge.authority.Enrollment;
+import io.selvedge.authority.OfflineAuthorityRunner;
 import io.selvedge.authority.files.AuthorityDirectories;
-import io.selvedge.authority.files.OfflineRoot;
+import io.selvedge.authority.files.OfflineRootKey;
 import io.selvedge.authority.files.RecordKeyFile;
 import io.selvedge.model.AuthorityConstraints;
 import io.selvedge.model.Bytes;
@@ -20,11 +20,11 @@ import io.selvedge.model.Payload.TrustBundle;
 import io.selvedge.model.Payload.TrustBundle.Authority;
 import io.selvedge.model.RecordKey;
 import io.selvedge.model.RecordType;
+import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
-import io.selvedge.model.Version;
+import io.selvedge.node.store.FileRecordStore;
 import io.selvedge.node.store.RecordBundleFile;
-import io.selvedge.node.store.RecordFile;
 import io.selvedge.pki.RecordKeys;
 import io.selvedge.replication.record.RecordSigner;
 import io.selvedge.replication.record.RecordVerifier;
@@ -70,7 +70,7 @@ public record AuthorityRebuilder(AuthorityLocation location, List<SignedRecord> 
         var verifier = new RecordVerifier();
         var storedRecords = new ArrayList<>(location.enrollmentRecords());
         for (var dataDir : dataDirs) {
-            storedRecords.addAll(RecordFile.peek(dataDir.resolve(RECORDS_DIR), verifier));
+            storedRecords.addAll(FileRecordStore.peek(dataDir.resolve(RECORDS_DIR), verifier));
         }
         storedRecords.removeIf(record -> !verifier.test(record));
         return new AuthorityRebuilder(location, storedRecords);
@@ -116,7 +116,8 @@ public record AuthorityRebuilder(AuthorityLocation location, List<SignedRecord> 
     }
 
     /**
-     * Returns the public keys of each node, by node name, as listed in the node's currently trusted grant.
+     * Returns the public keys of each node, by node name, as listed in the node's currently trusted
+     * grant.
      */
     public SortedMap<String, NodeKeys> registered() throws IOException {
         var authority = RecordKeyFile.read(location.key()).key();
@@ -205,7 +206,7 @@ public record AuthorityRebuilder(AuthorityLocation location, List<SignedRecord> 
         authorities.add(new Authority(keys.recordKey(), new AuthorityConstraints.Everything()));
         long number = trust().version().sequence() + 1;
         return new Successor(
-                keys, new OfflineRoot(root, location.cluster()).trust(number, authorities));
+                keys, new OfflineRootKey(root, location.cluster()).trust(number, authorities));
     }
 
     /**
@@ -229,7 +230,9 @@ public record AuthorityRebuilder(AuthorityLocation location, List<SignedRecord> 
 
     /**
      * The revocation of an authority's key, with its effect on the fabric.
-     * @param revocation the root-signed revocation; revocations that the retired authority issued stay in effect
+     *
+     * @param revocation the root-signed revocation; revocations that the retired authority issued
+     *     stay in effect
      * @param orphanedNodes the names of the nodes that have no grant from another authority
      * @param isLast whether the fabric would have no authority left to issue grants and revocations
      */
@@ -241,14 +244,17 @@ public record AuthorityRebuilder(AuthorityLocation location, List<SignedRecord> 
     }
 
     /**
-     * Returns the public key of the previous authority: the only active authority in the trust bundle other than this node's own. Fails if there is no such authority, or more than one.
+     * Returns the public key of the previous authority: the only active authority in the trust
+     * bundle other than this node's own. Fails if there is no such authority, or more than one.
      */
     public RecordKey replacedAuthority() throws IOException {
         var own = RecordKeyFile.read(location.key()).key();
         var others = activeAuthorities(view()).stream().filter(key -> !key.equals(own)).toList();
         if (others.size() != 1) {
             throw new IOException(
-                    ("cannot determine the authority to retire: apart from the key" + " in %s, the trust bundle lists %d authorities %s; select one" + " with --authority")
+                    ("cannot determine the authority to retire: apart from the key"
+                                    + " in %s, the trust bundle lists %d authorities %s; select one"
+                                    + " with --authority")
                             .formatted(location.key(), others.size(), others));
         }
         return others.getFirst();
@@ -267,7 +273,7 @@ public record AuthorityRebuilder(AuthorityLocation location, List<SignedRecord> 
                 root.sign(
                         new Subject(location.cluster(), "key:" + authority.hex()),
                         new Scope.Fabric(),
-                        new Version(1, 1),
+                        new RecordVersion(1, 1),
                         new Revocation(authority, "this authority is replaced by another"));
         var after = before.with(revocation);
         var orphanedNodes = new TreeSet<String>();
@@ -281,7 +287,10 @@ public record AuthorityRebuilder(AuthorityLocation location, List<SignedRecord> 
     }
 
     /**
-     * Saves the revocation of an authority in this node's enrollment records, from where the node distributes it. The revocation also invalidates the grant that the retired authority issued to this node, and the node cannot start without a grant. The retired authority's records are therefore replaced with those of the remaining authorities.
+     * Saves the revocation of an authority in this node's enrollment records, from where the node
+     * distributes it. The revocation also invalidates the grant that the retired authority issued
+     * to this node, and the node cannot start without a grant. The retired authority's records are
+     * therefore replaced with those of the remaining authorities.
      */
     public void saveRetirement(Retirement retirement) throws IOException {
         var after = view().with(retirement.revocation());
@@ -291,7 +300,7 @@ public record AuthorityRebuilder(AuthorityLocation location, List<SignedRecord> 
             return !after.isAuthority(writer) || after.isRevoked(writer);
         });
         var newest = SignedRecords.newest(trusted);
-        var records = new ArrayList<>(Enrollment.recordsFor(location.node(), newest));
+        var records = new ArrayList<>(OfflineAuthorityRunner.recordsFor(location.node(), newest));
         newest.stream()
                 .filter(record -> record.header().type().equals(RecordType.REVOCATION))
                 .filter(record -> record.header().writer().equals(location.root()))
@@ -302,7 +311,9 @@ public record AuthorityRebuilder(AuthorityLocation location, List<SignedRecord> 
     }
 
     /**
-     * Infers the public key of the lost authority. Uses the local key if it has signed the fabric settings. Otherwise the trust bundle must list exactly one active authority, or exactly one that has signed the fabric settings.
+     * Infers the public key of the lost authority. Uses the local key if it has signed the fabric
+     * settings. Otherwise the trust bundle must list exactly one active authority, or exactly one
+     * that has signed the fabric settings.
      */
     private RecordKey authority() throws IOException {
         var activeAuthorities = activeAuthorities(view());
@@ -321,14 +332,16 @@ public record AuthorityRebuilder(AuthorityLocation location, List<SignedRecord> 
         var candidates = known.isEmpty() ? activeAuthorities : known;
         if (candidates.size() != 1) {
             throw new IOException(
-                    ("cannot determine the lost authority: the trust bundle lists %d" + " candidates %s; select one with --authority")
+                    ("cannot determine the lost authority: the trust bundle lists %d"
+                                    + " candidates %s; select one with --authority")
                             .formatted(candidates.size(), candidates));
         }
         return candidates.getFirst();
     }
 
     /**
-     * Returns the keys of the authorities in the root-signed trust bundle that have unrestricted permissions and are not revoked.
+     * Returns the keys of the authorities in the root-signed trust bundle that have unrestricted
+     * permissions and are not revoked.
      */
     private List<RecordKey> activeAuthorities(View view) throws IOException {
         return listedAuthorities().stream()

@@ -49,7 +49,9 @@ record DirectoryListing(FileStamp directory, SortedMap<String, FileStamp> files)
 
     /**
      * Lists the regular files whose names match the filter.
-     * @throws NoSuchFileException if the directory does not exist, or a file disappears during the listing
+     *
+     * @throws NoSuchFileException if the directory does not exist, or a file disappears during the
+     *     listing
      */
     static DirectoryListing of(Path directory, Predicate<String> filter) throws IOException {
         var before = FileStamp.of(directory);
@@ -74,8 +76,12 @@ record DirectoryListing(FileStamp directory, SortedMap<String, FileStamp> files)
     }
 
     /**
-     * Returns whether the directory or one of its files was modified within the given window. Timestamps have limited resolution, so a second write in that window might go unnoticed.
-     * <p>A timestamp up to one minute in the future is treated as recent, because a file server's clock may be ahead. Later timestamps are ignored, because any new write would visibly change them.
+     * Returns whether the directory or one of its files was modified within the given window.
+     * Timestamps have limited resolution, so a second write in that window might go unnoticed.
+     *
+     * <p>A timestamp up to one minute in the future is treated as recent, because a file server's
+     * clock may be ahead. Later timestamps are ignored, because any new write would visibly change
+     * them.
      */
     boolean changedWithin(Duration window, Instant now) {
         return Stream.concat(Stream.of(directory), files.values().stream())

@@ -25,9 +25,7 @@ import java.util.function.Predicate;
 public sealed interface DirectorySnapshot {
     int MAX_ATTEMPTS = 5;
 
-    /**
-     * The maximum total size of the files that are read from a directory, in bytes.
-     */
+    /** The maximum total size of the files that are read from a directory, in bytes. */
     long BYTES_MAX = 32L << 20;
 
     /**

@@ -216,7 +216,9 @@ public final class DirectoryWatcher implements AutoCloseable {
                 events.close();
             }
         } catch (IOException | ClosedWatchServiceException gone) {
-            LOG.atDebug().addKeyValue("directory", directory).log("directory watcher already closed");
+            LOG.atDebug()
+                    .addKeyValue("directory", directory)
+                    .log("directory watcher already closed");
         }
     }
 }

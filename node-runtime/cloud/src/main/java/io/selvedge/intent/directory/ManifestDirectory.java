@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.directory;
 
-import io.selvedge.intent.Declaration;
+import io.selvedge.intent.DeclaredObject;
 import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.DeclaredObjects.Rejection;
 import io.selvedge.intent.IntentResult;
@@ -64,14 +64,15 @@ public record ManifestDirectory(Path directory) {
     }
 
     /**
-     * Returns the directory's name, which is shown as the location of errors that belong to no particular file.
+     * Returns the directory's name, which is shown as the location of errors that belong to no
+     * particular file.
      */
     public String name() {
         return String.valueOf(directory.getFileName());
     }
 
     private static DeclaredObjects declared(DirectorySnapshot.Whole whole) {
-        var declarations = new ArrayList<Declaration>();
+        var declarations = new ArrayList<DeclaredObject>();
         var rejections = new ArrayList<Rejection>();
         for (String file : whole.tooLong()) {
             rejections.add(new Rejection("", YamlField.tooLong(file).error()));

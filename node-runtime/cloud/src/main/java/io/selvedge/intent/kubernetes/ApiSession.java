@@ -8,8 +8,8 @@ import io.fabric8.kubernetes.client.Watcher;
 import io.fabric8.kubernetes.client.WatcherException;
 import io.selvedge.intent.IntentKind;
 import io.selvedge.intent.manifest.ManifestReader;
-import io.selvedge.kube.client.ApiAccess;
-import io.selvedge.kube.client.ClusterClient;
+import io.selvedge.kube.client.KubeApiClient;
+import io.selvedge.kube.client.KubeApiConnectionConfig;
 import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.time.Duration;
@@ -28,7 +28,9 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One session with the Kubernetes API server, consisting of the watches and a periodic heartbeat request. A broken watch cannot be distinguished from an idle one. All watches are therefore closed together when the heartbeat fails.
+ * One session with the Kubernetes API server, consisting of the watches and a periodic heartbeat
+ * request. A broken watch cannot be distinguished from an idle one. All watches are therefore
+ * closed together when the heartbeat fails.
  */
 final class ApiSession implements AutoCloseable {
     private static final long PAGE_SIZE = 250;
@@ -39,7 +41,7 @@ final class ApiSession implements AutoCloseable {
      */
     private static final int RECHECK_HEARTBEATS = 10;
 
-    private final ClusterClient client;
+    private final KubeApiClient client;
     private final ObjectListener listener;
     private final BlockingQueue<SessionEvent> events = new LinkedBlockingQueue<>();
     private final EnumSet<IntentKind> missing = EnumSet.noneOf(IntentKind.class);
@@ -58,9 +60,9 @@ final class ApiSession implements AutoCloseable {
         record Heartbeat(long version) implements SessionEvent {}
     }
 
-    ApiSession(ApiAccess access, ObjectListener listener) throws IOException {
+    ApiSession(KubeApiConnectionConfig access, ObjectListener listener) throws IOException {
         this.listener = listener;
-        client = new ClusterClient(access);
+        client = new KubeApiClient(access);
     }
 
     BlockingQueue<SessionEvent> events() {

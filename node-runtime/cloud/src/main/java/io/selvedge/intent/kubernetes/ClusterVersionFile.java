@@ -11,7 +11,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stores the API server's resource version as of the last list that was fully accepted. If the server later reports a lower version, the cluster was restored from a backup, possibly while this node was not running.
+ * Stores the API server's resource version as of the last list that was fully accepted. If the
+ * server later reports a lower version, the cluster was restored from a backup, possibly while this
+ * node was not running.
  */
 public record ClusterVersionFile(Path path) {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterVersionFile.class);

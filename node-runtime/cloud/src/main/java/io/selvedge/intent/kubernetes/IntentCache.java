@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.kubernetes;
 
-import io.selvedge.intent.Declaration;
+import io.selvedge.intent.DeclaredObject;
 import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.DeclaredObjects.Rejection;
 import io.selvedge.intent.IntentKind;
@@ -50,12 +50,12 @@ final class IntentCache {
      */
     IntentCache(
             Set<IntentKind> watchedKinds,
-            Collection<Declaration> before,
+            Collection<DeclaredObject> before,
             long previousVersion,
-            Supplier<RemovalLimit> limit) {
+            Supplier<BulkDeletionLimit> limit) {
         for (var kind : watchedKinds) {
             var prefix = kind.kindName() + " ";
-            var objects = new HashMap<String, Declaration>();
+            var objects = new HashMap<String, DeclaredObject>();
             before.stream()
                     .filter(each -> each.title().startsWith(prefix))
                     .forEach(each -> objects.put(each.title().substring(prefix.length()), each));
@@ -64,7 +64,7 @@ final class IntentCache {
                     new ObjectCache(
                             objects,
                             previousVersion,
-                            kind.hasHighChurn() ? RemovalLimit.none() : limit.get()));
+                            kind.hasHighChurn() ? BulkDeletionLimit.none() : limit.get()));
         }
     }
 
@@ -139,7 +139,7 @@ final class IntentCache {
             return new DeclaredObjects.Unreadable(
                     "not all resource kinds have been listed from the API server yet");
         }
-        var declarations = new ArrayList<Declaration>();
+        var declarations = new ArrayList<DeclaredObject>();
         var rejections = new ArrayList<Rejection>();
         kinds.forEach((kind, cache) -> {
             for (var object : cache.objects().values()) {
@@ -158,7 +158,7 @@ final class IntentCache {
 
     private static Rejection denied(IntentKind kind) {
         return new Rejection(
-                Declaration.key(kind.kindName(), ""),
+                DeclaredObject.key(kind.kindName(), ""),
                 new SourceLocation(kind.plural(), 0, 0, "")
                         .error(
                                 ("no permission to list and watch %s, so their last"
@@ -212,7 +212,7 @@ final class IntentCache {
                                 "%s, or confirm with 'kubectl annotate --overwrite fabrics --all %s=%s'"
                                         .formatted(remedy, CONFIRM_ANNOTATION, confirmationCode()));
         return names.stream()
-                .map(name -> new Rejection(Declaration.key(kind.kindName(), name), error))
+                .map(name -> new Rejection(DeclaredObject.key(kind.kindName(), name), error))
                 .toList();
     }
 
@@ -222,7 +222,10 @@ final class IntentCache {
     }
 
     /**
-     * Returns the code that a user must enter to confirm the current suspicious changes, or an empty string if there are none. The code is a hash of the affected objects. Frequently changing kinds contribute only their kind and list version, so that the code stays stable long enough to be entered.
+     * Returns the code that a user must enter to confirm the current suspicious changes, or an
+     * empty string if there are none. The code is a hash of the affected objects. Frequently
+     * changing kinds contribute only their kind and list version, so that the code stays stable
+     * long enough to be entered.
      */
     private String confirmationCode() {
         var anomalies = new TreeSet<String>();

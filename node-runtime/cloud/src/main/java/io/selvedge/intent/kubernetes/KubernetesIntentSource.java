@@ -3,12 +3,12 @@
 package io.selvedge.intent.kubernetes;
 
 import io.fabric8.kubernetes.client.KubernetesClientException;
-import io.selvedge.intent.Declaration;
+import io.selvedge.intent.DeclaredObject;
 import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.IntentKind;
 import io.selvedge.intent.IntentSource;
 import io.selvedge.intent.kubernetes.ApiSession.SessionEvent;
-import io.selvedge.kube.client.ApiAccess;
+import io.selvedge.kube.client.KubeApiConnectionConfig;
 import io.selvedge.model.Backoff;
 import io.selvedge.node.status.MonotonicClock;
 import java.io.IOException;
@@ -34,7 +34,9 @@ public final class KubernetesIntentSource implements IntentSource {
     private static final Duration HEARTBEAT_INTERVAL = Duration.ofSeconds(3);
 
     /**
-     * The time that the API server may take to respond to a heartbeat. It is long, because a timeout causes all objects to be listed again, which would add load to a server that is already slow.
+     * The time that the API server may take to respond to a heartbeat. It is long, because a
+     * timeout causes all objects to be listed again, which would add load to a server that is
+     * already slow.
      */
     private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(15);
 
@@ -46,7 +48,7 @@ public final class KubernetesIntentSource implements IntentSource {
      */
     private static final Duration REPORT_ERRORS_AFTER = Duration.ofSeconds(6);
 
-    private final ApiAccess access;
+    private final KubeApiConnectionConfig access;
     private final Set<IntentKind> kinds;
     private final ObjectListener objects;
     private final ClusterVersionFile versionFile;
@@ -70,9 +72,9 @@ public final class KubernetesIntentSource implements IntentSource {
      *     without confirmation
      */
     public KubernetesIntentSource(
-            ApiAccess access,
+            KubeApiConnectionConfig access,
             Set<IntentKind> kinds,
-            Collection<Declaration> before,
+            Collection<DeclaredObject> before,
             ClusterVersionFile versionFile,
             double maxRemovalFraction,
             ObjectListener objects) {
@@ -85,7 +87,7 @@ public final class KubernetesIntentSource implements IntentSource {
                         kinds,
                         before,
                         versionFile.read(),
-                        () -> new RemovalLimit(maxRemovalFraction, Duration.ofMinutes(1)));
+                        () -> new BulkDeletionLimit(maxRemovalFraction, Duration.ofMinutes(1)));
     }
 
     @Override
@@ -176,7 +178,9 @@ public final class KubernetesIntentSource implements IntentSource {
                     // The server was probably restored from a backup, and no watch would report the
                     // lost changes.
                     throw new KubernetesClientException(
-                            "the API server's resourceVersion went back to " + version + ", as after a restore from backup");
+                            "the API server's resourceVersion went back to "
+                                    + version
+                                    + ", as after a restore from backup");
                 }
                 latestVersion = version;
             }
@@ -191,7 +195,7 @@ public final class KubernetesIntentSource implements IntentSource {
     }
 
     private DeclaredObjects unreadable(Throwable failed) {
-        var message = ApiAccess.describe(failed);
+        var message = KubeApiConnectionConfig.describe(failed);
         return new DeclaredObjects.Unreadable(
                 lastContactTime == null
                         ? "failed to read from the API server of %s: %s".formatted(access, message)

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.kubernetes;
 
-import io.selvedge.intent.Declaration;
+import io.selvedge.intent.DeclaredObject;
 import io.selvedge.intent.DeclaredObjects;
 import java.time.Duration;
 import java.time.Instant;
@@ -25,7 +25,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class ObjectCache {
     /**
-     * The largest normal increase of the API server's resource version between two lists. A larger jump indicates a restore from backup, because an etcd restore can deliberately raise the version far above all earlier values.
+     * The largest normal increase of the API server's resource version between two lists. A larger
+     * jump indicates a restore from backup, because an etcd restore can deliberately raise the
+     * version far above all earlier values.
      */
     private static final long MAX_VERSION_JUMP = 500_000_000;
 
@@ -42,7 +44,7 @@ final class ObjectCache {
 
     private final SortedMap<String, Entry> objects = new TreeMap<>();
     private final long previousVersion;
-    private final RemovalLimit limit;
+    private final BulkDeletionLimit limit;
     private final SortedSet<String> pendingDeletions = new TreeSet<>();
     private Instant pendingSince = Instant.MAX;
     private Instant due = Instant.MAX;
@@ -56,7 +58,8 @@ final class ObjectCache {
         /** The API server's resource versions went backwards, so it has lost changes. */
         ROLLED_BACK,
         /**
-         * The API server was restored from a backup, and now has an object that had been deleted or was never seen before.
+         * The API server was restored from a backup, and now has an object that had been deleted or
+         * was never seen before.
          */
         REAPPEARED
     }
@@ -72,7 +75,7 @@ final class ObjectCache {
      */
     record Entry(
             long version, DeclaredObjects.@Nullable Snapshot declared, @Nullable Anomaly anomaly) {
-        private static Entry before(Declaration declaration) {
+        private static Entry before(DeclaredObject declaration) {
             return new Entry(
                     0, new DeclaredObjects.Snapshot(List.of(declaration), List.of()), null);
         }
@@ -88,7 +91,7 @@ final class ObjectCache {
      * @param before the accepted objects by name, as stored by the previous run of this process
      * @param previousVersion the API server's resource version at that time; 0 if unknown
      */
-    ObjectCache(Map<String, Declaration> before, long previousVersion, RemovalLimit limit) {
+    ObjectCache(Map<String, DeclaredObject> before, long previousVersion, BulkDeletionLimit limit) {
         before.forEach((name, declaration) -> objects.put(name, Entry.before(declaration)));
         this.previousVersion = previousVersion;
         this.limit = limit;
@@ -130,7 +133,8 @@ final class ObjectCache {
     }
 
     /**
-     * Advances the cache to the resource version of a list response without applying the listed objects, so that the next watch starts from that version.
+     * Advances the cache to the resource version of a list response without applying the listed
+     * objects, so that the next watch starts from that version.
      */
     void ignoreUpTo(long listed) {
         version = listed;
@@ -192,7 +196,8 @@ final class ObjectCache {
     }
 
     /**
-     * Returns whether the object came back when the API server was restored from a backup, and no user has confirmed it yet. Deleting such an object needs no confirmation.
+     * Returns whether the object came back when the API server was restored from a backup, and no
+     * user has confirmed it yet. Deleting such an object needs no confirmation.
      */
     private boolean hasReappeared(String name) {
         var entry = objects.get(name);
@@ -205,7 +210,10 @@ final class ObjectCache {
     }
 
     /**
-     * Returns whether the API server sent an older version of the object than the cache has, which means that the server has lost changes. An object that is not cached is also old if its resource version is not above the cache's version, because the cache would already have received it.
+     * Returns whether the API server sent an older version of the object than the cache has, which
+     * means that the server has lost changes. An object that is not cached is also old if its
+     * resource version is not above the cache's version, because the cache would already have
+     * received it.
      */
     private boolean isOlder(CachedObject object) {
         var before = objects.get(object.name());
@@ -233,7 +241,7 @@ final class ObjectCache {
     private static List<Object> contents(DeclaredObjects.@Nullable Snapshot declared) {
         return declared == null
                 ? List.of()
-                : declared.declarations().stream().map(Declaration::content).toList();
+                : declared.declarations().stream().map(DeclaredObject::content).toList();
     }
 
     private void queueDeletion(String name, Instant now) {
@@ -250,7 +258,9 @@ final class ObjectCache {
     }
 
     /**
-     * Stores an object in the cache. The object's anomaly (its need for confirmation) is updated only if its content has changed. Otherwise a kubelet's routine update of its Node would clear the anomaly.
+     * Stores an object in the cache. The object's anomaly (its need for confirmation) is updated
+     * only if its content has changed. Otherwise a kubelet's routine update of its Node would clear
+     * the anomaly.
      */
     private void put(CachedObject object, @Nullable Anomaly anomaly) {
         var before = objects.get(object.name());

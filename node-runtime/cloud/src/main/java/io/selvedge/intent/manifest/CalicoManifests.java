@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.manifest;
 
-import io.selvedge.intent.Declaration;
+import io.selvedge.intent.DeclaredObject;
 
 /**
  * Parses Calico's IPPool and IPAMBlock objects, which describe how Calico allocates pod addresses.
@@ -13,21 +13,21 @@ final class CalicoManifests {
 
     private CalicoManifests() {}
 
-    static Declaration block(YamlField document) throws ManifestException {
+    static DeclaredObject block(YamlField document) throws ManifestException {
         var name = name(document);
         var spec = document.get("spec", "spec: { cidr: 10.244.0.0/26, affinity: \"host:cloud1\" }");
         var node = spec.text("affinity");
-        return new Declaration.OfBlock(
+        return new DeclaredObject.OfBlock(
                 ManifestLiterals.name(name),
                 name.location(),
                 node.startsWith(HOST_PREFIX) ? node.substring(HOST_PREFIX.length()) : "",
                 ManifestLiterals.cidr(spec.get("cidr", "cidr: 10.244.0.0/26")));
     }
 
-    static Declaration pool(YamlField document) throws ManifestException {
+    static DeclaredObject pool(YamlField document) throws ManifestException {
         var name = name(document);
         var spec = document.get("spec", "spec: { cidr: 10.244.0.0/16 }");
-        return new Declaration.OfPool(
+        return new DeclaredObject.OfPool(
                 ManifestLiterals.name(name),
                 name.location(),
                 spec.flag("disabled", false)

@@ -2,10 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.manifest;
 
-import io.selvedge.intent.Declaration;
-import io.selvedge.intent.Declaration.Connector;
-import io.selvedge.intent.LocatedValue;
+import io.selvedge.intent.DeclaredObject;
+import io.selvedge.intent.DeclaredObject.Connector;
 import io.selvedge.intent.ManifestError;
+import io.selvedge.intent.ValueWithLocation;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork.Cni;
 import io.selvedge.model.ConnectorPorts;
@@ -45,11 +45,11 @@ final class CustomResourceParser {
 
     private CustomResourceParser() {}
 
-    static Declaration community(YamlField document) throws ManifestException {
+    static DeclaredObject community(YamlField document) throws ManifestException {
         var name = name(document);
         String example = "spec: { members: [beijing.edge1] }";
         var spec = document.get("spec", example).allowOnly(Set.of("members"));
-        var members = new ArrayList<LocatedValue<String>>();
+        var members = new ArrayList<ValueWithLocation<String>>();
         for (var member : spec.get("members", "members: [beijing.edge1]").items()) {
             String text = member.text();
             int dot = text.indexOf('.');
@@ -58,39 +58,40 @@ final class CustomResourceParser {
                         "'" + text + "' is not in the form cluster.node",
                         "write it as " + ManifestError.CLUSTER + "." + text.replace(".", ""));
             }
-            members.add(new LocatedValue<>(text, member.location()));
+            members.add(new ValueWithLocation<>(text, member.location()));
         }
-        return new Declaration.OfCommunity(ManifestLiterals.name(name), name.location(), members);
+        return new DeclaredObject.OfCommunity(
+                ManifestLiterals.name(name), name.location(), members);
     }
 
     /**
      * Parses a Cluster, including one written by FabEdge. Its token and endpoints are allowed but
      * currently ignored.
      */
-    static Declaration cluster(YamlField document) throws ManifestException {
+    static DeclaredObject cluster(YamlField document) throws ManifestException {
         var name = name(document);
         var spec =
                 document.get("spec", "spec: { cidrs: [10.245.0.0/16] }")
                         .allowOnly(Set.of("cidrs", "token", "endpoints"));
         var cidrs = spec.find("cidrs");
-        return new Declaration.OfCluster(
+        return new DeclaredObject.OfCluster(
                 ManifestLiterals.clusterName(name),
                 name.location(),
                 cidrs == null ? List.of() : widest(ManifestLiterals.cidrs(cidrs)));
     }
 
     /** Returns the CIDRs that are not contained in another CIDR of the list. */
-    private static List<LocatedValue<Cidr>> widest(List<LocatedValue<Cidr>> cidrs) {
-        var widest = new ArrayList<LocatedValue<Cidr>>();
+    private static List<ValueWithLocation<Cidr>> widest(List<ValueWithLocation<Cidr>> cidrs) {
+        var widest = new ArrayList<ValueWithLocation<Cidr>>();
         cidrs.stream()
-                .sorted(Comparator.comparing(LocatedValue::value))
+                .sorted(Comparator.comparing(ValueWithLocation::value))
                 .filter(cidr ->
                         widest.isEmpty() || !widest.getLast().value().contains(cidr.value()))
                 .forEach(widest::add);
         return widest;
     }
 
-    static Declaration fabric(YamlField document, Consumer<ManifestError> onIgnored)
+    static DeclaredObject fabric(YamlField document, Consumer<ManifestError> onIgnored)
             throws ManifestException {
         var name = name(document);
         var spec =
@@ -129,11 +130,11 @@ final class CustomResourceParser {
             connectors.add(connector);
         }
         notEmpty(clusterCidrs);
-        var pools = new ArrayList<LocatedValue<PodPool>>();
+        var pools = new ArrayList<ValueWithLocation<PodPool>>();
         for (var item : spec.items("podPools")) {
             pools.add(podPool(item));
         }
-        return new Declaration.OfFabric(
+        return new DeclaredObject.OfFabric(
                 ManifestLiterals.clusterName(name),
                 name.location(),
                 ManifestLiterals.cidrs(clusterCidrs),
@@ -177,27 +178,28 @@ final class CustomResourceParser {
         };
     }
 
-    private static Declaration.NodeCidrs nodeCidrs(@Nullable YamlField field)
+    private static DeclaredObject.NodeCidrs nodeCidrs(@Nullable YamlField field)
             throws ManifestException {
         if (field == null) {
-            return Declaration.NodeCidrs.NONE;
+            return DeclaredObject.NodeCidrs.NONE;
         }
         var cloud = field.allowOnly(Set.of("cloud", "edges")).get("cloud", "cloud: [10.0.0.0/24]");
         notEmpty(cloud);
         var edges = field.find("edges");
-        return new Declaration.NodeCidrs(ranges(cloud), edges == null ? List.of() : ranges(edges));
+        return new DeclaredObject.NodeCidrs(
+                ranges(cloud), edges == null ? List.of() : ranges(edges));
     }
 
     private static List<Cidr> ranges(YamlField list) throws ManifestException {
-        return ManifestLiterals.cidrs(list).stream().map(LocatedValue::value).toList();
+        return ManifestLiterals.cidrs(list).stream().map(ValueWithLocation::value).toList();
     }
 
-    static Declaration lab(YamlField document) throws ManifestException {
+    static DeclaredObject lab(YamlField document) throws ManifestException {
         var name = document.get("metadata", "metadata: { name: demo }").get("name", "name: demo");
-        return new Declaration.OfLab(name.text(), name.location());
+        return new DeclaredObject.OfLab(name.text(), name.location());
     }
 
-    private static @Nullable LocatedValue<Cidr> fabricCidr(@Nullable YamlField field)
+    private static @Nullable ValueWithLocation<Cidr> fabricCidr(@Nullable YamlField field)
             throws ManifestException {
         if (field == null) {
             return null;
@@ -205,7 +207,8 @@ final class CustomResourceParser {
         if (!field.isText() || field.text().contains(",")) {
             throw field.fault(
                     "must be a single CIDR",
-                    "specify one IPv4 or IPv6 CIDR; a single fabric CIDR is enough" + " even if pods use both IPv4 and IPv6");
+                    "specify one IPv4 or IPv6 CIDR; a single fabric CIDR is enough"
+                            + " even if pods use both IPv4 and IPv6");
         }
         var cidr = ManifestLiterals.cidr(field);
         var range = cidr.value();
@@ -218,12 +221,12 @@ final class CustomResourceParser {
         return cidr;
     }
 
-    private static LocatedValue<PodPool> podPool(YamlField item) throws ManifestException {
+    private static ValueWithLocation<PodPool> podPool(YamlField item) throws ManifestException {
         item.allowOnly(Set.of("cidr", "maskSize"));
         var cidr = ManifestLiterals.cidr(item.get("cidr", "cidr: 10.244.128.0/17"));
         var maskSize = item.get("maskSize", "maskSize: 24");
         try {
-            return new LocatedValue<>(
+            return new ValueWithLocation<>(
                     new PodPool(cidr.value(), maskSize.number()), cidr.location());
         } catch (IllegalArgumentException invalid) {
             throw maskSize.fault(
@@ -237,16 +240,16 @@ final class CustomResourceParser {
         item.allowOnly(Set.of("node", "publicAddresses"));
         var node = item.get("node", "node: cloud1");
         var list = item.get("publicAddresses", "publicAddresses: [203.0.113.2]");
-        var texts = new ArrayList<LocatedValue<String>>();
+        var texts = new ArrayList<ValueWithLocation<String>>();
         for (var text : notEmpty(list)) {
-            texts.add(new LocatedValue<>(text.text(), text.location()));
+            texts.add(new ValueWithLocation<>(text.text(), text.location()));
         }
         var addresses = PublicAddresses.of(texts, onIgnored);
         if (addresses.isEmpty()) {
             throw list.fault("contains no usable address", "add at least one address");
         }
         return new Connector(
-                new LocatedValue<>(ManifestLiterals.name(node), node.location()),
+                new ValueWithLocation<>(ManifestLiterals.name(node), node.location()),
                 addresses.addresses(),
                 addresses.hosts(),
                 addresses.port());

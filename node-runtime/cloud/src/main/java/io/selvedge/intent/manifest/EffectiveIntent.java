@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.manifest;
 
-import io.selvedge.intent.Declaration;
+import io.selvedge.intent.DeclaredObject;
 import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.IntentAssembler;
 import io.selvedge.intent.IntentResult;
@@ -18,8 +18,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Builds the fabric's desired state from changing manifests. An invalid object is replaced with its last valid version, which is stored on disk and survives restarts. Host names are resolved again on every update.
- * <p>If nothing is stored yet, an invalid object has no fallback, and omitting it could remove a working node. In that case, no desired state is accepted until the Fabric and all Nodes and Communities are valid.
+ * Builds the fabric's desired state from changing manifests. An invalid object is replaced with its
+ * last valid version, which is stored on disk and survives restarts. Host names are resolved again
+ * on every update.
+ *
+ * <p>If nothing is stored yet, an invalid object has no fallback, and omitting it could remove a
+ * working node. In that case, no desired state is accepted until the Fabric and all Nodes and
+ * Communities are valid.
+ *
  * <p>Not thread-safe. Calls block on DNS and disk access.
  */
 public final class EffectiveIntent {
@@ -61,7 +67,7 @@ public final class EffectiveIntent {
     }
 
     /** Returns the objects that are currently accepted. */
-    public List<Declaration> accepted() {
+    public List<DeclaredObject> accepted() {
         return lastGood.objects().values().stream().map(AcceptedObject::declaration).toList();
     }
 
@@ -103,11 +109,12 @@ public final class EffectiveIntent {
     }
 
     /**
-     * Resolves the host names and assembles the desired state from the given objects alone. Invalid objects do not fall back to an earlier valid version.
+     * Resolves the host names and assembles the desired state from the given objects alone. Invalid
+     * objects do not fall back to an earlier valid version.
      */
     public static IntentResult assembleWithoutFallback(
             String source, DeclaredObjects.Snapshot declared, HostResolver resolver) {
-        var hosts = declared.declarations().stream().flatMap(Declaration::hosts).toList();
+        var hosts = declared.declarations().stream().flatMap(DeclaredObject::hosts).toList();
         var addresses = resolver.resolveAll(hosts, new TreeMap<>());
         return IntentAssembler.assemble(source, declared, LastGoodObjects.EMPTY.with(addresses));
     }

@@ -6,7 +6,7 @@ import io.selvedge.disk.AtomicFile;
 import io.selvedge.file.SecretFile;
 import io.selvedge.intent.LastGoodObjects;
 import io.selvedge.intent.LastGoodObjects.AcceptedObject;
-import io.selvedge.intent.LocatedValue;
+import io.selvedge.intent.ValueWithLocation;
 import io.selvedge.model.IpAddress;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -61,7 +61,8 @@ public record LastGoodFile(Path path) {
         var addresses = new ArrayList<IpAddress>();
         for (var item : document.get("addresses", "addresses: []").items()) {
             addresses.add(
-                    ManifestLiterals.address(new LocatedValue<>(item.text(), item.location())));
+                    ManifestLiterals.address(
+                            new ValueWithLocation<>(item.text(), item.location())));
         }
         return addresses;
     }

@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.manifest;
 
-import io.selvedge.intent.LocatedValue;
 import io.selvedge.intent.ManifestError;
+import io.selvedge.intent.ValueWithLocation;
 
 /**
  * Thrown when a manifest document is invalid. Passes the {@link ManifestError} that stopped the
@@ -19,7 +19,7 @@ public final class ManifestException extends Exception {
         this.error = error;
     }
 
-    ManifestException(LocatedValue<?> value, String problem, String fix) {
+    ManifestException(ValueWithLocation<?> value, String problem, String fix) {
         this(value.location().error(problem, fix));
     }
 

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.manifest;
 
-import io.selvedge.intent.LocatedValue;
+import io.selvedge.intent.ValueWithLocation;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import java.util.ArrayList;
@@ -47,7 +47,7 @@ public final class ManifestLiterals {
     }
 
     /** Parses a label value or a UID. An empty value is allowed and means absent. */
-    static String labelValue(LocatedValue<String> label) throws ManifestException {
+    static String labelValue(ValueWithLocation<String> label) throws ManifestException {
         String text = label.value();
         if (!text.isEmpty() && (text.length() > 63 || !LABEL_VALUE.matcher(text).matches())) {
             throw new ManifestException(
@@ -58,8 +58,8 @@ public final class ManifestLiterals {
         return text;
     }
 
-    static List<LocatedValue<Cidr>> cidrs(YamlField list) throws ManifestException {
-        var cidrs = new ArrayList<LocatedValue<Cidr>>();
+    static List<ValueWithLocation<Cidr>> cidrs(YamlField list) throws ManifestException {
+        var cidrs = new ArrayList<ValueWithLocation<Cidr>>();
         for (var item : list.items()) {
             cidrs.add(cidr(item));
         }
@@ -67,27 +67,28 @@ public final class ManifestLiterals {
     }
 
     /** Parses a comma-separated list of CIDRs. */
-    static List<LocatedValue<Cidr>> listedCidrs(LocatedValue<String> list)
+    static List<ValueWithLocation<Cidr>> listedCidrs(ValueWithLocation<String> list)
             throws ManifestException {
-        var cidrs = new ArrayList<LocatedValue<Cidr>>();
+        var cidrs = new ArrayList<ValueWithLocation<Cidr>>();
         for (var text : list.value().split(",", -1)) {
-            cidrs.add(cidr(new LocatedValue<>(text.strip(), list.location())));
+            cidrs.add(cidr(new ValueWithLocation<>(text.strip(), list.location())));
         }
         return cidrs;
     }
 
-    public static LocatedValue<Cidr> cidr(YamlField field) throws ManifestException {
-        return cidr(new LocatedValue<>(field.text(), field.location()));
+    public static ValueWithLocation<Cidr> cidr(YamlField field) throws ManifestException {
+        return cidr(new ValueWithLocation<>(field.text(), field.location()));
     }
 
-    private static LocatedValue<Cidr> cidr(LocatedValue<String> literal) throws ManifestException {
+    private static ValueWithLocation<Cidr> cidr(ValueWithLocation<String> literal)
+            throws ManifestException {
         String text = literal.value();
         int slash = text.indexOf('/');
         if (slash < 0 || !text.substring(slash + 1).matches("0|[1-9]\\d{0,2}")) {
             throw new ManifestException(
                     literal, "'" + text + "' is not a CIDR", "use a form such as 10.244.1.0/24");
         }
-        var base = address(new LocatedValue<>(text.substring(0, slash), literal.location()));
+        var base = address(new ValueWithLocation<>(text.substring(0, slash), literal.location()));
         int length = Integer.parseInt(text.substring(slash + 1));
         if (length > base.bits()) {
             throw new ManifestException(
@@ -96,7 +97,7 @@ public final class ManifestLiterals {
                     "use a prefix length from 0 to " + base.bits());
         }
         try {
-            return new LocatedValue<>(new Cidr(base, length), literal.location());
+            return new ValueWithLocation<>(new Cidr(base, length), literal.location());
         } catch (IllegalArgumentException hostBits) {
             String message = String.valueOf(hostBits.getMessage());
             int semicolon = message.indexOf("; ");
@@ -109,7 +110,7 @@ public final class ManifestLiterals {
         }
     }
 
-    public static IpAddress address(LocatedValue<String> literal) throws ManifestException {
+    public static IpAddress address(ValueWithLocation<String> literal) throws ManifestException {
         String text = literal.value();
         boolean plausible =
                 text.indexOf(':') >= 0 ? text.indexOf('%') < 0 : DOTTED.matcher(text).matches();

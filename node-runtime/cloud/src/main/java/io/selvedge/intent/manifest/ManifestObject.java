@@ -3,7 +3,7 @@
 package io.selvedge.intent.manifest;
 
 import io.selvedge.file.BoundedFile;
-import io.selvedge.intent.Declaration;
+import io.selvedge.intent.DeclaredObject;
 import io.selvedge.intent.IntentKind;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -117,12 +117,12 @@ public record ManifestObject(YamlField fields, @Nullable Type listItemType) {
     }
 
     /**
-     * Returns the object's {@link Declaration#key}, or an empty string if its kind is unsupported
-     * or its name is missing.
+     * Returns the object's {@link DeclaredObject#key}, or an empty string if its kind is
+     * unsupported or its name is missing.
      */
     String key() {
         return KINDS.containsKey(kind()) && !name().isEmpty()
-                ? Declaration.key(kind(), name())
+                ? DeclaredObject.key(kind(), name())
                 : "";
     }
 }

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.manifest;
 
-import io.selvedge.intent.Declaration;
+import io.selvedge.intent.DeclaredObject;
 import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.DeclaredObjects.Rejection;
 import io.selvedge.intent.ManifestError;
@@ -22,7 +22,7 @@ public final class ManifestReader {
     private ManifestReader() {}
 
     public static DeclaredObjects.Snapshot read(String file, String text) {
-        var declarations = new ArrayList<Declaration>();
+        var declarations = new ArrayList<DeclaredObject>();
         var rejections = new ArrayList<Rejection>();
         var documents = new AtomicInteger();
         try {
@@ -55,14 +55,14 @@ public final class ManifestReader {
      * @param location the name that errors use for the object
      */
     public static DeclaredObjects.Snapshot read(String location, Map<String, ?> object) {
-        var declarations = new ArrayList<Declaration>();
+        var declarations = new ArrayList<DeclaredObject>();
         var rejections = new ArrayList<Rejection>();
         read(YamlField.of(location, object), declarations, rejections);
         return new DeclaredObjects.Snapshot(declarations, rejections);
     }
 
     private static void read(
-            YamlField document, List<Declaration> declarations, List<Rejection> rejections) {
+            YamlField document, List<DeclaredObject> declarations, List<Rejection> rejections) {
         try {
             for (var object : ManifestObject.of(document)) {
                 try {
@@ -85,7 +85,7 @@ public final class ManifestReader {
      * @param onIgnored receives an error for each part that is ignored while the rest of the object
      *     is accepted
      */
-    static Declaration declaration(ManifestObject object, Consumer<ManifestError> onIgnored)
+    static DeclaredObject declaration(ManifestObject object, Consumer<ManifestError> onIgnored)
             throws ManifestException {
         var fields = object.fields();
         var type = object.type();

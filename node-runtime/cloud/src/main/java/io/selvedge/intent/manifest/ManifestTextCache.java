@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.manifest;
 
-import io.selvedge.intent.Declaration;
+import io.selvedge.intent.DeclaredObject;
 import io.selvedge.intent.LastGoodObjects;
 import io.selvedge.intent.LastGoodObjects.AcceptedObject;
 import java.util.ArrayList;
@@ -15,7 +15,9 @@ import org.snakeyaml.engine.v2.api.DumpSettings;
 import org.snakeyaml.engine.v2.common.FlowStyle;
 
 /**
- * Serializes declarations as single-line YAML and caches the text of each declaration that is still in use. The cache saves most of the work, because typically only one of thousands of objects changes at a time.
+ * Serializes declarations as single-line YAML and caches the text of each declaration that is still
+ * in use. The cache saves most of the work, because typically only one of thousands of objects
+ * changes at a time.
  */
 final class ManifestTextCache {
     private static final DumpSettings LINE =
@@ -25,12 +27,12 @@ final class ManifestTextCache {
                     .setWidth(Integer.MAX_VALUE)
                     .build();
 
-    private IdentityHashMap<Declaration, String> written = new IdentityHashMap<>();
+    private IdentityHashMap<DeclaredObject, String> written = new IdentityHashMap<>();
     private Map<String, String> files = new HashMap<>();
 
     /** Returns the single-line manifest of each object, in the order of the objects. */
     List<String> of(LastGoodObjects good) {
-        var now = new IdentityHashMap<Declaration, String>();
+        var now = new IdentityHashMap<DeclaredObject, String>();
         var texts = new ArrayList<String>();
         for (var declaration :
                 good.objects().values().stream().map(AcceptedObject::declaration).toList()) {

@@ -2,21 +2,21 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.manifest;
 
-import io.selvedge.intent.Declaration;
-import io.selvedge.intent.Declaration.Connector;
-import io.selvedge.intent.Declaration.OfBlock;
-import io.selvedge.intent.Declaration.OfCluster;
-import io.selvedge.intent.Declaration.OfCommunity;
-import io.selvedge.intent.Declaration.OfEndpoints;
-import io.selvedge.intent.Declaration.OfFabric;
-import io.selvedge.intent.Declaration.OfLab;
-import io.selvedge.intent.Declaration.OfNode;
-import io.selvedge.intent.Declaration.OfPool;
-import io.selvedge.intent.Declaration.OfService;
-import io.selvedge.intent.Declaration.OfServiceCidr;
+import io.selvedge.intent.DeclaredObject;
+import io.selvedge.intent.DeclaredObject.Connector;
+import io.selvedge.intent.DeclaredObject.OfBlock;
+import io.selvedge.intent.DeclaredObject.OfCluster;
+import io.selvedge.intent.DeclaredObject.OfCommunity;
+import io.selvedge.intent.DeclaredObject.OfEndpoints;
+import io.selvedge.intent.DeclaredObject.OfFabric;
+import io.selvedge.intent.DeclaredObject.OfLab;
+import io.selvedge.intent.DeclaredObject.OfNode;
+import io.selvedge.intent.DeclaredObject.OfPool;
+import io.selvedge.intent.DeclaredObject.OfService;
+import io.selvedge.intent.DeclaredObject.OfServiceCidr;
 import io.selvedge.intent.IntentAssembler;
 import io.selvedge.intent.IntentKind;
-import io.selvedge.intent.LocatedValue;
+import io.selvedge.intent.ValueWithLocation;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudAccess;
 import io.selvedge.model.CloudNetwork.Cni;
@@ -38,7 +38,7 @@ public final class ManifestWriter {
     private ManifestWriter() {}
 
     /** Returns a YAML manifest with one document per declaration. The output is deterministic. */
-    public static String text(Collection<? extends Declaration> declarations) {
+    public static String text(Collection<? extends DeclaredObject> declarations) {
         var settings =
                 DumpSettings.builder()
                         .setDereferenceAliases(true)
@@ -50,7 +50,7 @@ public final class ManifestWriter {
     }
 
     /** Returns the manifest of a declaration as nested maps and lists. */
-    public static Map<String, Object> write(Declaration declaration) {
+    public static Map<String, Object> write(DeclaredObject declaration) {
         return switch (declaration) {
             case OfNode node -> node(node);
             case OfCommunity(var name, _, var members) ->
@@ -233,7 +233,7 @@ public final class ManifestWriter {
                 Map.of("apiVersion", apiVersion, "kind", kind, "metadata", metadata, "spec", spec));
     }
 
-    private static List<String> texts(Collection<? extends LocatedValue<?>> located) {
+    private static List<String> texts(Collection<? extends ValueWithLocation<?>> located) {
         return located.stream().map(each -> each.value().toString()).toList();
     }
 }

@@ -2,10 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.manifest;
 
-import io.selvedge.intent.Declaration;
+import io.selvedge.intent.DeclaredObject;
 import io.selvedge.intent.IntentAssembler;
-import io.selvedge.intent.LocatedValue;
 import io.selvedge.intent.ManifestError;
+import io.selvedge.intent.ValueWithLocation;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudAccess;
 import io.selvedge.model.DidYouMean;
@@ -34,7 +34,8 @@ public final class NodeManifest {
     public static final String EDGE = ROLE_PREFIX + "edge";
 
     /**
-     * The label that makes a cloud node run the authority without being a connector. It is needed only if the cloud uses Flannel or Calico.
+     * The label that makes a cloud node run the authority without being a connector. It is needed
+     * only if the cloud uses Flannel or Calico.
      */
     public static final String AUTHORITY = ROLE_PREFIX + "selvedge-authority";
 
@@ -51,7 +52,9 @@ public final class NodeManifest {
     static final String RELAY = ROLE_PREFIX + "selvedge-relay";
 
     /**
-     * The label that allows a cloud agent to join with a Kubernetes token. An unlabeled Node cannot be assumed to be in the cloud, because an edge also has no labels when its kubelet first registers.
+     * The label that allows a cloud agent to join with a Kubernetes token. An unlabeled Node cannot
+     * be assumed to be in the cloud, because an edge also has no labels when its kubelet first
+     * registers.
      */
     public static final String CLOUD_AGENT = ROLE_PREFIX + "cloud-agent";
 
@@ -70,7 +73,7 @@ public final class NodeManifest {
 
     private NodeManifest() {}
 
-    static Declaration read(YamlField document, Consumer<ManifestError> onIgnored)
+    static DeclaredObject read(YamlField document, Consumer<ManifestError> onIgnored)
             throws ManifestException {
         var metadata = document.get("metadata", "metadata: { name: edge1 }");
         var nameField = metadata.get("name", "name: edge1");
@@ -91,7 +94,7 @@ public final class NodeManifest {
                         label(labels, SITE),
                         label(labels, ZONE),
                         label(labels, REGION),
-                        LocatedValue.values(podCidrs),
+                        ValueWithLocation.values(podCidrs),
                         publicAddresses.addresses(),
                         new TreeSet<>(),
                         new CloudAccess(
@@ -101,18 +104,19 @@ public final class NodeManifest {
         var tunnels =
                 Stream.of(VXLAN, IPIP, VXLAN_V6)
                         .flatMap(key -> Stream.ofNullable(annotations.get(key)))
-                        .map(LocatedValue::value)
+                        .map(ValueWithLocation::value)
                         .toList();
         boolean annotated = subnets != null && !podCidrs.isEmpty();
         var marks =
-                new Declaration.CniMetadata(
+                new DeclaredObject.CniMetadata(
                         labels.containsKey(AUTHORITY),
                         annotated,
                         annotated
-                                ? List.copyOf(LocatedValue.values(podCidrs(document.find("spec"))))
+                                ? List.copyOf(
+                                        ValueWithLocation.values(podCidrs(document.find("spec"))))
                                 : List.of(),
                         firstOfEachFamily(tunnels));
-        return new Declaration.OfNode(
+        return new DeclaredObject.OfNode(
                 node, nameField.location(), podCidrs, publicAddresses.hosts(), marks);
     }
 
@@ -120,7 +124,7 @@ public final class NodeManifest {
      * Returns whether the label denies access to the cloud. Any value other than {@code true}
      * denies access, because a user who sets the label probably intends a restriction.
      */
-    private static boolean isDenied(@Nullable LocatedValue<String> label) {
+    private static boolean isDenied(@Nullable ValueWithLocation<String> label) {
         return label != null && !label.value().equals("true");
     }
 
@@ -155,10 +159,10 @@ public final class NodeManifest {
         var uid = metadata.find("uid");
         return uid == null
                 ? ""
-                : ManifestLiterals.labelValue(new LocatedValue<>(uid.text(), uid.location()));
+                : ManifestLiterals.labelValue(new ValueWithLocation<>(uid.text(), uid.location()));
     }
 
-    private static SortedSet<Role> roles(Map<String, LocatedValue<String>> labels)
+    private static SortedSet<Role> roles(Map<String, ValueWithLocation<String>> labels)
             throws ManifestException {
         boolean edge = labels.containsKey(EDGE);
         var connector = labels.get(IntentAssembler.CONNECTOR_LABEL);
@@ -187,7 +191,7 @@ public final class NodeManifest {
      * Rejects a role label that looks like a misspelling of {@code edge}. Other unknown roles are
      * ignored.
      */
-    private static void rejectMisspelledRole(Map<String, LocatedValue<String>> labels)
+    private static void rejectMisspelledRole(Map<String, ValueWithLocation<String>> labels)
             throws ManifestException {
         for (var label : labels.entrySet()) {
             var role = label.getKey().replace(ROLE_PREFIX, "").toLowerCase(Locale.ROOT);
@@ -206,7 +210,7 @@ public final class NodeManifest {
      * Returns the pod CIDRs in the Node's spec. The list is empty for an edge that gets its CIDRs
      * from the Fabric's pod pools.
      */
-    private static List<LocatedValue<Cidr>> podCidrs(@Nullable YamlField spec)
+    private static List<ValueWithLocation<Cidr>> podCidrs(@Nullable YamlField spec)
             throws ManifestException {
         var single = spec == null ? null : spec.find("podCIDR");
         var list = spec == null ? null : spec.find("podCIDRs");
@@ -226,7 +230,8 @@ public final class NodeManifest {
         return cidrs;
     }
 
-    private static List<LocatedValue<Cidr>> nonEmptyCidrs(YamlField list) throws ManifestException {
+    private static List<ValueWithLocation<Cidr>> nonEmptyCidrs(YamlField list)
+            throws ManifestException {
         var cidrs = ManifestLiterals.cidrs(list);
         if (cidrs.isEmpty()) {
             throw list.fault("is empty", "give the node a pod CIDR, such as [10.244.1.0/24]");
@@ -235,13 +240,13 @@ public final class NodeManifest {
     }
 
     private static PublicAddresses publicAddresses(
-            Map<String, LocatedValue<String>> annotations, Consumer<ManifestError> onIgnored)
+            Map<String, ValueWithLocation<String>> annotations, Consumer<ManifestError> onIgnored)
             throws ManifestException {
         var annotation = annotations.get(PUBLIC_ADDRESSES);
         return PublicAddresses.of(annotation == null ? List.of() : List.of(annotation), onIgnored);
     }
 
-    private static String label(Map<String, LocatedValue<String>> labels, String key)
+    private static String label(Map<String, ValueWithLocation<String>> labels, String key)
             throws ManifestException {
         var label = labels.get(key);
         return label == null ? "" : ManifestLiterals.labelValue(label);

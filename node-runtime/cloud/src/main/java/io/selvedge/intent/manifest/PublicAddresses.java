@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.manifest;
 
-import io.selvedge.intent.LocatedValue;
 import io.selvedge.intent.ManifestError;
+import io.selvedge.intent.ValueWithLocation;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.IpsecResource.Connection;
 import java.util.ArrayList;
@@ -22,7 +22,7 @@ import java.util.stream.Stream;
  * @param port the port shared by all entries, as in {@code 203.0.113.7:4501} or {@code
  *     [2001:db8::7]:4501}; 0 for the standard IKE port
  */
-record PublicAddresses(List<IpAddress> addresses, List<LocatedValue<String>> hosts, int port) {
+record PublicAddresses(List<IpAddress> addresses, List<ValueWithLocation<String>> hosts, int port) {
     private static final int NAME_LENGTH_MAX = 253;
     private static final Pattern HOST =
             Pattern.compile(
@@ -36,8 +36,8 @@ record PublicAddresses(List<IpAddress> addresses, List<LocatedValue<String>> hos
     }
 
     /** One entry of the list, split into host and port. The port is 0 if none is given. */
-    private record HostAndPort(LocatedValue<String> host, int port) {
-        static HostAndPort of(LocatedValue<String> text) throws ManifestException {
+    private record HostAndPort(ValueWithLocation<String> host, int port) {
+        static HostAndPort of(ValueWithLocation<String> text) throws ManifestException {
             var parts = WITH_PORT.matcher(text.value());
             if (!parts.matches()) {
                 return new HostAndPort(text, 0);
@@ -50,7 +50,7 @@ record PublicAddresses(List<IpAddress> addresses, List<LocatedValue<String>> hos
                         "use a port from 1 to " + PORT_MAX);
             }
             var host = Objects.requireNonNullElse(parts.group(1), parts.group(2));
-            return new HostAndPort(new LocatedValue<>(host, text.location()), port);
+            return new HostAndPort(new ValueWithLocation<>(host, text.location()), port);
         }
     }
 
@@ -61,7 +61,8 @@ record PublicAddresses(List<IpAddress> addresses, List<LocatedValue<String>> hos
      * @param onIgnored receives an error for each entry that is ignored because it has a different
      *     port
      */
-    static PublicAddresses of(List<LocatedValue<String>> texts, Consumer<ManifestError> onIgnored)
+    static PublicAddresses of(
+            List<ValueWithLocation<String>> texts, Consumer<ManifestError> onIgnored)
             throws ManifestException {
         var all = split(texts);
         int port =
@@ -69,13 +70,13 @@ record PublicAddresses(List<IpAddress> addresses, List<LocatedValue<String>> hos
                         ? 0
                         : all.getFirst().port();
         var addresses = new ArrayList<IpAddress>();
-        var hosts = new ArrayList<LocatedValue<String>>();
+        var hosts = new ArrayList<ValueWithLocation<String>>();
         for (var entry : all) {
             var name = entry.host().value().toLowerCase(Locale.ROOT);
             if (entry.port() != port && !(port == 0 && entry.port() == Connection.IKE_PORT)) {
                 onIgnored.accept(portMismatch(entry));
             } else if (name.length() <= NAME_LENGTH_MAX && HOST.matcher(name).matches()) {
-                hosts.add(new LocatedValue<>(name, entry.host().location()));
+                hosts.add(new ValueWithLocation<>(name, entry.host().location()));
             } else {
                 addresses.add(address(entry.host()));
             }
@@ -95,18 +96,18 @@ record PublicAddresses(List<IpAddress> addresses, List<LocatedValue<String>> hos
                                         port != 0 && each.isV6()
                                                 ? "[" + each + "]"
                                                 : each.toString()),
-                        hosts.stream().map(LocatedValue::value))
+                        hosts.stream().map(ValueWithLocation::value))
                 .map(each -> port == 0 ? each : each + ":" + port)
                 .toList();
     }
 
-    private static List<HostAndPort> split(List<LocatedValue<String>> texts)
+    private static List<HostAndPort> split(List<ValueWithLocation<String>> texts)
             throws ManifestException {
         var all = new ArrayList<HostAndPort>();
         for (var text : texts) {
             for (var part : text.value().split(",", -1)) {
                 if (!part.isBlank()) {
-                    all.add(HostAndPort.of(new LocatedValue<>(part.strip(), text.location())));
+                    all.add(HostAndPort.of(new ValueWithLocation<>(part.strip(), text.location())));
                 }
             }
         }
@@ -123,7 +124,7 @@ record PublicAddresses(List<IpAddress> addresses, List<LocatedValue<String>> hos
                         "use the same port for all addresses, or no port");
     }
 
-    private static IpAddress address(LocatedValue<String> text) throws ManifestException {
+    private static IpAddress address(ValueWithLocation<String> text) throws ManifestException {
         var address = ManifestLiterals.address(text);
         if (!address.isRoutable()) {
             throw new ManifestException(

@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.manifest;
 
-import io.selvedge.intent.Declaration;
-import io.selvedge.intent.LocatedValue;
+import io.selvedge.intent.DeclaredObject;
+import io.selvedge.intent.ValueWithLocation;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.ServiceSpec.Condition;
@@ -48,16 +48,16 @@ final class ServiceManifests {
 
     private ServiceManifests() {}
 
-    static Declaration cidrs(YamlField document) throws ManifestException {
+    static DeclaredObject cidrs(YamlField document) throws ManifestException {
         var name = document.get("metadata", "metadata: { name: ... }").get("name", "name: ...");
         var cidrs =
                 document.get("spec", "spec: { cidrs: [10.96.0.0/16] }")
                         .get("cidrs", "cidrs: [10.96.0.0/16]");
-        return new Declaration.OfServiceCidr(
+        return new DeclaredObject.OfServiceCidr(
                 ManifestLiterals.name(name), name.location(), ManifestLiterals.cidrs(cidrs));
     }
 
-    static Declaration service(YamlField document) throws ManifestException {
+    static DeclaredObject service(YamlField document) throws ManifestException {
         var metadata = document.get("metadata", "metadata: { namespace: shop, name: till }");
         var name = metadata.get("name", "name: till");
         var spec = document.get("spec", "spec: { clusterIP: 10.96.0.5, ports: [{ port: 80 }] }");
@@ -86,11 +86,11 @@ final class ServiceManifests {
                                 ? spec.get("externalName", "externalName: db.example.org").text()
                                 : "",
                         isGlobal(metadata));
-        return new Declaration.OfService(
+        return new DeclaredObject.OfService(
                 new ServiceSpec(
                         ManifestObject.namespace(metadata),
                         ManifestLiterals.name(name),
-                        addresses.stream().map(LocatedValue::value).toList(),
+                        addresses.stream().map(ValueWithLocation::value).toList(),
                         ports,
                         affinitySeconds(spec),
                         nearness.isEmpty() ? Distribution.EVEN : Distribution.NEAREST,
@@ -147,7 +147,7 @@ final class ServiceManifests {
     }
 
     /** Returns the cluster IPs of a Service. Headless and ExternalName Services have none. */
-    private static List<LocatedValue<IpAddress>> clusterIps(YamlField spec)
+    private static List<ValueWithLocation<IpAddress>> clusterIps(YamlField spec)
             throws ManifestException {
         if (spec.text("type").equals("ExternalName")) {
             return List.of();
@@ -157,19 +157,20 @@ final class ServiceManifests {
                 several.isEmpty()
                         ? List.of(spec.get("clusterIP", "clusterIP: 10.96.0.5, or None"))
                         : several;
-        var addresses = new ArrayList<LocatedValue<IpAddress>>();
+        var addresses = new ArrayList<ValueWithLocation<IpAddress>>();
         for (var field : all) {
             if (field.text().equals(HEADLESS)) {
                 continue;
             }
             var address =
-                    ManifestLiterals.address(new LocatedValue<>(field.text(), field.location()));
+                    ManifestLiterals.address(
+                            new ValueWithLocation<>(field.text(), field.location()));
             if (addresses.stream().anyMatch(other -> other.value().isV6() == address.isV6())) {
                 throw field.fault(
                         "is a second address of the same IP family",
                         "specify at most one IPv4 and one IPv6 address");
             }
-            addresses.add(new LocatedValue<>(address, field.location()));
+            addresses.add(new ValueWithLocation<>(address, field.location()));
         }
         return addresses;
     }
@@ -206,15 +207,17 @@ final class ServiceManifests {
     }
 
     /**
-     * Parses an EndpointSlice, including the pods that it lists as not ready. Kubernetes marks pods as not ready when their node loses contact with the API server, although they may still work. Each node therefore reports the readiness of its own pods.
+     * Parses an EndpointSlice, including the pods that it lists as not ready. Kubernetes marks pods
+     * as not ready when their node loses contact with the API server, although they may still work.
+     * Each node therefore reports the readiness of its own pods.
      */
-    static Declaration endpoints(YamlField document) throws ManifestException {
+    static DeclaredObject endpoints(YamlField document) throws ManifestException {
         var metadata = document.get("metadata", "metadata: { namespace: shop, name: till-1 }");
         var name = metadata.get("name", "name: till-1");
         var namespace = ManifestObject.namespace(metadata);
         var labels = metadata.find("labels");
         var service = labels == null ? "" : labels.text(SERVICE_NAME);
-        return new Declaration.OfEndpoints(
+        return new DeclaredObject.OfEndpoints(
                 namespace + "/" + ManifestLiterals.name(name),
                 name.location(),
                 namespace + "/" + service,
@@ -260,7 +263,8 @@ final class ServiceManifests {
     }
 
     private static IpAddress address(YamlField field) throws ManifestException {
-        var address = ManifestLiterals.address(new LocatedValue<>(field.text(), field.location()));
+        var address =
+                ManifestLiterals.address(new ValueWithLocation<>(field.text(), field.location()));
         if (!address.isRoutable()) {
             throw field.fault(
                     address

@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.manifest;
 
-import io.selvedge.intent.Declaration.OfEndpoints;
-import io.selvedge.intent.Declaration.OfService;
+import io.selvedge.intent.DeclaredObject.OfEndpoints;
+import io.selvedge.intent.DeclaredObject.OfService;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.ServiceSpec.Condition;

@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.manifest;
 
-import io.selvedge.intent.LocatedValue;
 import io.selvedge.intent.SourceLocation;
+import io.selvedge.intent.ValueWithLocation;
 import io.selvedge.model.DidYouMean;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -240,12 +240,12 @@ public record YamlField(String file, String path, Node node) {
      * Returns this field as a map of strings, such as labels. As in Kubernetes, a null value is
      * read as an empty string.
      */
-    Map<String, LocatedValue<String>> texts() throws ManifestException {
-        var texts = new LinkedHashMap<String, LocatedValue<String>>();
+    Map<String, ValueWithLocation<String>> texts() throws ManifestException {
+        var texts = new LinkedHashMap<String, ValueWithLocation<String>>();
         for (var field : fields().entrySet()) {
             var value = field.getValue();
             String text = value.isNull() ? "" : value.text();
-            texts.put(field.getKey(), new LocatedValue<>(text, value.location()));
+            texts.put(field.getKey(), new ValueWithLocation<>(text, value.location()));
         }
         return texts;
     }
@@ -269,7 +269,7 @@ public record YamlField(String file, String path, Node node) {
     }
 
     /** Returns the string map of the named child, or an empty map if the child is absent. */
-    Map<String, LocatedValue<String>> texts(String name) throws ManifestException {
+    Map<String, ValueWithLocation<String>> texts(String name) throws ManifestException {
         var field = find(name);
         return field == null ? Map.of() : field.texts();
     }

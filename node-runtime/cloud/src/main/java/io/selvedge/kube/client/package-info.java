@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 /**
- * Access to the Kubernetes API server. {@link io.selvedge.kube.client.ClusterClient} lists, watches
- * and writes objects, and {@link io.selvedge.kube.client.ApiAccess} provides its credentials and
- * timeouts.
+ * Access to the Kubernetes API server. {@link io.selvedge.kube.client.KubeApiClient} lists, watches
+ * and writes objects, and {@link io.selvedge.kube.client.KubeApiConnectionConfig} provides its
+ * credentials and timeouts.
  */
 @NullMarked
 package io.selvedge.kube.client;

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.model;
 
-import io.selvedge.kube.model.ClusterFacts.NodeFacts;
+import io.selvedge.kube.model.OperatorInputs.NodeFacts;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -19,7 +19,9 @@ final class AgentArguments {
     private record Setting(String name, String valuePattern) {}
 
     /**
-     * The supported agent arguments and the patterns of their allowed values. Anything else is ignored, because the values end up on the agent's command line and a compromised kubelet can annotate its own Node.
+     * The supported agent arguments and the patterns of their allowed values. Anything else is
+     * ignored, because the values end up on the agent's command line and a compromised kubelet can
+     * annotate its own Node.
      */
     private static final Map<String, Setting> SUPPORTED =
             Map.of(

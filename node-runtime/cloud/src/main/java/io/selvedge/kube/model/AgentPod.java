@@ -65,7 +65,7 @@ public record AgentPod(
                 List.copyOf(arguments),
                 !metadata.at("/ownerReferences/0/kind")
                         .asText()
-                        .equals(ManagedKind.DAEMON_SET.kindName()),
+                        .equals(ManagedResourceKind.DAEMON_SET.kindName()),
                 phase(pod),
                 failure(pod));
     }
@@ -117,8 +117,8 @@ public record AgentPod(
         };
     }
 
-    ApiWrite deletion() {
-        return new ApiWrite.Delete(ManagedKind.POD, name, uid);
+    KubeWriteRequest deletion() {
+        return new KubeWriteRequest.Delete(ManagedResourceKind.POD, name, uid);
     }
 
     boolean isCloudPod() {

@@ -3,7 +3,7 @@
 package io.selvedge.kube.model;
 
 import io.selvedge.kube.model.AgentPod.Phase;
-import io.selvedge.kube.model.ClusterFacts.NodeFacts;
+import io.selvedge.kube.model.OperatorInputs.NodeFacts;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -25,7 +25,8 @@ public final class AgentRollingUpdate {
     public enum NodeHealth {
         HEALTHY,
         /**
-         * The node's only unreachable peers are offline themselves. The rolling update accepts a new pod on such a node as recovered, but does not start replacing a pod there.
+         * The node's only unreachable peers are offline themselves. The rolling update accepts a
+         * new pod on such a node as recovered, but does not start replacing a pod there.
          */
         PEERS_OFFLINE,
         DEGRADED,
@@ -48,7 +49,7 @@ public final class AgentRollingUpdate {
      */
     record Step(
             Replacement replacement,
-            List<ApiWrite> deletions,
+            List<KubeWriteRequest> deletions,
             String message,
             boolean inProgress) {}
 
@@ -56,7 +57,7 @@ public final class AgentRollingUpdate {
     private final List<AgentPod> pods;
     private final Function<AgentPod, String> hash;
     private final Function<String, NodeHealth> health;
-    private final List<ApiWrite> deletions = new ArrayList<>();
+    private final List<KubeWriteRequest> deletions = new ArrayList<>();
 
     /**
      * Creates the update for one reconcile round.
@@ -169,7 +170,9 @@ public final class AgentRollingUpdate {
     }
 
     /**
-     * Returns whether an outdated pod serves no traffic and can therefore be deleted without waiting for its turn. A new pod that has not become healthy also qualifies, so that a corrected template can unblock the rolling update.
+     * Returns whether an outdated pod serves no traffic and can therefore be deleted without
+     * waiting for its turn. A new pod that has not become healthy also qualifies, so that a
+     * corrected template can unblock the rolling update.
      */
     private boolean isSafeToDelete(AgentPod pod, Replacement replacement) {
         if (pod.phase() == Phase.UNPLACED) {

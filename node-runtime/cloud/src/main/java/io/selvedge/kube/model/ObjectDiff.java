@@ -24,17 +24,19 @@ final class ObjectDiff {
     private static final int HASH_LENGTH = 12;
 
     /**
-     * The name of the container field with resource requests and limits. It is not compared directly, because the API server normalizes quantities (1024Mi becomes 1Gi). Changes to it are detected through the object's hash annotation.
+     * The name of the container field with resource requests and limits. It is not compared
+     * directly, because the API server normalizes quantities (1024Mi becomes 1Gi). Changes to it
+     * are detected through the object's hash annotation.
      */
     static final String RESOURCES = "resources";
 
     private ObjectDiff() {}
 
-    static List<ApiWrite> between(
-            ManagedKind kind, LiveObjects live, Collection<ObjectNode> desired) {
-        var writes = new ArrayList<ApiWrite>();
+    static List<KubeWriteRequest> between(
+            ManagedResourceKind kind, LiveKubeObjects live, Collection<ObjectNode> desired) {
+        var writes = new ArrayList<KubeWriteRequest>();
         var unmatched = new TreeMap<>(live.of(kind));
-        if (kind == ManagedKind.DAEMON_SET) {
+        if (kind == ManagedResourceKind.DAEMON_SET) {
             unmatched.remove(
                     PodTemplates.CLOUD); // Helm owns this DaemonSet, even if an earlier release
             // labeled it as the operator's.
@@ -43,17 +45,17 @@ final class ObjectDiff {
             var object = hashed(each);
             var existing = unmatched.remove(object.at("/metadata/name").asText());
             if (existing == null || !containsAll(existing, object)) {
-                writes.add(new ApiWrite.Apply(kind, object));
+                writes.add(new KubeWriteRequest.Apply(kind, object));
             }
         }
         unmatched.forEach((name, object) -> {
             var metadata = object.path("metadata");
             if (metadata.path("labels")
-                            .path(ManagedKind.MANAGED_BY_LABEL)
+                            .path(ManagedResourceKind.MANAGED_BY_LABEL)
                             .asText()
-                            .equals(ManagedKind.MANAGER)
+                            .equals(ManagedResourceKind.MANAGER)
                     && !isTerminating(object)) {
-                writes.add(new ApiWrite.Delete(kind, name, metadata.path("uid").asText()));
+                writes.add(new KubeWriteRequest.Delete(kind, name, metadata.path("uid").asText()));
             }
         });
         return writes;
@@ -64,7 +66,9 @@ final class ObjectDiff {
     }
 
     /**
-     * Returns a copy of the object with an annotation that contains a hash of its content. The comparison with the live object ignores extra fields, so only the changed hash reveals that a field was removed.
+     * Returns a copy of the object with an annotation that contains a hash of its content. The
+     * comparison with the live object ignores extra fields, so only the changed hash reveals that a
+     * field was removed.
      */
     static ObjectNode hashed(ObjectNode object) {
         var copy = object.deepCopy();

@@ -20,7 +20,7 @@ import java.util.stream.Stream;
  *
  * @param requeue whether another round is needed even if no watched object changes
  */
-public record OperatorPlan(List<ApiWrite> writes, boolean requeue) {
+public record OperatorPlan(List<KubeWriteRequest> writes, boolean requeue) {
 
     /** The number of host bits in an address block of Calico's default size. */
     private static final int BLOCK_BITS = 6;
@@ -34,15 +34,15 @@ public record OperatorPlan(List<ApiWrite> writes, boolean requeue) {
      * returns the health of a node by name, and is called only when a rolling update needs it.
      */
     public static OperatorPlan of(
-            ClusterFacts facts,
+            OperatorInputs facts,
             JoinConfig joinConfig,
-            LiveObjects live,
+            LiveKubeObjects live,
             Function<String, AgentRollingUpdate.NodeHealth> health) {
-        var writes = new ArrayList<ApiWrite>();
+        var writes = new ArrayList<KubeWriteRequest>();
         for (var node : facts.nodes().values()) {
             if (!node.allocatedCidrs().isEmpty()) {
                 writes.add(
-                        new ApiWrite.AnnotateNode(
+                        new KubeWriteRequest.AnnotateNode(
                                 node.name(),
                                 node.uid(),
                                 NodeManifest.SUBNETS,
@@ -52,7 +52,7 @@ public record OperatorPlan(List<ApiWrite> writes, boolean requeue) {
             }
         }
         if (facts.cni() == Cni.CALICO) {
-            writes.addAll(ObjectDiff.between(ManagedKind.IP_POOL, live, pools(facts)));
+            writes.addAll(ObjectDiff.between(ManagedResourceKind.IP_POOL, live, pools(facts)));
         }
         if (facts.workloads() == null) {
             return new OperatorPlan(writes, false);
@@ -69,7 +69,7 @@ public record OperatorPlan(List<ApiWrite> writes, boolean requeue) {
      * allocates no addresses from them and does not masquerade traffic to them. The pools have the
      * same names as in FabEdge.
      */
-    private static List<ObjectNode> pools(ClusterFacts facts) {
+    private static List<ObjectNode> pools(OperatorInputs facts) {
         var fabric = facts.fabric();
         var byCidr = new TreeMap<Cidr, String>();
         fabric.podPools().forEach(pool -> byCidr.put(pool.cidr(), fabric.cluster()));
@@ -88,7 +88,7 @@ public record OperatorPlan(List<ApiWrite> writes, boolean requeue) {
         byCidr.forEach((cidr, cluster) -> {
             var pool =
                     facts.ownedByFabric(
-                            ManagedKind.IP_POOL.newObject(
+                            ManagedResourceKind.IP_POOL.newObject(
                                     cluster + "-" + cidr.toString().replaceAll("[.:/]", "-")));
             pool.withObject("/metadata/labels").put("fabedge.io/cluster", cluster);
             pool.putObject("spec")

@@ -6,8 +6,8 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.selvedge.intent.IntentAssembler;
 import io.selvedge.intent.manifest.NodeManifest;
-import io.selvedge.kube.model.ClusterFacts.NodeFacts;
-import io.selvedge.kube.model.ClusterFacts.Workloads;
+import io.selvedge.kube.model.OperatorInputs.NodeFacts;
+import io.selvedge.kube.model.OperatorInputs.Workloads;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Collection;
@@ -79,7 +79,9 @@ final class PodTemplates {
     }
 
     /**
-     * Returns the template for an edge's bare pod (a pod without a DaemonSet). Once the edge has joined, the template references no Secret or ConfigMap, so the kubelet can start the pod without the API server.
+     * Returns the template for an edge's bare pod (a pod without a DaemonSet). Once the edge has
+     * joined, the template references no Secret or ConfigMap, so the kubelet can start the pod
+     * without the API server.
      */
     static ObjectNode ofBareEdge(NodeFacts node, Workloads workloads, JoinConfig joinConfig) {
         var pod = withRootKey(joinConfig, agent(EDGE, workloads));
@@ -99,7 +101,7 @@ final class PodTemplates {
         var pod = withArguments(template, List.of(node)).put("apiVersion", "v1").put("kind", "Pod");
         pod.withObject("/metadata")
                 .put("name", name("agent", node, pod.toString()))
-                .put("namespace", ManagedKind.NAMESPACE);
+                .put("namespace", ManagedResourceKind.NAMESPACE);
         return pod;
     }
 
@@ -109,7 +111,7 @@ final class PodTemplates {
      */
     static ObjectNode daemonSet(
             String component, ObjectNode template, Collection<NodeFacts> nodes) {
-        var set = ManagedKind.DAEMON_SET.newObject(component);
+        var set = ManagedResourceKind.DAEMON_SET.newObject(component);
         set.set("spec", BASE_DAEMON_SET.path("spec").deepCopy());
         set.withObject("/spec/selector/matchLabels").put(COMPONENT, component);
         set.withObject("/spec").set("template", withArguments(template, nodes));
@@ -159,7 +161,8 @@ final class PodTemplates {
     }
 
     /**
-     * Passes the fabric's root public key to the pod in {@code SELVEDGE_ROOT}. The agent uses the key to detect that its host is enrolled in a different fabric.
+     * Passes the fabric's root public key to the pod in {@code SELVEDGE_ROOT}. The agent uses the
+     * key to detect that its host is enrolled in a different fabric.
      */
     private static ObjectNode withRootKey(JoinConfig joinConfig, ObjectNode pod) {
         pod.withArray(CONTAINER + "/env")

@@ -5,7 +5,7 @@ package io.selvedge.kube.model;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.selvedge.kube.model.AgentPod.Phase;
-import io.selvedge.kube.model.ClusterFacts.NodeFacts;
+import io.selvedge.kube.model.OperatorInputs.NodeFacts;
 import io.selvedge.model.CloudNetwork.Cni;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -36,14 +36,15 @@ final class WorkloadReconciler {
     private static final int NOTES_MAX = 20;
 
     /**
-     * The maximum number of pods created per reconcile round. It limits memory use, because a round builds all pod objects before it writes them.
+     * The maximum number of pods created per reconcile round. It limits memory use, because a round
+     * builds all pod objects before it writes them.
      */
     private static final int NEW_PODS_MAX = 100;
 
-    private final ClusterFacts facts;
-    private final ClusterFacts.Workloads workloads;
+    private final OperatorInputs facts;
+    private final OperatorInputs.Workloads workloads;
     private final JoinConfig joinConfig;
-    private final LiveObjects live;
+    private final LiveKubeObjects live;
 
     /**
      * The cloud DaemonSet, which Helm owns. The operator replaces its pods but never modifies the
@@ -55,15 +56,15 @@ final class WorkloadReconciler {
     private final SortedMap<String, ObjectNode> templates = new TreeMap<>();
 
     WorkloadReconciler(
-            ClusterFacts facts,
-            ClusterFacts.Workloads workloads,
+            OperatorInputs facts,
+            OperatorInputs.Workloads workloads,
             JoinConfig joinConfig,
-            LiveObjects live) {
+            LiveKubeObjects live) {
         this.facts = facts;
         this.workloads = workloads;
         this.joinConfig = joinConfig;
         this.live = live;
-        this.cloud = live.get(ManagedKind.DAEMON_SET, PodTemplates.CLOUD);
+        this.cloud = live.get(ManagedResourceKind.DAEMON_SET, PodTemplates.CLOUD);
         if (facts.cni() != Cni.SELVEDGE) {
             addTemplate(PodTemplates.CLOUD_AGENT);
         }
@@ -77,17 +78,19 @@ final class WorkloadReconciler {
     }
 
     OperatorPlan reconcile(Function<String, AgentRollingUpdate.NodeHealth> health) {
-        var sets = ObjectDiff.between(ManagedKind.DAEMON_SET, live, daemonSets());
-        var writes = new ArrayList<>(ObjectDiff.between(ManagedKind.SECRET, live, invitations()));
-        var authoritySecret = live.get(ManagedKind.SECRET, AUTHORITY_SECRET);
+        var sets = ObjectDiff.between(ManagedResourceKind.DAEMON_SET, live, daemonSets());
+        var writes =
+                new ArrayList<>(
+                        ObjectDiff.between(ManagedResourceKind.SECRET, live, invitations()));
+        var authoritySecret = live.get(ManagedResourceKind.SECRET, AUTHORITY_SECRET);
         if (isOwnAuthority(authoritySecret)) {
             writes.add(
-                    new ApiWrite.Delete(
-                            ManagedKind.SECRET,
+                    new KubeWriteRequest.Delete(
+                            ManagedResourceKind.SECRET,
                             AUTHORITY_SECRET,
                             authoritySecret.at("/metadata/uid").asText()));
         }
-        var state = live.get(ManagedKind.CONFIG_MAP, STATE_CONFIG_MAP).path("data");
+        var state = live.get(ManagedResourceKind.CONFIG_MAP, STATE_CONFIG_MAP).path("data");
         var replacement =
                 new AgentRollingUpdate.Replacement(
                         state.path("node").asText(), state.path("pod").asText());
@@ -96,7 +99,7 @@ final class WorkloadReconciler {
         boolean settled =
                 sets.isEmpty()
                         && isSameRelease()
-                        && live.of(ManagedKind.DAEMON_SET).values().stream()
+                        && live.of(ManagedResourceKind.DAEMON_SET).values().stream()
                                 .allMatch(WorkloadReconciler::isObserved);
         var hashes = new HashMap<AgentPod, String>();
         var step =
@@ -112,9 +115,11 @@ final class WorkloadReconciler {
                                 List.of(),
                                 isSameRelease()
                                         ? "waiting for Kubernetes to observe the updated DaemonSets"
-                                        : "the agent image in the Fabric resource differs" + " from the image in the Helm release: change images" + " with 'helm upgrade'",
+                                        : "the agent image in the Fabric resource differs"
+                                                + " from the image in the Helm release: change images"
+                                                + " with 'helm upgrade'",
                                 true);
-        writes.addAll(ObjectDiff.between(ManagedKind.CONFIG_MAP, live, configMaps(step)));
+        writes.addAll(ObjectDiff.between(ManagedResourceKind.CONFIG_MAP, live, configMaps(step)));
         writes.addAll(sets);
         writes.addAll(step.deletions());
         live.pods().stream().filter(this::isObsolete).forEach(pod -> writes.add(pod.deletion()));
@@ -125,7 +130,9 @@ final class WorkloadReconciler {
     }
 
     /**
-     * Returns whether the Secret contains the authority keys of this fabric, judging by its root public key. If so, the connector has already copied the keys to its disk, and the Secret can be deleted.
+     * Returns whether the Secret contains the authority keys of this fabric, judging by its root
+     * public key. If so, the connector has already copied the keys to its disk, and the Secret can
+     * be deleted.
      */
     private boolean isOwnAuthority(JsonNode secret) {
         var root = Base64.getDecoder().decode(secret.path("data").path("root.pub").asText());
@@ -133,7 +140,9 @@ final class WorkloadReconciler {
     }
 
     /**
-     * Returns whether the cloud DaemonSet and the Fabric come from the same Helm release. During an upgrade, Helm updates the DaemonSet first. The rolling update must wait for the Fabric, or it would replace the connector pods before the edge pods.
+     * Returns whether the cloud DaemonSet and the Fabric come from the same Helm release. During an
+     * upgrade, Helm updates the DaemonSet first. The rolling update must wait for the Fabric, or it
+     * would replace the connector pods before the edge pods.
      */
     private boolean isSameRelease() {
         var agents = cloud.at("/metadata/annotations").path("selvedge.io/agents");
@@ -163,7 +172,9 @@ final class WorkloadReconciler {
         for (var node : facts.bareEdges()) {
             var invitation = joinConfig.invitations().get(node.name());
             if (invitation != null) {
-                var secret = ManagedKind.SECRET.newObject(PodTemplates.invitationSecretName(node));
+                var secret =
+                        ManagedResourceKind.SECRET.newObject(
+                                PodTemplates.invitationSecretName(node));
                 secret.putObject("data")
                         .put(
                                 PodTemplates.INVITATION,
@@ -187,12 +198,12 @@ final class WorkloadReconciler {
         } else {
             maps.add(
                     facts.ownedByFabric(
-                            ManagedKind.CONFIG_MAP.newObject(PodTemplates.JOIN_ENDPOINT)));
+                            ManagedResourceKind.CONFIG_MAP.newObject(PodTemplates.JOIN_ENDPOINT)));
             maps.getLast()
                     .putObject("data")
                     .put(PodTemplates.JOIN_ENDPOINT, joinConfig.joinEndpoint());
         }
-        var authoritySecret = live.get(ManagedKind.SECRET, AUTHORITY_SECRET);
+        var authoritySecret = live.get(ManagedResourceKind.SECRET, AUTHORITY_SECRET);
         if (!authoritySecret.isMissingNode() && !isOwnAuthority(authoritySecret)) {
             notes.add(
                     "the Secret 'authority' is ignored because the connector"
@@ -204,7 +215,7 @@ final class WorkloadReconciler {
                 .flatMap(node -> AgentArguments.ignored(node.name(), node.arguments()).stream())
                 .limit(NOTES_MAX)
                 .forEach(notes::add);
-        maps.add(facts.ownedByFabric(ManagedKind.CONFIG_MAP.newObject(STATE_CONFIG_MAP)));
+        maps.add(facts.ownedByFabric(ManagedResourceKind.CONFIG_MAP.newObject(STATE_CONFIG_MAP)));
         maps.getLast()
                 .putObject("data")
                 .put("state", step.message())
@@ -221,13 +232,13 @@ final class WorkloadReconciler {
      * Returns the writes that create pods for bare edges that have none. A terminating pod also
      * blocks the creation, so that a node never has two pods.
      */
-    private List<ApiWrite> missingPods() {
+    private List<KubeWriteRequest> missingPods() {
         var nodesWithPods = live.pods().stream().map(AgentPod::node).collect(Collectors.toSet());
         return facts.bareEdges().stream()
                 .filter(node -> !nodesWithPods.contains(node.name()))
                 .limit(NEW_PODS_MAX)
-                .<ApiWrite>map(node ->
-                        new ApiWrite.CreatePod(
+                .<KubeWriteRequest>map(node ->
+                        new KubeWriteRequest.CreatePod(
                                 facts.ownedByFabric(PodTemplates.pod(node, templateOf(node)))))
                 .toList();
     }
@@ -249,7 +260,8 @@ final class WorkloadReconciler {
     }
 
     /**
-     * Returns whether the pod is a bare edge pod that has terminated, or whose node is no longer an edge. The operator must delete such a pod itself, because no DaemonSet owns it.
+     * Returns whether the pod is a bare edge pod that has terminated, or whose node is no longer an
+     * edge. The operator must delete such a pod itself, because no DaemonSet owns it.
      */
     private boolean isObsolete(AgentPod pod) {
         var node = facts.nodes().get(pod.node());

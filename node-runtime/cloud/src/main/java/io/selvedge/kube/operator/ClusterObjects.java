@@ -4,14 +4,14 @@ package io.selvedge.kube.operator;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
-import io.selvedge.intent.Declaration;
+import io.selvedge.intent.DeclaredObject;
 import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.IntentKind;
-import io.selvedge.intent.LocatedValue;
+import io.selvedge.intent.ValueWithLocation;
 import io.selvedge.intent.kubernetes.ObjectListener;
 import io.selvedge.intent.manifest.NodeManifest;
-import io.selvedge.kube.model.ClusterFacts;
-import io.selvedge.kube.model.ClusterFacts.NodeFacts;
+import io.selvedge.kube.model.OperatorInputs;
+import io.selvedge.kube.model.OperatorInputs.NodeFacts;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Payload.NodeGrant;
@@ -39,7 +39,7 @@ public final class ClusterObjects implements ObjectListener {
     private static final int VALUE_MAX = 64;
     private static final ObjectMapper JSON = new ObjectMapper();
 
-    private record CachedFabric(String uid, ClusterFacts.@Nullable Workloads workloads) {}
+    private record CachedFabric(String uid, OperatorInputs.@Nullable Workloads workloads) {}
 
     private record CachedNode(
             String uid,
@@ -62,8 +62,8 @@ public final class ClusterObjects implements ObjectListener {
             onDelete(
                     kind,
                     metadata.getName()); // Treat a terminating Fabric as deleted. Otherwise the
-                                         // operator would recreate the objects that it owns, and
-                                         // the deletion would never finish.
+            // operator would recreate the objects that it owns, and
+            // the deletion would never finish.
             return;
         }
         switch (kind) {
@@ -75,9 +75,12 @@ public final class ClusterObjects implements ObjectListener {
             case CLUSTER ->
                     declared.declarations()
                             .forEach(each -> {
-                                if (each instanceof Declaration.OfCluster(var name, _, var cidrs)) {
+                                if (each
+                                        instanceof
+                                        DeclaredObject.OfCluster(var name, _, var cidrs)) {
                                     clusters.put(
-                                            name, cidrs.stream().map(LocatedValue::value).toList());
+                                            name,
+                                            cidrs.stream().map(ValueWithLocation::value).toList());
                                 }
                             });
             case POOL -> poolChanges.release();
@@ -108,7 +111,7 @@ public final class ClusterObjects implements ObjectListener {
      * Returns the operator's inputs. Returns null if Nodes and Clusters have not been listed yet,
      * if the Fabric does not exist, or if the Fabric has neither workloads nor pod pools.
      */
-    @Nullable ClusterFacts facts(Intent intent, Supplier<Map<String, NodeGrant>> granted) {
+    @Nullable OperatorInputs facts(Intent intent, Supplier<Map<String, NodeGrant>> granted) {
         var fabric = fabrics.get(intent.fabric().cluster());
         if (fabric == null
                 || !listed.containsAll(Set.of(IntentKind.NODE, IntentKind.CLUSTER))
@@ -137,12 +140,14 @@ public final class ClusterObjects implements ObjectListener {
                                 allocatedCidrs));
             }
         });
-        return new ClusterFacts(
+        return new OperatorInputs(
                 intent.fabric(), fabric.uid(), fabric.workloads(), new TreeMap<>(clusters), facts);
     }
 
     /**
-     * Returns the pod CIDRs in a node's grant that are within one of the Fabric's current pod pools. Other CIDRs are omitted, because the pools may have changed since the grant was issued.
+     * Returns the pod CIDRs in a node's grant that are within one of the Fabric's current pod
+     * pools. Other CIDRs are omitted, because the pools may have changed since the grant was
+     * issued.
      */
     private static List<Cidr> cidrsInPools(NodeGrant grant, Intent intent) {
         return grant.podCidrs().stream()
@@ -161,17 +166,19 @@ public final class ClusterObjects implements ObjectListener {
         };
     }
 
-    private static ClusterFacts.@Nullable Workloads workloads(GenericKubernetesResource fabric) {
+    private static OperatorInputs.@Nullable Workloads workloads(GenericKubernetesResource fabric) {
         return fabric.get("spec", "workloads") instanceof Map<?, ?> spec
                         && spec.get("image") instanceof String
-                ? new ClusterFacts.Workloads(
+                ? new OperatorInputs.Workloads(
                         JSON.valueToTree(spec),
                         Objects.requireNonNullElse(fabric.getMetadata().getGeneration(), 0L))
                 : null;
     }
 
     /**
-     * Extracts the fields of a Node that the operator needs. The kubelet is considered reachable if the Ready condition is True or False. False is included because a working kubelet reports it while the node has no pod network.
+     * Extracts the fields of a Node that the operator needs. The kubelet is considered reachable if
+     * the Ready condition is True or False. False is included because a working kubelet reports it
+     * while the node has no pod network.
      */
     private static CachedNode node(GenericKubernetesResource node) {
         boolean kubeletReachable =

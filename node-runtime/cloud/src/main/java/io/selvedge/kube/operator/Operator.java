@@ -2,14 +2,14 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.operator;
 
-import io.selvedge.kube.client.ApiAccess;
+import io.selvedge.kube.client.KubeApiConnectionConfig;
 import io.selvedge.kube.model.AgentRollingUpdate;
-import io.selvedge.kube.model.ClusterFacts;
-import io.selvedge.kube.model.ClusterFacts.NodeFacts;
 import io.selvedge.kube.model.JoinConfig;
-import io.selvedge.kube.model.LiveObjects;
+import io.selvedge.kube.model.LiveKubeObjects;
+import io.selvedge.kube.model.OperatorInputs;
+import io.selvedge.kube.model.OperatorInputs.NodeFacts;
 import io.selvedge.kube.model.OperatorPlan;
-import io.selvedge.kube.resource.ResourceLoop;
+import io.selvedge.kube.resource.OperatorReconcileLoop;
 import io.selvedge.kube.status.NodePollResult;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Payload.NodeGrant;
@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * Reconciles agent pods, invitations and Calico IPPools with the Fabric resource. No other part of
  * the fabric waits for the operator.
  */
-public record Operator(ClusterObjects objects, Host host) implements ResourceLoop.Model {
+public record Operator(ClusterObjects objects, Host host) implements OperatorReconcileLoop.Model {
 
     /** The cloud node on which the operator runs. */
     public interface Host {
@@ -52,12 +52,12 @@ public record Operator(ClusterObjects objects, Host host) implements ResourceLoo
     }
 
     /** Returns the reconcile loop, which runs until its thread is interrupted. */
-    public Runnable loop(ApiAccess access) {
-        return new ResourceLoop(access, this, objects.poolChanges());
+    public Runnable loop(KubeApiConnectionConfig access) {
+        return new OperatorReconcileLoop(access, this, objects.poolChanges());
     }
 
     @Override
-    public @Nullable ClusterFacts facts() {
+    public @Nullable OperatorInputs facts() {
         var intent = host.intent();
         return intent == null || !isLeader() ? null : objects.facts(intent, host::grants);
     }
@@ -68,7 +68,7 @@ public record Operator(ClusterObjects objects, Host host) implements ResourceLoo
     }
 
     @Override
-    public OperatorPlan reconcile(ClusterFacts facts, LiveObjects live) throws IOException {
+    public OperatorPlan reconcile(OperatorInputs facts, LiveKubeObjects live) throws IOException {
         var config = host.joinConfig(facts.bareEdges().stream().map(NodeFacts::name).toList());
         var pollCache = new ArrayList<Map<String, NodePollResult.NodeReport>>(1);
         return OperatorPlan.of(
@@ -92,7 +92,9 @@ public record Operator(ClusterObjects objects, Host host) implements ResourceLoo
     }
 
     /**
-     * Classifies a node's health from the poll results. A connector is healthy if it reaches at least half of all nodes, including every node that responded to the poll. It need not reach all nodes, because in a large fabric some edge is always offline.
+     * Classifies a node's health from the poll results. A connector is healthy if it reaches at
+     * least half of all nodes, including every node that responded to the poll. It need not reach
+     * all nodes, because in a large fabric some edge is always offline.
      */
     static AgentRollingUpdate.NodeHealth health(
             String node, boolean connector, Map<String, NodePollResult.NodeReport> all) {

@@ -2,19 +2,19 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.resource;
 
-import static io.selvedge.kube.model.ManagedKind.MANAGER;
+import static io.selvedge.kube.model.ManagedResourceKind.MANAGER;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
 import io.fabric8.kubernetes.client.Watcher;
 import io.selvedge.intent.IntentKind;
-import io.selvedge.kube.client.ApiAccess;
-import io.selvedge.kube.client.ClusterClient;
+import io.selvedge.kube.client.KubeApiClient;
+import io.selvedge.kube.client.KubeApiConnectionConfig;
 import io.selvedge.kube.model.AgentPod;
-import io.selvedge.kube.model.ApiWrite;
-import io.selvedge.kube.model.LiveObjects;
-import io.selvedge.kube.model.ManagedKind;
+import io.selvedge.kube.model.KubeWriteRequest;
+import io.selvedge.kube.model.LiveKubeObjects;
+import io.selvedge.kube.model.ManagedResourceKind;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -31,19 +31,21 @@ public final class ResourceApi implements AutoCloseable {
 
     private static final long PAGE_SIZE = 100;
 
-    private final ClusterClient client;
-    private final Map<ManagedKind, Long> versions = new EnumMap<>(ManagedKind.class);
+    private final KubeApiClient client;
+    private final Map<ManagedResourceKind, Long> versions =
+            new EnumMap<>(ManagedResourceKind.class);
 
-    public ResourceApi(ApiAccess access) throws IOException {
-        client = new ClusterClient(access);
+    public ResourceApi(KubeApiConnectionConfig access) throws IOException {
+        client = new KubeApiClient(access);
     }
 
     /**
      * Lists the objects of the given kinds directly from the API server. No cache is involved, so
      * the result reflects all earlier writes.
      */
-    public LiveObjects list(Set<ManagedKind> kinds) {
-        var objects = new EnumMap<ManagedKind, Map<String, JsonNode>>(ManagedKind.class);
+    public LiveKubeObjects list(Set<ManagedResourceKind> kinds) {
+        var objects =
+                new EnumMap<ManagedResourceKind, Map<String, JsonNode>>(ManagedResourceKind.class);
         var pods = new ArrayList<AgentPod>();
         var json = client.fabric8().getKubernetesSerialization();
         for (var kind : kinds) {
@@ -51,7 +53,7 @@ public final class ResourceApi implements AutoCloseable {
                     each -> {
                         each.getMetadata().setManagedFields(null);
                         var object = json.convertValue(each, JsonNode.class);
-                        if (kind == ManagedKind.POD) {
+                        if (kind == ManagedResourceKind.POD) {
                             pods.add(AgentPod.of(object));
                         } else {
                             objects.computeIfAbsent(kind, _ -> new TreeMap<>())
@@ -60,25 +62,25 @@ public final class ResourceApi implements AutoCloseable {
                     };
             versions.put(kind, client.list(kind, PAGE_SIZE, collect));
         }
-        return new LiveObjects(objects, pods);
+        return new LiveKubeObjects(objects, pods);
     }
 
-    public void write(ApiWrite write) {
+    public void write(KubeWriteRequest write) {
         switch (write) {
-            case ApiWrite.Apply(var kind, var object) -> {
-                var _ = client.resource(kind, object).patch(ClusterClient.applyAs(MANAGER));
+            case KubeWriteRequest.Apply(var kind, var object) -> {
+                var _ = client.resource(kind, object).patch(KubeApiClient.applyAs(MANAGER));
             }
-            case ApiWrite.CreatePod(var pod) -> {
-                var _ = client.resource(ManagedKind.POD, pod).create();
+            case KubeWriteRequest.CreatePod(var pod) -> {
+                var _ = client.resource(ManagedResourceKind.POD, pod).create();
             }
-            case ApiWrite.Delete(var kind, var name, var uid) -> {
+            case KubeWriteRequest.Delete(var kind, var name, var uid) -> {
                 // Use a raw request, because the client's delete method does not support a UID
                 // precondition.
-                var policy = kind == ManagedKind.DAEMON_SET ? "Orphan" : "Background";
+                var policy = kind == ManagedResourceKind.DAEMON_SET ? "Orphan" : "Background";
                 var body = Map.of("preconditions", Map.of("uid", uid), "propagationPolicy", policy);
-                var _ = client.fabric8().raw(ClusterClient.path(kind) + "/" + name, "DELETE", body);
+                var _ = client.fabric8().raw(KubeApiClient.path(kind) + "/" + name, "DELETE", body);
             }
-            case ApiWrite.AnnotateNode(var name, var uid, var key, var value) -> {
+            case KubeWriteRequest.AnnotateNode(var name, var uid, var key, var value) -> {
                 // The status subresource also accepts annotations, so the operator needs no
                 // permission to change a Node's spec.
                 var node =
@@ -97,7 +99,7 @@ public final class ResourceApi implements AutoCloseable {
      */
     void onChange(Runnable callback) {
         versions.forEach((kind, version) -> {
-            if (kind != ManagedKind.IP_POOL) {
+            if (kind != ManagedResourceKind.IP_POOL) {
                 client.watch(
                         kind,
                         version,

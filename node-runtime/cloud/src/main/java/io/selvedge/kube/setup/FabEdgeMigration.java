@@ -12,7 +12,7 @@ import io.selvedge.intent.manifest.EffectiveIntent;
 import io.selvedge.intent.manifest.HostResolver;
 import io.selvedge.intent.manifest.ManifestReader;
 import io.selvedge.intent.manifest.NodeManifest;
-import io.selvedge.kube.client.ClusterClient;
+import io.selvedge.kube.client.KubeApiClient;
 import io.selvedge.kube.model.AgentPod;
 import io.selvedge.kube.model.FabEdgeRollbackPod;
 import io.selvedge.model.Intent;
@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param namespace the namespace in which FabEdge is installed
  */
-public record FabEdgeMigration(ClusterClient cluster, String namespace) {
+public record FabEdgeMigration(KubeApiClient cluster, String namespace) {
     private static final String NODES = "/api/v1/nodes/";
     private static final String PODS = "/api/v1/namespaces/selvedge/pods";
 
@@ -91,7 +91,9 @@ public record FabEdgeMigration(ClusterClient cluster, String namespace) {
     }
 
     /**
-     * Migrates an edge to Selvedge by removing the {@code selvedge.io/migration} label from its Node. FabEdge's operator then stops its agent, and Selvedge's operator starts an agent that takes over the host.
+     * Migrates an edge to Selvedge by removing the {@code selvedge.io/migration} label from its
+     * Node. FabEdge's operator then stops its agent, and Selvedge's operator starts an agent that
+     * takes over the host.
      */
     public void migrate(String node) throws IOException {
         requirePrepared();
@@ -128,7 +130,7 @@ public record FabEdgeMigration(ClusterClient cluster, String namespace) {
                     "cannot roll back %s: FabEdge never managed this node".formatted(node));
         }
         label(node, "returning", false);
-        if (cluster.send("GET", PODS + "/" + ClusterClient.name(pod), null).isMissingNode()) {
+        if (cluster.send("GET", PODS + "/" + KubeApiClient.name(pod), null).isMissingNode()) {
             cluster.send("POST", PODS, pod);
         }
     }
@@ -191,14 +193,14 @@ public record FabEdgeMigration(ClusterClient cluster, String namespace) {
                                             "no Node has the label "
                                                     + IntentAssembler.CONNECTOR_LABEL
                                                     + ": add it to the connector node"));
-            objects.add(operator.fabric(ClusterClient.name(connector)));
+            objects.add(operator.fabric(KubeApiClient.name(connector)));
         }
         var declared = new ArrayList<DeclaredObjects.Snapshot>();
         for (var object : objects) {
             var kind = object.path("kind").asText().toLowerCase(Locale.ROOT);
             declared.add(
                     ManifestReader.read(
-                            kind + "/" + ClusterClient.name(object), object.toString()));
+                            kind + "/" + KubeApiClient.name(object), object.toString()));
         }
         var result =
                 EffectiveIntent.assembleWithoutFallback(

@@ -5,7 +5,7 @@ package io.selvedge.kube.setup;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.selvedge.intent.IntentKind;
 import io.selvedge.intent.manifest.NodeManifest;
-import io.selvedge.kube.client.ClusterClient;
+import io.selvedge.kube.client.KubeApiClient;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -62,7 +62,7 @@ record FabEdgeOperator(ObjectNode deployment) {
      */
     ObjectNode fabric(String connector) {
         var fabric =
-                ClusterClient.JSON
+                KubeApiClient.JSON
                         .createObjectNode()
                         .put("apiVersion", IntentKind.FABRIC.apiVersion())
                         .put("kind", "Fabric");
@@ -136,7 +136,9 @@ record FabEdgeOperator(ObjectNode deployment) {
                             + " edge reboots; Selvedge's rules take precedence over them");
         }
         notes.add(
-                "edge pods can reach cloud hosts, and cloud pods can reach edge" + " hosts, by InternalIP only if cluster.nodeCIDRs includes those" + " addresses");
+                "edge pods can reach cloud hosts, and cloud pods can reach edge"
+                        + " hosts, by InternalIP only if cluster.nodeCIDRs includes those"
+                        + " addresses");
         return notes;
     }
 

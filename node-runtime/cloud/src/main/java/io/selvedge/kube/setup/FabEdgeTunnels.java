@@ -3,7 +3,7 @@
 package io.selvedge.kube.setup;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.selvedge.kube.client.ClusterClient;
+import io.selvedge.kube.client.KubeApiClient;
 import java.io.IOException;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -27,7 +27,7 @@ record FabEdgeTunnels(String name, JsonNode config) {
      * FabEdge tunnel configuration.
      */
     static @Nullable FabEdgeTunnels fromConfigMap(JsonNode configMap) throws IOException {
-        var map = ClusterClient.name(configMap);
+        var map = KubeApiClient.name(configMap);
         var text = configMap.path("data").path("tunnels.yaml");
         if (!text.isTextual()
                 || !(map.startsWith(AGENT_CONFIG_PREFIX) || map.equals("connector-config"))) {
@@ -38,7 +38,7 @@ record FabEdgeTunnels(String name, JsonNode config) {
                     map.startsWith(AGENT_CONFIG_PREFIX)
                             ? map.substring(AGENT_CONFIG_PREFIX.length())
                             : CONNECTOR,
-                    ClusterClient.JSON.valueToTree(
+                    KubeApiClient.JSON.valueToTree(
                             new Load(LoadSettings.builder().build())
                                     .loadFromString(text.asText())));
         } catch (YamlEngineException | IllegalArgumentException damaged) {

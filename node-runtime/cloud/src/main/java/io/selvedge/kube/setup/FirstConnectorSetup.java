@@ -4,15 +4,15 @@ package io.selvedge.kube.setup;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.selvedge.actors.persistence.JournalSettings;
-import io.selvedge.authority.LocalRoutes;
+import io.selvedge.authority.UsedHostPrefixes;
 import io.selvedge.authority.files.AuthorityDirectories;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.disk.SecretDirectory;
 import io.selvedge.enrollment.AuthorityDirectory;
 import io.selvedge.enrollment.NodeEnrollment;
-import io.selvedge.enrollment.OfflineAuthority;
+import io.selvedge.enrollment.OfflineGrantIssuer;
 import io.selvedge.intent.IntentKind;
-import io.selvedge.kube.client.ClusterClient;
+import io.selvedge.kube.client.KubeApiClient;
 import io.selvedge.node.install.HostInstallation;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  *     created next to it
  * @param state the parent directory for the authority's directory and the node's data
  */
-public record FirstConnectorSetup(ClusterClient cluster, String node, Path config, Path state) {
+public record FirstConnectorSetup(KubeApiClient cluster, String node, Path config, Path state) {
     private static final String SECRETS = "/api/v1/namespaces/selvedge/secrets";
     private static final List<String> FILES =
             List.of(
@@ -71,7 +71,7 @@ public record FirstConnectorSetup(ClusterClient cluster, String node, Path confi
         }
         var directory = state.resolve("authority");
         if (Files.notExists(directory)
-                && !installAuthority(directory, ClusterClient.name(fabrics.getFirst()))) {
+                && !installAuthority(directory, KubeApiClient.name(fabrics.getFirst()))) {
             return "the authority Secret: run 'kubectl -n selvedge create secret generic"
                     + " authority --from-file=DIRECTORY'";
         }
@@ -146,12 +146,14 @@ public record FirstConnectorSetup(ClusterClient cluster, String node, Path confi
         try {
             for (var object : objects) {
                 var kind = object.path("kind").asText().toLowerCase(Locale.ROOT);
-                var file = manifests.resolve(kind + "-" + ClusterClient.name(object) + ".json");
+                var file = manifests.resolve(kind + "-" + KubeApiClient.name(object) + ".json");
                 Files.writeString(file, object.toPrettyString());
             }
             var journal = JournalSettings.parse("h2", "", authority.path());
             new NodeEnrollment(
-                            authority, manifests, new OfflineAuthority(journal, LocalRoutes.read()))
+                            authority,
+                            manifests,
+                            new OfflineGrantIssuer(journal, UsedHostPrefixes.read()))
                     .enroll(new TreeMap<>(Map.of(node, enrollment)));
         } finally {
             HostInstallation.delete(manifests);

@@ -2,9 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.status;
 
-import io.selvedge.intent.Declaration;
-import io.selvedge.intent.Declaration.OfEndpoints;
-import io.selvedge.intent.Declaration.OfService;
+import io.selvedge.intent.DeclaredObject;
+import io.selvedge.intent.DeclaredObject.OfEndpoints;
+import io.selvedge.intent.DeclaredObject.OfService;
 import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.DeclaredObjects.Rejection;
 import io.selvedge.intent.IntentKind;
@@ -29,14 +29,16 @@ import org.jspecify.annotations.Nullable;
  * @param intent the assembled intent; null while there is no valid intent
  */
 record ClusterIntent(
-        Set<Declaration> declarations,
+        Set<DeclaredObject> declarations,
         Set<Rejection> rejections,
         List<ManifestError> errors,
         @Nullable Intent intent) {
     private static final Pattern OBJECT_REFERENCE = Pattern.compile("\\b(node|Community) (\\S+)");
 
     /**
-     * The text that identifies the authority's message about a node that has not joined yet. Such messages are left out of the Accepted condition, because the Node is valid and its Ready condition already reports the problem.
+     * The text that identifies the authority's message about a node that has not joined yet. Such
+     * messages are left out of the Accepted condition, because the Node is valid and its Ready
+     * condition already reports the problem.
      */
     private static final String NOT_JOINED = "has no registered keys yet";
 
@@ -104,7 +106,7 @@ record ClusterIntent(
      * Returns whether this intent was built from the current content of the object and not from an
      * earlier version.
      */
-    boolean reflects(ObservedObject object) {
+    boolean reflects(ObservedKubeObject object) {
         return declarations.containsAll(object.declared().declarations())
                 && rejections.containsAll(object.declared().rejections());
     }

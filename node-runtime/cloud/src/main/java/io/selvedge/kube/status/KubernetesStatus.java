@@ -8,7 +8,7 @@ import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.IntentKind;
 import io.selvedge.intent.IntentResult;
 import io.selvedge.intent.kubernetes.ObjectListener;
-import io.selvedge.kube.client.ApiAccess;
+import io.selvedge.kube.client.KubeApiConnectionConfig;
 import io.selvedge.model.Backoff;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
 import io.selvedge.node.status.MonotonicClock;
@@ -58,7 +58,8 @@ public final class KubernetesStatus implements ObjectListener, AutoCloseable {
     private static final Duration CHECK_INTERVAL = Duration.ofSeconds(15);
 
     /**
-     * The time without a response after which a node is considered unresponsive. It equals three health probe intervals.
+     * The time without a response after which a node is considered unresponsive. It equals three
+     * health probe intervals.
      */
     private static final Duration UNRESPONSIVE_AFTER = Duration.ofSeconds(45);
 
@@ -68,9 +69,9 @@ public final class KubernetesStatus implements ObjectListener, AutoCloseable {
     /** Write failures are reported only once the retry backoff has reached this duration. */
     private static final Duration REPORT_ERRORS_AFTER = Duration.ofSeconds(4);
 
-    private final ApiAccess access;
+    private final KubeApiConnectionConfig access;
     private final Nodes nodes;
-    private final Map<String, ObservedObject> objects = new ConcurrentHashMap<>();
+    private final Map<String, ObservedKubeObject> objects = new ConcurrentHashMap<>();
     private final StatusDebouncer debouncer = new StatusDebouncer();
     private final Semaphore updates = new Semaphore(0);
     private final Thread thread;
@@ -92,7 +93,7 @@ public final class KubernetesStatus implements ObjectListener, AutoCloseable {
             Function<DiagnosticsRequest, String> diagnostics,
             Supplier<Map<String, Instant>> lastSeen) {}
 
-    private KubernetesStatus(ApiAccess access, Nodes nodes) {
+    private KubernetesStatus(KubeApiConnectionConfig access, Nodes nodes) {
         this.access = access;
         this.nodes = nodes;
         this.thread = Thread.ofVirtual().name("kubernetes-status").unstarted(this::run);
@@ -102,7 +103,7 @@ public final class KubernetesStatus implements ObjectListener, AutoCloseable {
      * Starts the status writer on its own thread. It writes nothing until this node becomes the
      * leader and an intent is known.
      */
-    public static KubernetesStatus start(ApiAccess access, Nodes nodes) {
+    public static KubernetesStatus start(KubeApiConnectionConfig access, Nodes nodes) {
         var status = new KubernetesStatus(access, nodes);
         status.thread.start();
         return status;
@@ -117,7 +118,7 @@ public final class KubernetesStatus implements ObjectListener, AutoCloseable {
     public void onUpdate(
             IntentKind kind, GenericKubernetesResource object, DeclaredObjects.Snapshot declared) {
         if (KINDS.contains(kind)) {
-            var now = ObservedObject.of(kind, object, declared);
+            var now = ObservedKubeObject.of(kind, object, declared);
             var before = objects.put(now.location(), now);
             if (!now.equals(before)) {
                 updates.release();
@@ -246,7 +247,7 @@ public final class KubernetesStatus implements ObjectListener, AutoCloseable {
                 try {
                     write(api, change);
                 } catch (KubernetesClientException failed) {
-                    if (!ApiAccess.isObjectError(failed)) {
+                    if (!KubeApiConnectionConfig.isObjectError(failed)) {
                         throw failed;
                     }
                     failure = failed;
@@ -268,7 +269,7 @@ public final class KubernetesStatus implements ObjectListener, AutoCloseable {
                                     + " may be out of date: %s")
                             .formatted(
                                     access,
-                                    ApiAccess.describe(
+                                    KubeApiConnectionConfig.describe(
                                             failure, "run 'kubectl apply -f deploy/chart/rbac'"));
         }
         writeBackoff = writeBackoff.doubled();

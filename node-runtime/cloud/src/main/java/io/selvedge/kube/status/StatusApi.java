@@ -4,8 +4,8 @@ package io.selvedge.kube.status;
 
 import io.fabric8.kubernetes.api.model.EventBuilder;
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
-import io.selvedge.kube.client.ApiAccess;
-import io.selvedge.kube.client.ClusterClient;
+import io.selvedge.kube.client.KubeApiClient;
+import io.selvedge.kube.client.KubeApiConnectionConfig;
 import io.selvedge.kube.status.StatusCondition.Status;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -23,14 +23,14 @@ final class StatusApi implements AutoCloseable {
     /** The namespace in which Kubernetes stores the Events of cluster-scoped objects. */
     private static final String EVENT_NAMESPACE = "default";
 
-    private final ClusterClient client;
+    private final KubeApiClient client;
 
-    StatusApi(ApiAccess access) throws IOException {
-        client = new ClusterClient(access);
+    StatusApi(KubeApiConnectionConfig access) throws IOException {
+        client = new KubeApiClient(access);
     }
 
     /** Applies the object's conditions to its status subresource. */
-    void write(ObservedObject object) {
+    void write(ObservedKubeObject object) {
         var metadata = new ObjectMetaBuilder().withName(object.name()).build();
         client.applyStatus(object.kind(), MANAGER, metadata, Map.of("status", object.status()));
     }
@@ -39,7 +39,7 @@ final class StatusApi implements AutoCloseable {
      * Records an Event for a condition. Repeating the same condition updates the timestamps of the
      * existing Event.
      */
-    void recordEvent(ObservedObject object, StatusCondition condition, Instant date) {
+    void recordEvent(ObservedKubeObject object, StatusCondition condition, Instant date) {
         var identity = object.uid() + condition.reason() + condition.message();
         var time = date.toString();
         var event =
@@ -74,7 +74,7 @@ final class StatusApi implements AutoCloseable {
                         .endSource()
                         .build();
         var events = client.fabric8().v1().events().inNamespace(EVENT_NAMESPACE);
-        var _ = events.resource(event).patch(ClusterClient.applyAs(MANAGER));
+        var _ = events.resource(event).patch(KubeApiClient.applyAs(MANAGER));
     }
 
     @Override

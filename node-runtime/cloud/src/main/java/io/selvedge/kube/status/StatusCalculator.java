@@ -44,7 +44,8 @@ record StatusCalculator(
     private static final int LENGTH_MAX = 1_000;
 
     /**
-     * The name that represents all connectors of a Community when its tunnels are counted. Connectors are treated as one member, because each node needs only one tunnel to the group.
+     * The name that represents all connectors of a Community when its tunnels are counted.
+     * Connectors are treated as one member, because each node needs only one tunnel to the group.
      */
     private static final String CONNECTORS = "the connectors";
 
@@ -74,7 +75,7 @@ record StatusCalculator(
      * Returns the conditions of an object. Returns none if the intent does not reflect the object's
      * current content yet, or if Selvedge writes no status for its kind.
      */
-    SortedMap<ConditionType, StatusCondition> of(ObservedObject object) {
+    SortedMap<ConditionType, StatusCondition> of(ObservedKubeObject object) {
         var conditions = new TreeMap<ConditionType, StatusCondition>();
         if (!desired.reflects(object)) {
             return conditions;
@@ -109,7 +110,7 @@ record StatusCalculator(
      *
      * @param includeUnowned whether to also include errors that belong to no existing object
      */
-    private StatusCondition accepted(ObservedObject object, boolean includeUnowned) {
+    private StatusCondition accepted(ObservedKubeObject object, boolean includeUnowned) {
         var errors =
                 desired.errors().stream()
                         .filter(error ->
@@ -314,7 +315,9 @@ record StatusCalculator(
     }
 
     /**
-     * Returns the pairs of cloud node and edge that cannot communicate because one of the two cannot reach a connector. This applies if the cloud uses Flannel or Calico: cloud nodes then have no tunnels to edges, and their traffic passes through the connector.
+     * Returns the pairs of cloud node and edge that cannot communicate because one of the two
+     * cannot reach a connector. This applies if the cloud uses Flannel or Calico: cloud nodes then
+     * have no tunnels to edges, and their traffic passes through the connector.
      */
     private static List<Pair> unreachableViaConnector(
             Set<String> endpoints, Intent intent, NodePollResult poll) {

@@ -2,14 +2,14 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.status;
 
-import io.selvedge.kube.status.ObservedObject.StoredCondition;
+import io.selvedge.kube.status.ObservedKubeObject.StoredCondition;
 import io.selvedge.kube.status.StatusCondition.Status;
 import java.util.List;
 
 /**
  * A pending status update: the object as it is now, and the same object with its new conditions.
  */
-record StatusChange(ObservedObject before, ObservedObject next) {
+record StatusChange(ObservedKubeObject before, ObservedKubeObject next) {
     /**
      * Returns the conditions for which an Event is recorded: those whose status changed, and every
      * new rejection.

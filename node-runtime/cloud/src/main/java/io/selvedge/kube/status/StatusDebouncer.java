@@ -2,10 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.status;
 
-import io.selvedge.kube.status.ObservedObject.StoredCondition;
+import io.selvedge.kube.status.ObservedKubeObject.StoredCondition;
 import io.selvedge.kube.status.StatusCondition.Status;
-import io.selvedge.ratelimit.Rate;
 import io.selvedge.ratelimit.TokenBucket;
+import io.selvedge.ratelimit.TokenBucketRate;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -34,12 +34,14 @@ final class StatusDebouncer {
     private static final Duration UNKNOWN_DELAY = Duration.ofMinutes(2);
 
     /**
-     * The rate limit for status writes to one object: a burst of four writes, then one write every five minutes.
+     * The rate limit for status writes to one object: a burst of four writes, then one write every
+     * five minutes.
      */
-    private static final Rate WRITE_RATE = new Rate(1, 300, 4);
+    private static final TokenBucketRate WRITE_RATE = new TokenBucketRate(1, 300, 4);
 
     /**
-     * The minimum time between status writes when the Accepted condition changes. It overrides the normal rate limit, because a user has edited the object and is waiting for the result.
+     * The minimum time between status writes when the Accepted condition changes. It overrides the
+     * normal rate limit, because a user has edited the object and is waiting for the result.
      */
     private static final Duration ACCEPTED_INTERVAL = Duration.ofSeconds(10);
 
@@ -64,14 +66,14 @@ final class StatusDebouncer {
         private final TokenBucket writes;
         private Instant lastWrite;
 
-        WriteLimiter(ObservedObject object, Instant now) {
+        WriteLimiter(ObservedKubeObject object, Instant now) {
             this.uid = object.uid();
             this.generation = object.generation();
             this.writes = new TokenBucket(WRITE_RATE, now);
             this.lastWrite = now;
         }
 
-        boolean isOf(ObservedObject object) {
+        boolean isOf(ObservedKubeObject object) {
             return uid.equals(object.uid()) && generation == object.generation();
         }
 
@@ -112,8 +114,8 @@ final class StatusDebouncer {
      * @param wallClock the current wall-clock time, in whole seconds
      */
     DueChanges dueChanges(
-            Collection<ObservedObject> objects,
-            Function<ObservedObject, SortedMap<ConditionType, StatusCondition>> found,
+            Collection<ObservedKubeObject> objects,
+            Function<ObservedKubeObject, SortedMap<ConditionType, StatusCondition>> found,
             Instant now,
             Instant wallClock) {
         var existing = new HashSet<String>();
@@ -160,7 +162,7 @@ final class StatusDebouncer {
     }
 
     private static SortedMap<ConditionType, StoredCondition> next(
-            ObservedObject object,
+            ObservedKubeObject object,
             SortedMap<ConditionType, StatusCondition> conditions,
             WriteLimiter limiter,
             Instant now,

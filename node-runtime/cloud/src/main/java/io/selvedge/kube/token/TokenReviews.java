@@ -8,12 +8,12 @@ import io.fabric8.kubernetes.api.model.authentication.TokenReviewBuilder;
 import io.fabric8.kubernetes.api.model.authentication.TokenReviewStatus;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
-import io.selvedge.enrollment.BoundToken;
+import io.selvedge.enrollment.BoundServiceAccountToken;
 import io.selvedge.enrollment.TokenSettings;
 import io.selvedge.intent.manifest.NodeManifest;
 import io.selvedge.join.JoinRejectedException;
-import io.selvedge.kube.client.ApiAccess;
-import io.selvedge.kube.client.ClusterClient;
+import io.selvedge.kube.client.KubeApiClient;
+import io.selvedge.kube.client.KubeApiConnectionConfig;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -33,7 +33,8 @@ import org.slf4j.LoggerFactory;
  * Validates the tokens of joining nodes with the Kubernetes TokenReview API. Requests are sent one
  * at a time, because unauthenticated clients can trigger them. Thread-safe.
  */
-public final class TokenReviews implements BoundToken.Review, BoundToken.Nodes, AutoCloseable {
+public final class TokenReviews
+        implements BoundServiceAccountToken.Review, BoundServiceAccountToken.Nodes, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(TokenReviews.class);
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final String EXTRA_PREFIX = "authentication.kubernetes.io/";
@@ -44,7 +45,7 @@ public final class TokenReviews implements BoundToken.Review, BoundToken.Nodes, 
     private final TokenSettings settings;
     private final String audience;
     private final Semaphore permit = new Semaphore(1, true);
-    private volatile @Nullable ClusterClient client;
+    private volatile @Nullable KubeApiClient client;
 
     public TokenReviews(TokenSettings settings, String fabric) {
         this.settings = settings;
@@ -52,7 +53,7 @@ public final class TokenReviews implements BoundToken.Review, BoundToken.Nodes, 
     }
 
     @Override
-    public BoundToken of(String token) throws IOException {
+    public BoundServiceAccountToken of(String token) throws IOException {
         var review =
                 new TokenReviewBuilder()
                         .withNewSpec()
@@ -79,7 +80,7 @@ public final class TokenReviews implements BoundToken.Review, BoundToken.Nodes, 
                     "the token belongs to %s: use a token of the service account %s"
                             .formatted(user, settings.serviceAccount()));
         }
-        return new BoundToken(
+        return new BoundServiceAccountToken(
                 extra(status, "credential-id"),
                 issuedAt(token),
                 extra(status, "node-name"),
@@ -138,8 +139,8 @@ public final class TokenReviews implements BoundToken.Review, BoundToken.Nodes, 
             return request.apply(client());
         } catch (KubernetesClientException failed) {
             close(); // Reconnect on the next request, because the client's own token or the CA may
-                     // have been rotated.
-            LOG.warn("failed to review a token: {}", ApiAccess.describe(failed));
+            // have been rotated.
+            LOG.warn("failed to review a token: {}", KubeApiConnectionConfig.describe(failed));
             throw new IOException(
                     "failed to verify the token with Kubernetes (see the cloud"
                             + " node's log): retry, or join with an invitation from 'selvedge"
@@ -153,7 +154,7 @@ public final class TokenReviews implements BoundToken.Review, BoundToken.Nodes, 
     private KubernetesClient client() throws IOException {
         var open = client;
         if (open == null) {
-            open = new ClusterClient(settings.access());
+            open = new KubeApiClient(settings.access());
             client = open;
         }
         return open.fabric8();

@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.authority.files.AuthorityDirectories.ClusterSource;
 import io.selvedge.intent.IntentKind;
-import io.selvedge.kube.client.ApiAccess;
+import io.selvedge.kube.client.KubeApiConnectionConfig;
 import io.selvedge.node.settings.NodeSettings;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -52,7 +52,7 @@ class AuthoritySettingsTest {
                                 Path.of("/r"),
                                 Path.of("/s"),
                                 new ClusterSource(
-                                        new ApiAccess(Path.of("/k")),
+                                        new KubeApiConnectionConfig(Path.of("/k")),
                                         EnumSet.allOf(IntentKind.class),
                                         0.1)));
         var withoutServices = "selvedge.node.authority.services = off\n";
@@ -62,7 +62,10 @@ class AuthoritySettingsTest {
         assertThat(inPod)
                 .extracting(AuthorityDirectories::cluster)
                 .isEqualTo(
-                        new ClusterSource(new ApiAccess(null), IntentKind.withoutServices(), 0.1));
+                        new ClusterSource(
+                                new KubeApiConnectionConfig(null),
+                                IntentKind.withoutServices(),
+                                0.1));
         assertThatThrownBy(
                         () -> load("selvedge.node.intent { kubernetes = /k, folder = /f, " + rest))
                 .hasMessageContaining("remove one of them");

@@ -189,7 +189,9 @@ public class ManifestDirectoryTest {
                 Files.readString(directory.resolve("fabric.yaml")).replace("beijing", "other");
         Files.writeString(directory.resolve("second.yaml"), second);
         var two = (IntentResult.Rejected) new ManifestDirectory(directory).read();
-        assertThat(two.errors()).extracting(ManifestError::fix).containsExactly("declare exactly one Fabric");
+        assertThat(two.errors())
+                .extracting(ManifestError::fix)
+                .containsExactly("declare exactly one Fabric");
 
         Files.delete(directory.resolve("second.yaml"));
         Files.delete(directory.resolve("fabric.yaml"));

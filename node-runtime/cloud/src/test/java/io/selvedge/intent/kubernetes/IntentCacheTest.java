@@ -4,7 +4,7 @@ package io.selvedge.intent.kubernetes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.intent.Declaration;
+import io.selvedge.intent.DeclaredObject;
 import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.IntentKind;
 import io.selvedge.intent.manifest.ManifestReader;
@@ -37,7 +37,7 @@ class IntentCacheTest {
                 EnumSet.allOf(IntentKind.class),
                 Stream.of(before).flatMap(each -> each.declared().declarations().stream()).toList(),
                 version,
-                () -> new RemovalLimit(0.1, Duration.ofMinutes(1)));
+                () -> new BulkDeletionLimit(0.1, Duration.ofMinutes(1)));
     }
 
     @Test
@@ -367,8 +367,8 @@ class IntentCacheTest {
 
     private List<String> desiredNodes() {
         return whole().declarations().stream()
-                .filter(Declaration.OfNode.class::isInstance)
-                .map(declaration -> ((Declaration.OfNode) declaration).node().name())
+                .filter(DeclaredObject.OfNode.class::isInstance)
+                .map(declaration -> ((DeclaredObject.OfNode) declaration).node().name())
                 .toList();
     }
 

@@ -9,7 +9,7 @@ import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.IntentKind;
-import io.selvedge.kube.client.ApiAccess;
+import io.selvedge.kube.client.KubeApiConnectionConfig;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -112,7 +112,7 @@ class KubernetesIntentSourceTest {
                         """
                                 .formatted(server.getAddress().getPort()));
         return new KubernetesIntentSource(
-                new ApiAccess(kubeconfig),
+                new KubeApiConnectionConfig(kubeconfig),
                 EnumSet.allOf(IntentKind.class),
                 List.of(),
                 version(),

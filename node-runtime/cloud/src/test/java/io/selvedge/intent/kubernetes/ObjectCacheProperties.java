@@ -29,7 +29,7 @@ class ObjectCacheProperties {
         private final Random random;
         private final TreeMap<String, Long> server = new TreeMap<>();
         private final ObjectCache cache =
-                new ObjectCache(Map.of(), 0, new RemovalLimit(0, Duration.ofSeconds(1)));
+                new ObjectCache(Map.of(), 0, new BulkDeletionLimit(0, Duration.ofSeconds(1)));
         private Instant now = Instant.EPOCH;
         private long version = 1;
         private boolean connected;

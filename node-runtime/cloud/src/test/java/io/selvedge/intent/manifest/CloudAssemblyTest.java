@@ -4,7 +4,7 @@ package io.selvedge.intent.manifest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.intent.Declaration;
+import io.selvedge.intent.DeclaredObject;
 import io.selvedge.intent.IntentAssembler;
 import io.selvedge.intent.IntentResult;
 import io.selvedge.intent.LastGoodObjects;
@@ -144,8 +144,8 @@ class CloudAssemblyTest {
                         ManifestReader.read(
                                         "again.yaml", ManifestWriter.text(declared.declarations()))
                                 .declarations())
-                .map(Declaration::content)
-                .isEqualTo(declared.declarations().stream().map(Declaration::content).toList());
+                .map(DeclaredObject::content)
+                .isEqualTo(declared.declarations().stream().map(DeclaredObject::content).toList());
         return (IntentResult.Loaded)
                 IntentAssembler.assemble("intent", declared, LastGoodObjects.EMPTY);
     }

@@ -140,7 +140,9 @@ class EffectiveIntentTest {
     void keepsConnectorWhileFabricReferencesIt() throws IOException {
         Files.delete(directory.resolve("node0.yaml"));
         assertThat(intent().fabric().connectors().keySet()).containsExactly("node0");
-        assertThat(errors).singleElement().matches(error -> error.problem().contains("was deleted"));
+        assertThat(errors)
+                .singleElement()
+                .matches(error -> error.problem().contains("was deleted"));
 
         write("node0.yaml", SampleManifests.node(0).replace("/connector", "/edge"));
         assertThat(intent().fabric().connectors().keySet()).containsExactly("node0");

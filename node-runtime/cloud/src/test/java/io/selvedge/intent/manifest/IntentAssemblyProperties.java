@@ -4,7 +4,7 @@ package io.selvedge.intent.manifest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.intent.Declaration;
+import io.selvedge.intent.DeclaredObject;
 import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.IntentAssembler;
 import io.selvedge.intent.IntentResult;
@@ -173,12 +173,12 @@ class IntentAssemblyProperties {
         }
     }
 
-    private static List<Declaration> declarations(LastGoodObjects good) {
+    private static List<DeclaredObject> declarations(LastGoodObjects good) {
         return good.objects().values().stream().map(AcceptedObject::declaration).toList();
     }
 
     private static Map<String, Object> contents(LastGoodObjects good) {
         return declarations(good).stream()
-                .collect(Collectors.toMap(Declaration::key, Declaration::content));
+                .collect(Collectors.toMap(DeclaredObject::key, DeclaredObject::content));
     }
 }

@@ -5,7 +5,7 @@ package io.selvedge.intent.manifest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.selvedge.intent.Declaration;
+import io.selvedge.intent.DeclaredObject;
 import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.IntentAssembler;
 import io.selvedge.intent.IntentResult;
@@ -120,7 +120,7 @@ public abstract class IntentSourceContract {
     protected static int edges(DeclaredObjects declared) {
         return declared instanceof DeclaredObjects.Snapshot(var all, var rejected)
                         && rejected.isEmpty()
-                ? (int) all.stream().filter(Declaration.OfNode.class::isInstance).count() - 1
+                ? (int) all.stream().filter(DeclaredObject.OfNode.class::isInstance).count() - 1
                 : -1;
     }
 }

@@ -4,10 +4,10 @@ package io.selvedge.intent.manifest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.intent.Declaration;
+import io.selvedge.intent.DeclaredObject;
 import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.DeclaredObjects.Rejection;
-import io.selvedge.intent.LocatedValue;
+import io.selvedge.intent.ValueWithLocation;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Role;
@@ -59,7 +59,7 @@ class ManifestReaderTest {
 
     @Test
     void readsANodeAsKubernetesWritesIt() {
-        var declared = (Declaration.OfNode) only(ManifestReader.read("a.yaml", NODE));
+        var declared = (DeclaredObject.OfNode) only(ManifestReader.read("a.yaml", NODE));
 
         assertThat(declared.node().name()).isEqualTo("edge1");
         assertThat(declared.node().uid()).isEqualTo("5f0c");
@@ -75,10 +75,10 @@ class ManifestReaderTest {
     @ParameterizedTest
     @ValueSource(strings = {"100.71.0.0/16", "fd71:5e1::/64", "fd71:5e1::/120"})
     void acceptsIpv4OrIpv6FabricCidr(String range) {
-        var declared = (Declaration.OfFabric) only(ManifestReader.read("a.yaml", fabric(range)));
+        var declared = (DeclaredObject.OfFabric) only(ManifestReader.read("a.yaml", fabric(range)));
         assertThat(declared.fabricCidr())
                 .isNotNull()
-                .extracting(LocatedValue::value)
+                .extracting(ValueWithLocation::value)
                 .isEqualTo(Cidr.parse(range));
     }
 
@@ -107,7 +107,7 @@ class ManifestReaderTest {
             strings = {"control-plane", "master", "worker", "infra", "etcd", "ingress", "node"})
     void treatsNodeWithOnlyKubernetesRoleAsCloudNode(String role) {
         var text = NODE.replace("kubernetes.io/edge", "kubernetes.io/" + role);
-        var declared = (Declaration.OfNode) only(ManifestReader.read("a.yaml", text));
+        var declared = (DeclaredObject.OfNode) only(ManifestReader.read("a.yaml", text));
         assertThat(declared.node().roles()).containsExactly(Role.CLOUD);
     }
 
@@ -122,7 +122,7 @@ class ManifestReaderTest {
                 }
                 """;
 
-        var declared = (Declaration.OfNode) only(ManifestReader.read("a.json", json));
+        var declared = (DeclaredObject.OfNode) only(ManifestReader.read("a.json", json));
 
         assertThat(declared.node().roles()).containsExactly(Role.CLOUD, Role.CONNECTOR);
         assertThat(declared.node().podCidrs()).containsExactly(Cidr.parse("10.244.0.0/24"));
@@ -152,7 +152,7 @@ class ManifestReaderTest {
         var read = ManifestReader.read("all.yaml", list + "---\n" + FABRIC);
 
         assertThat(read.declarations())
-                .extracting(Declaration::title)
+                .extracting(DeclaredObject::title)
                 .containsExactly("Node edge1", "Community line-1", "Fabric beijing");
         assertThat(read.rejections())
                 .singleElement()
@@ -188,7 +188,7 @@ class ManifestReaderTest {
     void acceptsHostNamesAndTrailingCommaInPublicAddresses() {
         String text = NODE.replace("2001:db8::2\"", "Edge1.example.com, \"");
 
-        var declared = (Declaration.OfNode) only(ManifestReader.read("a.yaml", text));
+        var declared = (DeclaredObject.OfNode) only(ManifestReader.read("a.yaml", text));
 
         assertThat(declared.node().publicAddresses()).containsExactly(IpAddress.parse("10.99.2.2"));
         assertThat(declared.hosts()).containsExactly("edge1.example.com");
@@ -199,7 +199,7 @@ class ManifestReaderTest {
         var node = ManifestReader.read("a.yaml", NODE.replace("2001:db8::2", "10.99.2.3:4500"));
         assertThat(node.declarations())
                 .singleElement()
-                .asInstanceOf(InstanceOfAssertFactories.type(Declaration.OfNode.class))
+                .asInstanceOf(InstanceOfAssertFactories.type(DeclaredObject.OfNode.class))
                 .returns(List.of(IpAddress.parse("10.99.2.2")), it -> it.node().publicAddresses());
         assertThat(node.rejections())
                 .singleElement()
@@ -223,7 +223,7 @@ class ManifestReaderTest {
         String text = String.join("---\n", NODE, COMMUNITY, FABRIC, "# nothing\n", LAB);
 
         assertThat(ManifestReader.read("all.yaml", text).declarations())
-                .extracting(Declaration::title)
+                .extracting(DeclaredObject::title)
                 .containsExactly("Node edge1", "Community line-1", "Fabric beijing", "Lab demo");
     }
 
@@ -236,7 +236,7 @@ class ManifestReaderTest {
 
         assertThat(parsed.rejections()).isEmpty();
         assertThat(parsed.declarations())
-                .extracting(Declaration::title)
+                .extracting(DeclaredObject::title)
                 .containsExactly("Node edge1", "Community all-edge-nodes", "Fabric beijing");
     }
 
@@ -359,8 +359,20 @@ class ManifestReaderTest {
                         7,
                         "spec.connectors[0].publicAddresses",
                         "at least one"),
-                bad(FABRIC, "connectors:", pools(16), 7, "spec.podPools[0].maskSize", "each node's pod CIDR"),
-                bad(FABRIC, "connectors:", pools(33), 7, "spec.podPools[0].maskSize", "each node's pod CIDR"),
+                bad(
+                        FABRIC,
+                        "connectors:",
+                        pools(16),
+                        7,
+                        "spec.podPools[0].maskSize",
+                        "each node's pod CIDR"),
+                bad(
+                        FABRIC,
+                        "connectors:",
+                        pools(33),
+                        7,
+                        "spec.podPools[0].maskSize",
+                        "each node's pod CIDR"),
                 bad("# x\n", "", "", 1, "", "delete the file"),
                 bad("- x\n", "", "", 1, "", "a mapping"));
     }
@@ -398,10 +410,10 @@ class ManifestReaderTest {
                         "two.yaml", NODE.replace("plant-a", "a b") + "---\n" + COMMUNITY);
 
         assertThat(parsed.rejections()).extracting(Rejection::key).containsExactly("Node edge1");
-        assertThat(parsed.declarations()).extracting(Declaration::title).hasSize(1);
+        assertThat(parsed.declarations()).extracting(DeclaredObject::title).hasSize(1);
     }
 
-    private static Declaration only(DeclaredObjects.Snapshot parsed) {
+    private static DeclaredObject only(DeclaredObjects.Snapshot parsed) {
         assertThat(parsed.rejections()).isEqualTo(List.of());
         assertThat(parsed.declarations()).hasSize(1);
         return parsed.declarations().getFirst();

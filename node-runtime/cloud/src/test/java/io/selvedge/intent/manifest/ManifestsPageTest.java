@@ -17,8 +17,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Checks that the examples in {@code docs/reference/manifests.md} form a valid fabric, and that its example
- * error matches the real message.
+ * Checks that the examples in {@code docs/reference/manifests.md} form a valid fabric, and that its
+ * example error matches the real message.
  */
 class ManifestsPageTest {
     private static final Pattern BLOCK = Pattern.compile("(?s)```yaml\n(.*?)```");

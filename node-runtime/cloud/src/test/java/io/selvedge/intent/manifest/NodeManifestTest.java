@@ -4,7 +4,7 @@ package io.selvedge.intent.manifest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.intent.Declaration;
+import io.selvedge.intent.DeclaredObject;
 import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.model.Cidr;
 import java.util.List;
@@ -21,7 +21,7 @@ class NodeManifestTest {
 
         assertThat(node.declarations())
                 .singleElement()
-                .extracting(declared -> ((Declaration.OfNode) declared).node().podCidrs())
+                .extracting(declared -> ((DeclaredObject.OfNode) declared).node().podCidrs())
                 .isEqualTo(
                         new TreeSet<>(
                                 List.of(Cidr.parse("10.233.4.0/24"), Cidr.parse("fd00:4::/64"))));

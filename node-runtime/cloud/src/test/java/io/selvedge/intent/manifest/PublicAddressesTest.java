@@ -4,7 +4,7 @@ package io.selvedge.intent.manifest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.intent.Declaration;
+import io.selvedge.intent.DeclaredObject;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -33,7 +33,8 @@ class PublicAddressesTest {
 
         assertThat(ManifestReader.read("a.yaml", fabric).rejections())
                 .hasSize(rejections)
-                .allMatch(each -> each.error().problem().contains("shares a public address with cloud1"));
+                .allMatch(each ->
+                        each.error().problem().contains("shares a public address with cloud1"));
     }
 
     @ParameterizedTest
@@ -53,7 +54,7 @@ class PublicAddressesTest {
                         "{ apiVersion: v1, kind: Node, metadata: { name: edge1, annotations: { %s: '%s' } } }"
                                 .formatted(NodeManifest.PUBLIC_ADDRESSES, written));
 
-        var declared = (Declaration.OfNode) read.declarations().getFirst();
+        var declared = (DeclaredObject.OfNode) read.declarations().getFirst();
         var node = declared.node();
         assertThat(
                         new PublicAddresses(

@@ -5,10 +5,10 @@ package io.selvedge.intent.manifest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.actors.allocation.NodeKeys;
-import io.selvedge.actors.authority.MemoryAuthority;
+import io.selvedge.actors.authority.InMemoryAuthority;
+import io.selvedge.actors.behavior.InMemoryEntityClient;
 import io.selvedge.actors.behavior.IntentReconciler;
-import io.selvedge.actors.behavior.MemoryEntities;
-import io.selvedge.authority.Enrollment;
+import io.selvedge.authority.OfflineAuthorityRunner;
 import io.selvedge.intent.IntentAssembler;
 import io.selvedge.intent.IntentResult;
 import io.selvedge.intent.LastGoodObjects;
@@ -150,9 +150,10 @@ class RangeCheckTest {
         var random = new SecureRandom();
         var own = RecordKeys.generate(random);
         var authority =
-                new MemoryAuthority(
+                new InMemoryAuthority(
                         "beijing", new RecordSigner(own.privateKey(), own.recordKey()), random);
-        var reconciler = new IntentReconciler(new MemoryEntities(authority), "beijing", random);
+        var reconciler =
+                new IntentReconciler(new InMemoryEntityClient(authority), "beijing", random);
         var keys = new TreeMap<String, NodeKeys>();
         for (var node : List.of("node0", "node1")) {
             keys.put(
@@ -169,7 +170,10 @@ class RangeCheckTest {
                                         keys,
                                         new TreeSet<>())))
                 .anyMatch(problem -> problem.startsWith("node node0 cannot get a new grant"));
-        assertThat(new Enrollment.Result.Enrolled(reconciler.published(), List.of()).grants())
+        assertThat(
+                        new OfflineAuthorityRunner.Result.Enrolled(
+                                        reconciler.published(), List.of())
+                                .grants())
                 .extracting(NodeGrant::name)
                 .containsExactly("node1");
     }

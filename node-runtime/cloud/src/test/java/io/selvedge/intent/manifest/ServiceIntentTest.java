@@ -5,7 +5,7 @@ package io.selvedge.intent.manifest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
-import io.selvedge.intent.Declaration;
+import io.selvedge.intent.DeclaredObject;
 import io.selvedge.intent.IntentAssembler;
 import io.selvedge.intent.IntentResult;
 import io.selvedge.intent.LastGoodObjects;
@@ -203,8 +203,8 @@ class ServiceIntentTest {
 
         assertThat(ManifestReader.read("b.yaml", ManifestWriter.text(read)).declarations())
                 .hasSize(2)
-                .map(Declaration::content)
-                .isEqualTo(read.stream().map(Declaration::content).toList());
+                .map(DeclaredObject::content)
+                .isEqualTo(read.stream().map(DeclaredObject::content).toList());
         assertThat(till(loaded(text)).spec())
                 .returns(Distribution.NEAREST, ServiceSpec::distribution)
                 .returns(
@@ -269,7 +269,8 @@ class ServiceIntentTest {
                 .extracting(ManifestError::problem)
                 .singleElement()
                 .asString()
-                .startsWith("address 10.96.0.5 is already used by Service shop/desk, declared at all.yaml:");
+                .startsWith(
+                        "address 10.96.0.5 is already used by Service shop/desk, declared at all.yaml:");
     }
 
     @Test

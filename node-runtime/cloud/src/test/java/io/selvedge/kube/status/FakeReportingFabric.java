@@ -138,7 +138,7 @@ final class FakeReportingFabric {
      *
      * @param status the object's current status, or null if it has none
      */
-    ObservedObject object(String path, @Nullable Map<String, Object> status) {
+    ObservedKubeObject object(String path, @Nullable Map<String, Object> status) {
         var plural = path.substring(0, path.indexOf('/'));
         var kind =
                 Stream.of(IntentKind.values())
@@ -157,6 +157,6 @@ final class FakeReportingFabric {
             fields.put("status", status);
         }
         object.setAdditionalProperties(fields);
-        return ObservedObject.of(kind, object, declaredBy(path));
+        return ObservedKubeObject.of(kind, object, declaredBy(path));
     }
 }

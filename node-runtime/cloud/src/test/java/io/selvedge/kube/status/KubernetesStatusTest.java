@@ -9,7 +9,7 @@ import com.sun.net.httpserver.HttpServer;
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
 import io.selvedge.intent.IntentKind;
-import io.selvedge.kube.client.ApiAccess;
+import io.selvedge.kube.client.KubeApiConnectionConfig;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -106,8 +106,8 @@ class KubernetesStatusTest {
         return object;
     }
 
-    private ApiAccess access(int port) throws IOException {
-        return new ApiAccess(
+    private KubeApiConnectionConfig access(int port) throws IOException {
+        return new KubeApiConnectionConfig(
                 Files.writeString(
                         directory.resolve("kubeconfig"),
                         """

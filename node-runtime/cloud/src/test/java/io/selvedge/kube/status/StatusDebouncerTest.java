@@ -4,7 +4,7 @@ package io.selvedge.kube.status;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.kube.status.ObservedObject.StoredCondition;
+import io.selvedge.kube.status.ObservedKubeObject.StoredCondition;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -19,7 +19,7 @@ class StatusDebouncerTest {
 
     private final FakeReportingFabric fabric = new FakeReportingFabric();
     private final StatusDebouncer debouncer = new StatusDebouncer();
-    private ObservedObject line = fabric.object(LINE, Map.of());
+    private ObservedKubeObject line = fabric.object(LINE, Map.of());
     private Instant now = Instant.parse("2026-12-20T12:00:00Z");
     private Instant nextCheck = now;
     private int written;

@@ -8,7 +8,7 @@ import io.selvedge.file.BoundedFile;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.Conflist;
-import io.selvedge.plan.Diff;
+import io.selvedge.plan.HostResourceDiff;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -28,7 +28,9 @@ public final class CniDriver implements Driver<Conflist> {
     public static final String FILE = "10-selvedge.conflist";
 
     /**
-     * The placeholder resource key that {@link #observe} reports when the CNI configuration file or the IPAM script has unexpected content. It matches no planned resource, so reconciliation rewrites the files.
+     * The placeholder resource key that {@link #observe} reports when the CNI configuration file or
+     * the IPAM script has unexpected content. It matches no planned resource, so reconciliation
+     * rewrites the files.
      */
     private static final String ALTERED_KEY = "conflist altered";
 
@@ -145,7 +147,8 @@ public final class CniDriver implements Driver<Conflist> {
     }
 
     /**
-     * Returns whether a pod address is outside all pod CIDRs of the node. Returns false for an IPv6 address if the node no longer has any IPv6 CIDR, because such a pod still works over IPv4.
+     * Returns whether a pod address is outside all pod CIDRs of the node. Returns false for an IPv6
+     * address if the node no longer has any IPv6 CIDR, because such a pod still works over IPv4.
      */
     private static boolean isOutside(IpAddress pod, SortedSet<Cidr> ranges) {
         var family = ranges.stream().filter(cidr -> cidr.isV6() == pod.isV6()).toList();
@@ -154,7 +157,7 @@ public final class CniDriver implements Driver<Conflist> {
     }
 
     @Override
-    public void apply(Diff<Conflist> diff) throws IOException {
+    public void apply(HostResourceDiff<Conflist> diff) throws IOException {
         if (diff.add().size() > 1) {
             throw new IllegalArgumentException(
                     "a node can have only one conflist, but the diff adds " + diff.add());

@@ -101,7 +101,8 @@ final class ConflistJson {
     }
 
     /**
-     * Returns the address range that the host-local IPAM plugin may assign from a pod CIDR. The range excludes the address that is reserved for health probes.
+     * Returns the address range that the host-local IPAM plugin may assign from a pod CIDR. The
+     * range excludes the address that is reserved for health probes.
      */
     private static SequencedMap<String, Object> range(Cidr cidr) {
         var range = new LinkedHashMap<String, Object>();

@@ -5,7 +5,10 @@ package io.selvedge.driver.fabedge;
 import java.util.ArrayList;
 
 /**
- * Scripts for {@code iptables-restore --noflush} that remove and restore FabEdge's iptables chains, derived from iptables-save(8) output. If the host's FORWARD policy is DROP, FabEdge's chains in the filter table are retained, because the host would drop all pod traffic without them.
+ * Scripts for {@code iptables-restore --noflush} that remove and restore FabEdge's iptables chains,
+ * derived from iptables-save(8) output. If the host's FORWARD policy is DROP, FabEdge's chains in
+ * the filter table are retained, because the host would drop all pod traffic without them.
+ *
  * @param removal the script that removes the chains; empty if there are none
  * @param restoration the script that recreates the chains
  */

@@ -12,8 +12,12 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds and reattaches pod veth devices that were detached from the pod bridge, or whose bridge was deleted.
- * <p>Nothing else detects this fault. The container runtime never rechecks the attachment, and health probes still succeed because they use their own veth, which is recreated. A veth is considered to belong to a pod if its other end has an address in this node's pod CIDRs.
+ * Finds and reattaches pod veth devices that were detached from the pod bridge, or whose bridge was
+ * deleted.
+ *
+ * <p>Nothing else detects this fault. The container runtime never rechecks the attachment, and
+ * health probes still succeed because they use their own veth, which is recreated. A veth is
+ * considered to belong to a pod if its other end has an address in this node's pod CIDRs.
  */
 record DetachedVeths(CommandRunner commands) {
     /**
@@ -64,7 +68,9 @@ record DetachedVeths(CommandRunner commands) {
     }
 
     /**
-     * Reattaches detached veths with the same settings as the CNI bridge plugin. Also flushes the gateway's entry from each pod's neighbor cache, because a recreated bridge may have a different MAC address. Pods that have exited are skipped.
+     * Reattaches detached veths with the same settings as the CNI bridge plugin. Also flushes the
+     * gateway's entry from each pod's neighbor cache, because a recreated bridge may have a
+     * different MAC address. Pods that have exited are skipped.
      */
     void reattach(PodBridge bridge, List<Map<String, Object>> links) throws IOException {
         for (var detached : find(bridge, links).entrySet()) {

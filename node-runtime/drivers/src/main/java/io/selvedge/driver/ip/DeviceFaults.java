@@ -6,8 +6,8 @@ import static io.selvedge.driver.ip.IpJsonParser.number;
 import static io.selvedge.driver.ip.IpJsonParser.text;
 
 import io.selvedge.model.Cidr;
-import io.selvedge.plan.Diff;
 import io.selvedge.plan.HostConfig;
+import io.selvedge.plan.HostResourceDiff;
 import io.selvedge.plan.IpResource;
 import io.selvedge.plan.IpResource.PodBridge;
 import java.util.ArrayList;
@@ -42,7 +42,7 @@ record DeviceFaults(
      * Returns the sysctl assignments that enable IPv6 on every device to which the diff adds an
      * IPv6 address. They must be written before the addresses are added.
      */
-    static List<String> ipv6Sysctls(Diff<IpResource> diff) {
+    static List<String> ipv6Sysctls(HostResourceDiff<IpResource> diff) {
         return diff.add().stream()
                 .flatMap(planned ->
                         switch (planned.resource()) {

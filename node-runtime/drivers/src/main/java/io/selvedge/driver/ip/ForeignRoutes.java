@@ -42,7 +42,7 @@ final class ForeignRoutes {
         // addresses to its own device, and the kernel adds a route for each IPv6 address.
         var gateways = podCidrs.stream().map(each -> each.gateway().asCidr()).toList();
         var ip = v6 ? "ip -6" : "ip";
-        var jumps = new GotoRules(rules, v6);
+        var jumps = new GotoRoutingRules(rules, v6);
         var byRule =
                 rules.stream()
                         .filter(rule -> !isManaged(rule) && jumps.isReached(rule))
@@ -73,7 +73,9 @@ final class ForeignRoutes {
     }
 
     /**
-     * Returns whether a routing rule or route matches only a part of one of the prefixes. An entry that matches a whole prefix need not be reported here, because it also diverts the health probes, whose failure reveals the problem.
+     * Returns whether a routing rule or route matches only a part of one of the prefixes. An entry
+     * that matches a whole prefix need not be reported here, because it also diverts the health
+     * probes, whose failure reveals the problem.
      */
     private static boolean matchesSubset(
             Map<String, Object> entry, String side, List<Cidr> prefixes, boolean v6) {

@@ -25,7 +25,9 @@ final class ForwardingSysctls {
     }
 
     /**
-     * Returns the devices whose sysctls all have the values that forwarding requires. A sysctl that does not exist, for example because its device has not been created yet, is assumed to have the required value.
+     * Returns the devices whose sysctls all have the values that forwarding requires. A sysctl that
+     * does not exist, for example because its device has not been created yet, is assumed to have
+     * the required value.
      */
     static Stream<Forwarder> enabledDevices(SortedSet<String> devices, Map<String, String> values) {
         return devices.stream()

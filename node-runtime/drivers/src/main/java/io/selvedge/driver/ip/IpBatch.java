@@ -4,8 +4,8 @@ package io.selvedge.driver.ip;
 
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
-import io.selvedge.plan.Diff;
 import io.selvedge.plan.HostConfig;
+import io.selvedge.plan.HostResourceDiff;
 import io.selvedge.plan.IpResource;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -48,7 +48,7 @@ record IpBatch(
      * @param bridges the global addresses of all existing bridges, managed or not, keyed by bridge
      *     name
      */
-    static IpBatch of(Diff<IpResource> diff, Map<String, List<String>> bridges) {
+    static IpBatch of(HostResourceDiff<IpResource> diff, Map<String, List<String>> bridges) {
         var batch =
                 new IpBatch(
                         new ArrayList<>(),
@@ -64,7 +64,7 @@ record IpBatch(
                                 .thenComparing(IpResource::key))
                 .forEach(resource -> batch.add(resource, bridges));
         diff.remove().stream()
-                .map(IpKeys::parse)
+                .map(IpResourceKeyParser::parse)
                 .sorted(
                         Comparator.comparingInt(IpBatch::creationOrder)
                                 .reversed()
@@ -84,7 +84,7 @@ record IpBatch(
      * Returns whether the diff hands the pods over to another CNI plugin, in which case the
      * addresses of the pod bridge must stay.
      */
-    private static boolean handsOverToOtherCni(Diff<IpResource> diff) {
+    private static boolean handsOverToOtherCni(HostResourceDiff<IpResource> diff) {
         return diff.add().stream()
                 .anyMatch(each ->
                         each.resource() instanceof IpResource.RuleToTable rule

@@ -5,10 +5,10 @@ package io.selvedge.driver.ip;
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.Driver;
 import io.selvedge.model.Cidr;
-import io.selvedge.plan.Diff;
 import io.selvedge.plan.HostConfig;
+import io.selvedge.plan.HostResourceDiff;
 import io.selvedge.plan.IpResource;
-import io.selvedge.plan.Planned;
+import io.selvedge.plan.PlannedResource;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -134,7 +134,7 @@ public final class IpDriver implements Driver<IpResource> {
     }
 
     @Override
-    public void apply(Diff<IpResource> diff) throws IOException {
+    public void apply(HostResourceDiff<IpResource> diff) throws IOException {
         forwarders.removeIf(each -> diff.remove().contains(new IpResource.Forwarder(each).key()));
         for (var planned : diff.add()) {
             if (planned.resource() instanceof IpResource.Forwarder(var device)) {
@@ -160,8 +160,8 @@ public final class IpDriver implements Driver<IpResource> {
         var earlyFixes = linkFixes(links);
         if (!earlyFixes
                 .isEmpty()) { // Ignore errors here, so that they do not prevent adding the routes
-                              // that block unencrypted traffic. repairDevices() retries these fixes
-                              // and reports errors.
+            // that block unencrypted traffic. repairDevices() retries these fixes
+            // and reports errors.
             commands.attempt(
                     Map.of(),
                     String.join("\n", earlyFixes) + "\n",
@@ -199,7 +199,7 @@ public final class IpDriver implements Driver<IpResource> {
                         .filter(each -> !absent.contains(each.split("=", 2)[0]))
                         .toList());
         if (diff.add().stream()
-                .map(Planned::resource)
+                .map(PlannedResource::resource)
                 .anyMatch(each ->
                         each instanceof IpResource.Forwarder
                                 || each instanceof IpResource.PodBridge)) {
@@ -255,7 +255,9 @@ public final class IpDriver implements Driver<IpResource> {
     }
 
     /**
-     * Describes a conflict that breaks connectivity for only some pods, or returns null if there is none. Such a conflict is a route or routing rule of another program, or a pod's veth on a different bridge. Health probes can miss it, because they use only one address per pod CIDR.
+     * Describes a conflict that breaks connectivity for only some pods, or returns null if there is
+     * none. Such a conflict is a route or routing rule of another program, or a pod's veth on a
+     * different bridge. Health probes can miss it, because they use only one address per pod CIDR.
      */
     @Override
     public @Nullable String findConflict() throws IOException {
@@ -289,7 +291,9 @@ public final class IpDriver implements Driver<IpResource> {
     }
 
     /**
-     * Returns the routes of other programs that override Selvedge's routes in its routing table for tunnel paths. A failure of ip(8) is treated as an empty result, because ip(8) fails if the table has no routes.
+     * Returns the routes of other programs that override Selvedge's routes in its routing table for
+     * tunnel paths. A failure of ip(8) is treated as an empty result, because ip(8) fails if the
+     * table has no routes.
      */
     private List<String> overridingRoutes(String family) throws IOException {
         var table = Integer.toString(HostConfig.PATH_TABLE);
@@ -305,10 +309,10 @@ public final class IpDriver implements Driver<IpResource> {
      * Removes from a diff the deletions of bridges and routes that an addition in the same diff
      * replaces in place.
      */
-    private static Diff<IpResource> withoutReplaced(Diff<IpResource> diff) {
+    private static HostResourceDiff<IpResource> withoutReplaced(HostResourceDiff<IpResource> diff) {
         var remove = new TreeSet<>(diff.remove());
         if (diff.add().stream().anyMatch(each -> each.resource() instanceof IpResource.PodBridge)) {
-            remove.removeIf(key -> IpKeys.parse(key) instanceof IpResource.PodBridge);
+            remove.removeIf(key -> IpResourceKeyParser.parse(key) instanceof IpResource.PodBridge);
         }
         for (var planned : diff.add()) {
             if (planned.resource() instanceof IpResource.EdgeRoute(var to, _)) {
@@ -319,28 +323,30 @@ public final class IpDriver implements Driver<IpResource> {
                 remove.subSet(keyPrefix + " ", keyPrefix + "!").clear();
             }
         }
-        return new Diff<>(remove, diff.add());
+        return new HostResourceDiff<>(remove, diff.add());
     }
 
     /**
-     * Applies the routing rule changes of one address family. Then recomputes the {@code goto} rules that let fabric traffic skip other programs' rules, because their priorities depend on all other rules.
+     * Applies the routing rule changes of one address family. Then recomputes the {@code goto}
+     * rules that let fabric traffic skip other programs' rules, because their priorities depend on
+     * all other rules.
      */
-    private void applyRules(List<String> lines, Diff<IpResource> diff, boolean v6)
+    private void applyRules(List<String> lines, HostResourceDiff<IpResource> diff, boolean v6)
             throws IOException {
         var family = v6 ? "-6" : "-4";
         batch(lines, family);
         var changed =
                 Stream.concat(
-                        diff.add().stream().map(Planned::resource),
-                        diff.remove().stream().map(IpKeys::parse));
+                        diff.add().stream().map(PlannedResource::resource),
+                        diff.remove().stream().map(IpResourceKeyParser::parse));
         if (!lines.isEmpty()
                 || changed.anyMatch(
                         each -> each instanceof IpResource.Precedence(var to) && to.isV6() == v6)) {
-            batch(new GotoRules(list(family, "-d", "rule", "show"), v6).lines(), family);
+            batch(new GotoRoutingRules(list(family, "-d", "rule", "show"), v6).lines(), family);
         }
     }
 
-    private void probe(Diff<IpResource> diff) throws IOException {
+    private void probe(HostResourceDiff<IpResource> diff) throws IOException {
         for (var planned : diff.add()) {
             if (planned.resource() instanceof IpResource.ProbePod pod) {
                 probe.create(pod);
@@ -348,7 +354,7 @@ public final class IpDriver implements Driver<IpResource> {
             }
         }
         for (var key : diff.remove()) {
-            if (IpKeys.parse(key) instanceof IpResource.ProbePod) {
+            if (IpResourceKeyParser.parse(key) instanceof IpResource.ProbePod) {
                 probe.remove();
             }
         }

@@ -101,7 +101,8 @@ final class IpJsonParser {
     }
 
     /**
-     * Returns the probe pod, the network namespace that answers health probes, if both ends of its veth are up. Its pod CIDRs are read from the interface alias.
+     * Returns the probe pod, the network namespace that answers health probes, if both ends of its
+     * veth are up. Its pod CIDRs are read from the interface alias.
      */
     static Stream<IpResource.ProbePod> probePods(List<Map<String, Object>> links) {
         return links.stream()
@@ -111,7 +112,7 @@ final class IpJsonParser {
                 .map(link ->
                         new IpResource.ProbePod(
                                 text(link, "master"),
-                                IpKeys.cidrs(
+                                IpResourceKeyParser.cidrs(
                                         text(link, "ifalias")
                                                 .substring(ProbeNamespace.ALIAS_PREFIX.length()))));
     }
@@ -226,7 +227,9 @@ final class IpJsonParser {
     }
 
     /**
-     * Returns Selvedge's routes to edge pods, from {@code ip -j -d route show table all proto 83}. A route that has lost its source address is reported as an unreachable route. It then differs from the planned route, so reconciliation replaces it.
+     * Returns Selvedge's routes to edge pods, from {@code ip -j -d route show table all proto 83}.
+     * A route that has lost its source address is reported as an unreachable route. It then differs
+     * from the planned route, so reconciliation replaces it.
      */
     static Stream<IpResource> edgeRoutes(List<Map<String, Object>> routes) {
         return routes.stream()
@@ -238,7 +241,9 @@ final class IpJsonParser {
     }
 
     /**
-     * Returns Selvedge's routes through the host's uplinks, from {@code ip -j -d route show table all proto 83}. A route that has lost its source address is omitted, so that reconciliation treats it as missing and installs it again.
+     * Returns Selvedge's routes through the host's uplinks, from {@code ip -j -d route show table
+     * all proto 83}. A route that has lost its source address is omitted, so that reconciliation
+     * treats it as missing and installs it again.
      */
     static Stream<IpResource> uplinkRoutes(List<Map<String, Object>> routes) {
         return routes.stream()
@@ -273,7 +278,7 @@ final class IpJsonParser {
     static Stream<IpResource> rules(List<Map<String, Object>> rules, boolean v6) {
         return Stream.concat(
                 rules.stream().filter(IpJsonParser::isManagedRule).flatMap(rule -> rule(rule, v6)),
-                new GotoRules(rules, v6).precedences());
+                new GotoRoutingRules(rules, v6).precedences());
     }
 
     static boolean isManagedRule(Map<String, Object> rule) {
@@ -317,7 +322,8 @@ final class IpJsonParser {
     }
 
     /**
-     * Returns Selvedge's routes for pod traffic over healthy tunnel paths and its routes for health probes, from {@code ip -j route show table all proto 83}.
+     * Returns Selvedge's routes for pod traffic over healthy tunnel paths and its routes for health
+     * probes, from {@code ip -j route show table all proto 83}.
      */
     static Stream<IpResource> paths(List<Map<String, Object>> routes) {
         return routes.stream()

@@ -6,8 +6,8 @@ import io.selvedge.driver.ChildProcess;
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.netlink.Netlink;
 import io.selvedge.plan.HostConfig;
-import io.selvedge.ratelimit.Rate;
 import io.selvedge.ratelimit.Throttle;
+import io.selvedge.ratelimit.TokenBucketRate;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -52,7 +52,8 @@ public final class KernelMonitor implements AutoCloseable {
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(5);
 
     /**
-     * The minimum time for which a source of kernel events, such as {@code ip monitor}, is expected to run. If it exits sooner, its restart is delayed by this duration to avoid a crash loop.
+     * The minimum time for which a source of kernel events, such as {@code ip monitor}, is expected
+     * to run. If it exits sooner, its restart is delayed by this duration to avoid a crash loop.
      */
     private static final Duration MIN_UPTIME = Duration.ofMinutes(2);
 
@@ -108,10 +109,12 @@ public final class KernelMonitor implements AutoCloseable {
     }
 
     /**
-     * Returns the rate limiter for notifications that another program has changed routing or firewall rules. Such changes are rare on most hosts but constant on some. The limiter allows a burst of 11 notifications five seconds apart, and then one every two minutes.
+     * Returns the rate limiter for notifications that another program has changed routing or
+     * firewall rules. Such changes are rare on most hosts but constant on some. The limiter allows
+     * a burst of 11 notifications five seconds apart, and then one every two minutes.
      */
     static Throttle foreignRuleThrottle() {
-        return new Throttle(new Rate(1, 120, 11), new Rate(1, 5, 1));
+        return new Throttle(new TokenBucketRate(1, 120, 11), new TokenBucketRate(1, 5, 1));
     }
 
     /**

@@ -4,7 +4,7 @@ package io.selvedge.driver.ip;
 
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.Driver;
-import io.selvedge.plan.Diff;
+import io.selvedge.plan.HostResourceDiff;
 import io.selvedge.plan.IpResource;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -46,12 +46,12 @@ public final class PathRouteDriver implements Driver<IpResource> {
      * deleted separately.
      */
     @Override
-    public void apply(Diff<IpResource> diff) throws IOException {
+    public void apply(HostResourceDiff<IpResource> diff) throws IOException {
         var replaced = new HashSet<String>();
         diff.add().forEach(planned -> replaced.add(prefixOf(planned.resource().key())));
         var remove = new TreeSet<>(diff.remove());
         remove.removeIf(key -> replaced.contains(prefixOf(key)));
-        var batch = IpBatch.of(new Diff<>(remove, diff.add()), Map.of());
+        var batch = IpBatch.of(new HostResourceDiff<>(remove, diff.add()), Map.of());
         var lines = new ArrayList<>(batch.first());
         lines.addAll(batch.last());
         if (!lines.isEmpty()) {

@@ -13,8 +13,11 @@ import java.util.Objects;
 import java.util.stream.Collectors;
 
 /**
- * Manages a node's "probe pod", a network namespace without containers that is used for health probes. Like the namespace of a real pod, it is connected to the CNI bridge by a veth pair.
- * <p>As the last step of creation, the pod CIDRs are written to the veth's alias. A missing alias therefore identifies a partially created namespace, which is then recreated.
+ * Manages a node's "probe pod", a network namespace without containers that is used for health
+ * probes. Like the namespace of a real pod, it is connected to the CNI bridge by a veth pair.
+ *
+ * <p>As the last step of creation, the pod CIDRs are written to the veth's alias. A missing alias
+ * therefore identifies a partially created namespace, which is then recreated.
  */
 public record ProbeNamespace(CommandRunner commands, String name) {
     static final String ALIAS_PREFIX = "selvedge-probe:";
@@ -28,7 +31,9 @@ public record ProbeNamespace(CommandRunner commands, String name) {
     }
 
     /**
-     * Returns whether the network namespace for health probes still has its routes. The routes also prove that its addresses exist, because deleting an address deletes its routes. This must be polled, because the host receives no kernel events from inside the namespace.
+     * Returns whether the network namespace for health probes still has its routes. The routes also
+     * prove that its addresses exist, because deleting an address deletes its routes. This must be
+     * polled, because the host receives no kernel events from inside the namespace.
      */
     boolean isIntact(ProbePod pod) throws IOException {
         var listed =
@@ -63,7 +68,7 @@ public record ProbeNamespace(CommandRunner commands, String name) {
             lines.add(
                     "route replace default via "
                             + cidr.gateway()); // The CIDRs are iterated in reverse, so the first
-                                               // CIDR of each family sets the final default route.
+            // CIDR of each family sets the final default route.
         }
         batch(List.of("ip", "-n", name, "-batch", "-"), lines.toArray(String[]::new));
         var cidrs = pod.podCidrs().stream().map(Objects::toString).collect(Collectors.joining(","));

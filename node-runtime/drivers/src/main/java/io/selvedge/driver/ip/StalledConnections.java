@@ -16,7 +16,8 @@ import java.util.regex.Pattern;
  */
 public record StalledConnections(CommandRunner commands, int port) {
     /**
-     * The number of TCP retransmissions at which a connection is considered stalled. At this count, exponential backoff delays the next retransmission by more than three seconds.
+     * The number of TCP retransmissions at which a connection is considered stalled. At this count,
+     * exponential backoff delays the next retransmission by more than three seconds.
      */
     private static final int MIN_RETRANSMITS = 4;
 

@@ -48,7 +48,8 @@ public final class CharonDaemon {
     private final CharonLauncher launcher;
     private final XfrmDevice xfrm;
     private final CharonRouting routing;
-    private final SchedBatch batching = new SchedBatch(new CommandRunner(List.of()));
+    private final IkeCpuSchedulingTuner batching =
+            new IkeCpuSchedulingTuner(new CommandRunner(List.of()));
     private final @Nullable CharonDaemon predecessor;
     private final Consumer<String> onRepair;
     private @Nullable IOException startFailure;
@@ -57,14 +58,17 @@ public final class CharonDaemon {
     private volatile long unresponsiveSince;
 
     /**
-     * The number of times that this IKE daemon was killed because it had stopped responding. {@link #predecessorHangCount} is the same count for {@link #predecessor}, as of the last health check.
+     * The number of times that this IKE daemon was killed because it had stopped responding. {@link
+     * #predecessorHangCount} is the same count for {@link #predecessor}, as of the last health
+     * check.
      */
     private final AtomicInteger hangCount = new AtomicInteger();
 
     private volatile int predecessorHangCount;
 
     /**
-     * Whether the IKE daemon is known to have been running. If so, a later start is reported as a restart instead of a first start.
+     * Whether the IKE daemon is known to have been running. If so, a later start is reported as a
+     * restart instead of a first start.
      */
     private volatile boolean hasRun;
 
@@ -205,7 +209,9 @@ public final class CharonDaemon {
     }
 
     /**
-     * Ensures that the IKE daemon that must start before this daemon is running. Returns the error if it cannot be started, and otherwise null. The error is returned instead of thrown, because it does not affect this daemon if it is already running.
+     * Ensures that the IKE daemon that must start before this daemon is running. Returns the error
+     * if it cannot be started, and otherwise null. The error is returned instead of thrown, because
+     * it does not affect this daemon if it is already running.
      */
     private @Nullable IOException checkPredecessor() {
         if (predecessor != null) {
@@ -221,7 +227,9 @@ public final class CharonDaemon {
     }
 
     /**
-     * Records the total number of inbound and outbound packets of the daemon's CHILD_SAs. While this number grows quickly, a daemon that encrypts in userspace is switched to the SCHED_BATCH scheduling policy.
+     * Records the total number of inbound and outbound packets of the daemon's CHILD_SAs. While
+     * this number grows quickly, a daemon that encrypts in userspace is switched to the SCHED_BATCH
+     * scheduling policy.
      */
     void recordPacketCount(long packets) {
         try {
@@ -248,7 +256,9 @@ public final class CharonDaemon {
     }
 
     /**
-     * Returns whether the IKE daemon needs a health check before the next VICI call. That is the case if it has lost its tunnel device. It is also the case if the daemon that starts before it has hung, because the same cause may have hung this daemon.
+     * Returns whether the IKE daemon needs a health check before the next VICI call. That is the
+     * case if it has lost its tunnel device. It is also the case if the daemon that starts before
+     * it has hung, because the same cause may have hung this daemon.
      */
     boolean needsHealthCheck() {
         return !isIntact()
@@ -256,7 +266,9 @@ public final class CharonDaemon {
     }
 
     /**
-     * Returns whether the running daemon still has its tunnel device and uses the configured ESP backend. Also returns true if no daemon is running. This method is called every second, so it caches a cheap check for the current daemon process.
+     * Returns whether the running daemon still has its tunnel device and uses the configured ESP
+     * backend. Also returns true if no daemon is running. This method is called every second, so it
+     * caches a cheap check for the current daemon process.
      */
     private boolean isIntact() {
         if (deviceCheck.getAsBoolean()) {

@@ -8,7 +8,7 @@ import io.selvedge.jvici.ViciCommandException;
 import io.selvedge.jvici.ViciMessage;
 import io.selvedge.jvici.ViciSubscription;
 import io.selvedge.paths.IkeSa;
-import io.selvedge.plan.Diff;
+import io.selvedge.plan.HostResourceDiff;
 import io.selvedge.plan.IpsecResource;
 import java.io.IOException;
 import java.time.Duration;
@@ -39,14 +39,14 @@ public final class CharonIpsec implements IpsecBackend, AutoCloseable {
     /**
      * This node's IKE keys by strongSwan key ID. The next field maps resource keys to those IDs.
      */
-    private final TreeMap<String, OwnIkeKey> keysById = new TreeMap<>();
+    private final TreeMap<String, LocalIkeKeyPair> keysById = new TreeMap<>();
 
     private final TreeMap<String, String> idsByKey = new TreeMap<>();
 
-    public CharonIpsec(CharonDaemon charon, Collection<OwnIkeKey> keys) {
+    public CharonIpsec(CharonDaemon charon, Collection<LocalIkeKeyPair> keys) {
         this.charon = charon;
         for (var key : keys) {
-            String id = KeyId.of(key.publicKey());
+            String id = StrongSwanKeyId.of(key.publicKey());
             keysById.put(id, key);
             idsByKey.put(key.resource().key(), id);
         }
@@ -118,7 +118,7 @@ public final class CharonIpsec implements IpsecBackend, AutoCloseable {
      * rejects does not block the remaining changes. Removing a connection does not delete its SAs.
      */
     @Override
-    public void apply(Diff<IpsecResource> diff) throws IOException {
+    public void apply(HostResourceDiff<IpsecResource> diff) throws IOException {
         ensureResponsive();
         var esp = charon.esp();
         var rejected = new ArrayList<String>();
@@ -130,7 +130,7 @@ public final class CharonIpsec implements IpsecBackend, AutoCloseable {
         int loaded = diff.add().isEmpty() ? 0 : countRemainingConnections(diff);
         for (var planned : diff.add()) {
             if (planned.resource() instanceof IpsecResource.Connection connection) {
-                var message = ConnectionMessage.of(connection, charon.settings(), esp, loaded++);
+                var message = ViciLoadConnRequest.of(connection, charon.settings(), esp, loaded++);
                 attempt(rejected, connection.key(), () -> vici.call("load-conn", message));
             }
         }
@@ -144,7 +144,7 @@ public final class CharonIpsec implements IpsecBackend, AutoCloseable {
         }
     }
 
-    private int countRemainingConnections(Diff<IpsecResource> diff) throws IOException {
+    private int countRemainingConnections(HostResourceDiff<IpsecResource> diff) throws IOException {
         return (int)
                 vici.call("get-conns").texts("conns").stream()
                         .filter(name -> !diff.remove().contains("connection " + name))
@@ -238,8 +238,12 @@ public final class CharonIpsec implements IpsecBackend, AutoCloseable {
     }
 
     /**
-     * Initiates the main CHILD_SA of a connection, unless an attempt is in progress or the CHILD_SA is established.
-     * <p>If the peer accepted an earlier CHILD_SA with narrower traffic selectors than requested, its IKE SA is deleted first. Otherwise the daemon would consider the narrower CHILD_SA to be the requested CHILD_SA and would not negotiate it again.
+     * Initiates the main CHILD_SA of a connection, unless an attempt is in progress or the CHILD_SA
+     * is established.
+     *
+     * <p>If the peer accepted an earlier CHILD_SA with narrower traffic selectors than requested,
+     * its IKE SA is deleted first. Otherwise the daemon would consider the narrower CHILD_SA to be
+     * the requested CHILD_SA and would not negotiate it again.
      */
     @Override
     public void initiate(IpsecResource.Connection connection) throws IOException {

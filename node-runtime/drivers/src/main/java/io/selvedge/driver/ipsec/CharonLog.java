@@ -20,7 +20,8 @@ record CharonLog(CharonSettings settings) {
     private static final Logger LOG = LoggerFactory.getLogger(CharonLog.class);
 
     /**
-     * The size in bytes above which the IKE daemon's log is truncated to its last {@link #RETAINED_BYTES} bytes.
+     * The size in bytes above which the IKE daemon's log is truncated to its last {@link
+     * #RETAINED_BYTES} bytes.
      */
     static final int MAX_LOG_BYTES = 8 << 20;
 

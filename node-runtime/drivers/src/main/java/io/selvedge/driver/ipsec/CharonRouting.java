@@ -25,8 +25,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Restores the routing rule of an IKE daemon and the routes in its table, because the daemon does not notice when they are deleted.
- * <p>These routes are a fallback. Traffic normally follows the routes that the node agent installs for healthy paths. It uses the daemon's routes if the agent's routes are lost while the agent is not running. Uses ip(8). Thread-safe.
+ * Restores the routing rule of an IKE daemon and the routes in its table, because the daemon does
+ * not notice when they are deleted.
+ *
+ * <p>These routes are a fallback. Traffic normally follows the routes that the node agent installs
+ * for healthy paths. It uses the daemon's routes if the agent's routes are lost while the agent is
+ * not running. Uses ip(8). Thread-safe.
  */
 public final class CharonRouting {
     private static final Logger LOG = LoggerFactory.getLogger(CharonRouting.class);
@@ -34,7 +38,9 @@ public final class CharonRouting {
     private static final Pattern DESTINATION = Pattern.compile("([\\p{XDigit}.:]+)(/\\d+)? ");
 
     /**
-     * The delays before the two repeated checks of the IKE daemon's routes. One check is not enough, because a command can fail, an SA listing can miss a CHILD_SA, and the daemon does not confirm that it has installed a route.
+     * The delays before the two repeated checks of the IKE daemon's routes. One check is not
+     * enough, because a command can fail, an SA listing can miss a CHILD_SA, and the daemon does
+     * not confirm that it has installed a route.
      */
     private static final List<Duration> RECHECK_DELAYS =
             List.of(Duration.ofSeconds(3), Duration.ofSeconds(6));
@@ -44,7 +50,8 @@ public final class CharonRouting {
     private final Consumer<String> onRepair;
 
     /**
-     * Whether the IKE daemon's routes and routing rule must be checked. Initially true, because they may have been deleted while the node agent was not running.
+     * Whether the IKE daemon's routes and routing rule must be checked. Initially true, because
+     * they may have been deleted while the node agent was not running.
      */
     private final AtomicBoolean checkRequested = new AtomicBoolean(true);
 
@@ -65,7 +72,8 @@ public final class CharonRouting {
     }
 
     /**
-     * Requests a check for deleted routes or a deleted routing rule of the IKE daemon. The check runs the next time that the daemon's SAs are listed, and twice more after that.
+     * Requests a check for deleted routes or a deleted routing rule of the IKE daemon. The check
+     * runs the next time that the daemon's SAs are listed, and twice more after that.
      */
     public void requestCheck() {
         checkRequested.set(true);
@@ -182,7 +190,9 @@ public final class CharonRouting {
     }
 
     /**
-     * Makes the IKE daemon reinstall its routes, by briefly adding an address to the tunnel device; the daemon reinstalls routes after any address change. The routes are not added directly, because the daemon would not delete them when their CHILD_SAs are deleted.
+     * Makes the IKE daemon reinstall its routes, by briefly adding an address to the tunnel device;
+     * the daemon reinstalls routes after any address change. The routes are not added directly,
+     * because the daemon would not delete them when their CHILD_SAs are deleted.
      */
     private void triggerReinstall() throws IOException {
         var script =

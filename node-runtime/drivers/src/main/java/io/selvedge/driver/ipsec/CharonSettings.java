@@ -33,12 +33,16 @@ public record CharonSettings(
         int tablePriority,
         String device) {
     /**
-     * A routing rule priority that is evaluated before the main routing table. Tunnel routes thus take precedence over the main table's unreachable routes, which prevent unencrypted traffic to pod prefixes.
+     * A routing rule priority that is evaluated before the main routing table. Tunnel routes thus
+     * take precedence over the main table's unreachable routes, which prevent unencrypted traffic
+     * to pod prefixes.
      */
     private static final int BEFORE_MAIN = 220;
 
     /**
-     * A routing rule priority that is evaluated after the main routing table. Normal pod traffic never reaches such a rule, because the main table has unreachable routes for the pod prefixes. Only health probes use the daemon's routing table.
+     * A routing rule priority that is evaluated after the main routing table. Normal pod traffic
+     * never reaches such a rule, because the main table has unreachable routes for the pod
+     * prefixes. Only health probes use the daemon's routing table.
      */
     private static final int AFTER_MAIN = 40_000;
 
@@ -119,7 +123,9 @@ public record CharonSettings(
     }
 
     /**
-     * Returns the settings for the IKE daemon that handles a node's direct tunnels to its peers. The daemon's own routes are not used for normal traffic. Traffic enters a direct tunnel only after the node agent has installed a route for it.
+     * Returns the settings for the IKE daemon that handles a node's direct tunnels to its peers.
+     * The daemon's own routes are not used for normal traffic. Traffic enters a direct tunnel only
+     * after the node agent has installed a route for it.
      */
     public static CharonSettings direct(Path dataDir, Path binary) {
         return new CharonSettings(

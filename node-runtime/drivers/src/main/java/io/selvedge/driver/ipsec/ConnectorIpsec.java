@@ -4,7 +4,7 @@ package io.selvedge.driver.ipsec;
 
 import io.selvedge.driver.IpsecBackend;
 import io.selvedge.paths.IkeSa;
-import io.selvedge.plan.Diff;
+import io.selvedge.plan.HostResourceDiff;
 import io.selvedge.plan.IkeWorker;
 import io.selvedge.plan.IpsecResource;
 import java.io.IOException;
@@ -28,7 +28,7 @@ public final class ConnectorIpsec implements IpsecBackend {
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
 
     public ConnectorIpsec(
-            CharonDaemon main, SequencedMap<IkeWorker, CharonDaemon> workers, OwnIkeKey key) {
+            CharonDaemon main, SequencedMap<IkeWorker, CharonDaemon> workers, LocalIkeKeyPair key) {
         this.main = new CharonIpsec(main, List.of(key));
         Runnable changed = () -> listeners.forEach(Runnable::run);
         this.main.onChange(changed);
@@ -95,7 +95,7 @@ public final class ConnectorIpsec implements IpsecBackend {
     }
 
     @Override
-    public void apply(Diff<IpsecResource> diff) throws IOException {
+    public void apply(HostResourceDiff<IpsecResource> diff) throws IOException {
         main.apply(diff);
     }
 

@@ -78,7 +78,8 @@ final class IkeSaParser {
     }
 
     /**
-     * Returns whether an IKE SA has a CHILD_SA whose traffic selectors do not match the connection. The connection's separate CHILD_SA for relayed traffic is not checked.
+     * Returns whether an IKE SA has a CHILD_SA whose traffic selectors do not match the connection.
+     * The connection's separate CHILD_SA for relayed traffic is not checked.
      */
     static boolean hasMismatchedChild(ViciMessage sa, IpsecResource.Connection connection) {
         return sa.section("child-sas").sections().values().stream()

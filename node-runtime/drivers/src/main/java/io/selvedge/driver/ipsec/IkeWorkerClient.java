@@ -5,7 +5,7 @@ package io.selvedge.driver.ipsec;
 import io.selvedge.driver.Driver;
 import io.selvedge.driver.IpsecBackend;
 import io.selvedge.paths.IkeSa;
-import io.selvedge.plan.Diff;
+import io.selvedge.plan.HostResourceDiff;
 import io.selvedge.plan.IpsecResource;
 import java.io.IOException;
 import java.util.List;
@@ -20,13 +20,15 @@ import org.jspecify.annotations.Nullable;
  */
 public final class IkeWorkerClient implements Driver<IpsecResource> {
     /**
-     * The placeholder resource key that {@link #observe} reports for a worker IKE daemon without any keys or connections. The key is never part of the desired state, so reconciliation tries to remove it, which stops the daemon.
+     * The placeholder resource key that {@link #observe} reports for a worker IKE daemon without
+     * any keys or connections. The key is never part of the desired state, so reconciliation tries
+     * to remove it, which stops the daemon.
      */
     private static final String IDLE_KEY = "idle worker";
 
     private final CharonDaemon charon;
     private final CharonDaemon lastWorker;
-    private final OwnIkeKey key;
+    private final LocalIkeKeyPair key;
     private final Consumer<CharonIpsec> onOpen;
     private @Nullable CharonIpsec client;
     private boolean unresponsive;
@@ -41,7 +43,7 @@ public final class IkeWorkerClient implements Driver<IpsecResource> {
     public IkeWorkerClient(
             CharonDaemon charon,
             CharonDaemon lastWorker,
-            OwnIkeKey key,
+            LocalIkeKeyPair key,
             Consumer<CharonIpsec> onOpen) {
         this.charon = charon;
         this.lastWorker = lastWorker;
@@ -68,7 +70,7 @@ public final class IkeWorkerClient implements Driver<IpsecResource> {
      * down its tunnels.
      */
     @Override
-    public void apply(Diff<IpsecResource> diff) throws IOException {
+    public void apply(HostResourceDiff<IpsecResource> diff) throws IOException {
         var remove = new TreeSet<>(diff.remove());
         boolean idle = remove.remove(IDLE_KEY);
         if (diff.add().isEmpty() && (idle || remove.contains(key.resource().key()))) {
@@ -78,12 +80,14 @@ public final class IkeWorkerClient implements Driver<IpsecResource> {
             if (charon.process() == null) {
                 startAll();
             }
-            daemon().apply(new Diff<>(remove, diff.add()));
+            daemon().apply(new HostResourceDiff<>(remove, diff.add()));
         }
     }
 
     /**
-     * Starts all of the connector's worker IKE daemons before connections are loaded into any of them. Starting a later worker could otherwise be delayed, and edges stop using a worker that does not respond for long.
+     * Starts all of the connector's worker IKE daemons before connections are loaded into any of
+     * them. Starting a later worker could otherwise be delayed, and edges stop using a worker that
+     * does not respond for long.
      */
     private void startAll() throws IOException {
         lastWorker.allowStart();
@@ -116,7 +120,8 @@ public final class IkeWorkerClient implements Driver<IpsecResource> {
     }
 
     /**
-     * Returns the client for the worker's IKE daemon, or null while the daemon is unresponsive. On null, the caller skips its rekey or terminate operation, which is requested again later.
+     * Returns the client for the worker's IKE daemon, or null while the daemon is unresponsive. On
+     * null, the caller skips its rekey or terminate operation, which is requested again later.
      */
     @Nullable IpsecBackend clientIfResponsive() {
         return unresponsive ? null : client;

@@ -33,7 +33,8 @@ final class XfrmChildConfig {
     private static final int DECRYPTED_BIT = 0x1000;
 
     /**
-     * The number of distinct packet marks that identify relaying peers. The values remain below 0x800, because the packet filter uses that bit.
+     * The number of distinct packet marks that identify relaying peers. The values remain below
+     * 0x800, because the packet filter uses that bit.
      */
     private static final int PEER_MARK_COUNT = 0x7ff;
 
@@ -73,7 +74,9 @@ final class XfrmChildConfig {
     }
 
     /**
-     * Returns the packet mark number, from 1 to 2047, that identifies a relaying peer. It is derived from the peer's fabric address. These addresses are allocated sequentially, so different peers rarely get the same number.
+     * Returns the packet mark number, from 1 to 2047, that identifies a relaying peer. It is
+     * derived from the peer's fabric address. These addresses are allocated sequentially, so
+     * different peers rarely get the same number.
      */
     private static int peerMark(Connection connection) {
         long sum =

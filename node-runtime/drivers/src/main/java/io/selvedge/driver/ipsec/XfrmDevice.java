@@ -109,7 +109,9 @@ record XfrmDevice(CommandRunner host, String name, int id) {
     }
 
     /**
-     * Returns whether the dummy (canary) XFRM state and policy that {@link #create} installed still exist. If not, another program has flushed the kernel's XFRM tables, which the IKE daemon does not notice.
+     * Returns whether the dummy (canary) XFRM state and policy that {@link #create} installed still
+     * exist. If not, another program has flushed the kernel's XFRM tables, which the IKE daemon
+     * does not notice.
      */
     boolean isIntact() throws IOException {
         var script =

@@ -27,7 +27,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Encrypts LAN announcements so that only selected neighbors can read them. Immutable.
- * <p>Each datagram is encrypted with a random key. Its header has one entry (slot) per recipient, which contains that key encrypted with a pairwise key. The pairwise key is derived from the IKE keys of the sender and the recipient (ECDH, then HKDF, RFC 5869). There is therefore no site-wide key that could leak or need rotation. Decryption proves only that a neighbor sent the datagram; the signed records inside identify their authors.
+ *
+ * <p>Each datagram is encrypted with a random key. Its header has one entry (slot) per recipient,
+ * which contains that key encrypted with a pairwise key. The pairwise key is derived from the IKE
+ * keys of the sender and the recipient (ECDH, then HKDF, RFC 5869). There is therefore no site-wide
+ * key that could leak or need rotation. Decryption proves only that a neighbor sent the datagram;
+ * the signed records inside identify their authors.
  */
 public final class LanCipher {
     /**
@@ -48,7 +53,9 @@ public final class LanCipher {
     private final Map<Long, PairwiseSecret> bySlotId;
 
     /**
-     * The secret that two nodes derive from their IKE keys to encrypt LAN announcements for each other.
+     * The secret that two nodes derive from their IKE keys to encrypt LAN announcements for each
+     * other.
+     *
      * @param slotId the id by which the recipient finds its entry in a datagram's header
      * @param key the AES key that encrypts the datagram's own key in that entry
      */

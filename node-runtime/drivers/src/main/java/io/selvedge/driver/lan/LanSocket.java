@@ -76,8 +76,13 @@ public final class LanSocket implements AutoCloseable {
     }
 
     /**
-     * Returns whether the multicast socket is still usable. It is not usable after {@link #close}, after a thread was interrupted while sending, or after a network device on which it joined the group has disappeared or changed.
-     * <p>In the last case, the caller must open a new socket. The old socket cannot leave the group on just that device, because the JDK identifies the device by an IP address that may now belong to another device.
+     * Returns whether the multicast socket is still usable. It is not usable after {@link #close},
+     * after a thread was interrupted while sending, or after a network device on which it joined
+     * the group has disappeared or changed.
+     *
+     * <p>In the last case, the caller must open a new socket. The old socket cannot leave the group
+     * on just that device, because the JDK identifies the device by an IP address that may now
+     * belong to another device.
      */
     public synchronized boolean isUsable() throws IOException {
         var usableDevices = usableDevices();

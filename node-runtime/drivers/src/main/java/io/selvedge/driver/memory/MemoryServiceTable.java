@@ -3,8 +3,8 @@
 package io.selvedge.driver.memory;
 
 import io.selvedge.driver.ServiceTable;
-import io.selvedge.plan.service.Frontend;
 import io.selvedge.plan.service.ServiceBaseConfig;
+import io.selvedge.plan.service.ServiceFrontend;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -18,7 +18,8 @@ import org.jspecify.annotations.Nullable;
  * that does not match its current content. Thread-safe.
  */
 public final class MemoryServiceTable implements ServiceTable {
-    private final Map<Frontend.Entry, List<Frontend.Backend>> current = new HashMap<>();
+    private final Map<ServiceFrontend.Entry, List<ServiceFrontend.Backend>> current =
+            new HashMap<>();
     private boolean touched;
     private int failuresLeft;
 
@@ -26,14 +27,14 @@ public final class MemoryServiceTable implements ServiceTable {
      * Returns the backends of a Service frontend, or an empty list if connections to the frontend
      * are rejected.
      */
-    public synchronized List<Frontend.Backend> backends(Frontend.Entry entry) {
+    public synchronized List<ServiceFrontend.Backend> backends(ServiceFrontend.Entry entry) {
         return current.getOrDefault(entry, List.of());
     }
 
     @Override
     public synchronized int sync(ServiceBaseConfig baseConfig, Frontends all) throws IOException {
         failIfInjected();
-        var desired = new HashMap<Frontend.Entry, List<Frontend.Backend>>();
+        var desired = new HashMap<ServiceFrontend.Entry, List<ServiceFrontend.Backend>>();
         all.forEach(frontend -> {
             if (!frontend.backends().isEmpty()) {
                 desired.putIfAbsent(frontend.entry(), frontend.backends());
@@ -44,7 +45,8 @@ public final class MemoryServiceTable implements ServiceTable {
     }
 
     @Override
-    public synchronized int change(List<Frontend> before, List<Frontend> after) throws IOException {
+    public synchronized int change(List<ServiceFrontend> before, List<ServiceFrontend> after)
+            throws IOException {
         failIfInjected();
         var desired = new HashMap<>(current);
         for (var frontend : before) {
@@ -70,7 +72,7 @@ public final class MemoryServiceTable implements ServiceTable {
         return replaceAll(Map.of());
     }
 
-    private int replaceAll(Map<Frontend.Entry, List<Frontend.Backend>> desired) {
+    private int replaceAll(Map<ServiceFrontend.Entry, List<ServiceFrontend.Backend>> desired) {
         var entries = new HashSet<>(current.keySet());
         entries.addAll(desired.keySet());
         entries.removeIf(entry -> Objects.equals(current.get(entry), desired.get(entry)));

@@ -55,7 +55,10 @@ public final class Netlink implements AutoCloseable {
     private static final int MAX_REQUEST_BYTES = 256 << 20;
 
     /**
-     * The one native method handle through which all libc functions are called. Sharing it saves memory on edge nodes, because the JVM generates classes for each distinct native signature. One signature fits all the functions, because 64-bit Linux passes their arguments in registers and ignores unused ones.
+     * The one native method handle through which all libc functions are called. Sharing it saves
+     * memory on edge nodes, because the JVM generates classes for each distinct native signature.
+     * One signature fits all the functions, because 64-bit Linux passes their arguments in
+     * registers and ignores unused ones.
      */
     @SuppressWarnings("restricted") // the JVM is started with native access enabled
     private static final MethodHandle DOWNCALL =

@@ -7,10 +7,10 @@ import io.selvedge.plan.FilterResource;
 import io.selvedge.plan.FilterResource.OwnPods;
 import io.selvedge.plan.FilterResource.Pair;
 import io.selvedge.plan.FilterResource.Skeleton;
+import io.selvedge.plan.HostResource;
 import io.selvedge.plan.Plan;
-import io.selvedge.plan.Planned;
-import io.selvedge.plan.Reason;
-import io.selvedge.plan.Resource;
+import io.selvedge.plan.PlanReason;
+import io.selvedge.plan.PlannedResource;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -23,7 +23,7 @@ import java.util.TreeSet;
  *
  * @param script one transaction for {@code nft -f}
  */
-public record BootFilter(String script) implements Resource {
+public record BootFilter(String script) implements HostResource {
     /**
      * The key prefixes of the filter resources that change only with the fabric settings or with
      * this node's own grant.
@@ -34,27 +34,28 @@ public record BootFilter(String script) implements Resource {
     /**
      * Derives the boot filter from a plan. Returns an empty map if the plan has no packet filter.
      */
-    public static SortedMap<String, Planned<BootFilter>> of(Plan plan) {
+    public static SortedMap<String, PlannedResource<BootFilter>> of(Plan plan) {
         var filter = plan.filter();
-        var elements = new TreeSet<FilterElement>();
+        var elements = new TreeSet<NftFilterElement>();
         filter.values().stream()
-                .map(Planned::resource)
+                .map(PlannedResource::resource)
                 .filter(each -> each instanceof Pair pair && isLocalPair(filter, pair))
-                .forEach(each -> FilterElement.of(each).forEach(elements::add));
+                .forEach(each -> NftFilterElement.of(each).forEach(elements::add));
         for (var kind : BASE_KEY_PREFIXES) {
             // '!' follows ' ' in ASCII, so this range covers all keys with the prefix.
             var end = kind.substring(0, kind.length() - 1) + "!";
             filter.subMap(kind, end)
                     .values()
-                    .forEach(each -> FilterElement.of(each.resource()).forEach(elements::add));
+                    .forEach(each -> NftFilterElement.of(each.resource()).forEach(elements::add));
         }
-        var boot = new TreeMap<String, Planned<BootFilter>>();
+        var boot = new TreeMap<String, PlannedResource<BootFilter>>();
         for (var planned : filter.tailMap("skeleton ").values()) {
             if (planned.resource() instanceof Skeleton skeleton) {
                 var rules = new BootFilter(NftScript.replaceTable(skeleton, elements));
                 var reason =
-                        new Reason("the host fails closed from boot", planned.reason().records());
-                boot.put(rules.key(), new Planned<>(rules, reason));
+                        new PlanReason(
+                                "the host fails closed from boot", planned.reason().records());
+                boot.put(rules.key(), new PlannedResource<>(rules, reason));
             }
             break;
         }
@@ -63,7 +64,7 @@ public record BootFilter(String script) implements Resource {
 
     /** Returns whether both prefixes of an allowed pair are pod CIDRs of this host. */
     private static boolean isLocalPair(
-            SortedMap<String, Planned<FilterResource>> filter, Pair pair) {
+            SortedMap<String, PlannedResource<FilterResource>> filter, Pair pair) {
         return filter.containsKey(new OwnPods(pair.source()).key())
                 && filter.containsKey(new OwnPods(pair.destination()).key());
     }

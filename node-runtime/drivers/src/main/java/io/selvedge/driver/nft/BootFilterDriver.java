@@ -5,7 +5,7 @@ package io.selvedge.driver.nft;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.driver.Driver;
 import io.selvedge.file.BoundedFile;
-import io.selvedge.plan.Diff;
+import io.selvedge.plan.HostResourceDiff;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -44,7 +44,7 @@ public final class BootFilterDriver implements Driver<BootFilter> {
     }
 
     @Override
-    public void apply(Diff<BootFilter> diff) throws IOException {
+    public void apply(HostResourceDiff<BootFilter> diff) throws IOException {
         if (!diff.add().isEmpty()) {
             AtomicFile.write(file, diff.add().getFirst().resource().script());
         } else if (!diff.remove().isEmpty()) {

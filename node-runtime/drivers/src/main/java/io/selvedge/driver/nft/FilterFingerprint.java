@@ -17,8 +17,12 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores a fingerprint of the packet filter's nftables table in a file just after the table is written, to detect later changes by other programs.
- * <p>The fingerprint covers nft's listing of the table rather than the source script, because each nft version prints rules differently. If the file is missing, the table is treated as changed and is rewritten. That is harmless, because the table is replaced atomically.
+ * Stores a fingerprint of the packet filter's nftables table in a file just after the table is
+ * written, to detect later changes by other programs.
+ *
+ * <p>The fingerprint covers nft's listing of the table rather than the source script, because each
+ * nft version prints rules differently. If the file is missing, the table is treated as changed and
+ * is rewritten. That is harmless, because the table is replaced atomically.
  */
 final class FilterFingerprint {
     /**

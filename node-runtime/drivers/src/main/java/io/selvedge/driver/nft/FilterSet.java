@@ -23,7 +23,8 @@ enum FilterSet {
     OPEN(8, 1);
 
     /**
-     * The number that identifies this set in the nftables bookkeeping set, which records planned elements that overlap other elements (see {@link IntervalCover}).
+     * The number that identifies this set in the nftables bookkeeping set, which records planned
+     * elements that overlap other elements (see {@link NftIntervalMerger}).
      */
     final int code;
 

@@ -5,11 +5,11 @@ package io.selvedge.driver.nft;
 import io.selvedge.model.Digests;
 import io.selvedge.plan.HostConfig;
 import io.selvedge.plan.HostNat;
+import io.selvedge.plan.HostResource;
 import io.selvedge.plan.IkeWorker;
 import io.selvedge.plan.Plan;
-import io.selvedge.plan.Planned;
-import io.selvedge.plan.Reason;
-import io.selvedge.plan.Resource;
+import io.selvedge.plan.PlanReason;
+import io.selvedge.plan.PlannedResource;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -22,13 +22,15 @@ import java.util.stream.Stream;
  *
  * @param script one transaction for {@code nft -f}
  */
-public record HostNatRules(String script) implements Resource {
+public record HostNatRules(String script) implements HostResource {
 
     static final String TABLE = "inet selvedge-hosts";
     static final String DELETE_SCRIPT = "table %s {}\ndelete table %1$s\n".formatted(TABLE);
 
     /**
-     * The nftables matches for packets to remote pods that need SNAT because their source would not be a pod address. Edges have no routes back to such addresses. The first match selects packets that kube-proxy has marked for masquerading.
+     * The nftables matches for packets to remote pods that need SNAT because their source would not
+     * be a pod address. Edges have no routes back to such addresses. The first match selects
+     * packets that kube-proxy has marked for masquerading.
      */
     private static final List<String> NON_POD_MATCHES =
             List.of(
@@ -40,9 +42,9 @@ public record HostNatRules(String script) implements Resource {
      * Derives the host NAT rules from a plan. Returns an empty map if nothing needs to be
      * translated.
      */
-    public static SortedMap<String, Planned<HostNatRules>> of(Plan plan) {
+    public static SortedMap<String, PlannedResource<HostNatRules>> of(Plan plan) {
         var hosts = plan.cloud().hosts();
-        var planned = new TreeMap<String, Planned<HostNatRules>>();
+        var planned = new TreeMap<String, PlannedResource<HostNatRules>>();
         if (!hosts.isEmpty()) {
             var tunnels =
                     IkeWorker.areEnabled(plan)
@@ -59,9 +61,9 @@ public record HostNatRules(String script) implements Resource {
                                     + "}\n");
             planned.put(
                     rules.key(),
-                    new Planned<>(
+                    new PlannedResource<>(
                             rules,
-                            new Reason(
+                            new PlanReason(
                                     "hosts are reached through their pod gateway addresses",
                                     List.of())));
         }

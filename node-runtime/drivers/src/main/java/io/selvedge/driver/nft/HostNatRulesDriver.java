@@ -7,7 +7,7 @@ import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.Driver;
 import io.selvedge.file.BoundedFile;
 import io.selvedge.model.Digests;
-import io.selvedge.plan.Diff;
+import io.selvedge.plan.HostResourceDiff;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -55,7 +55,7 @@ public final class HostNatRulesDriver implements Driver<HostNatRules> {
     }
 
     @Override
-    public void apply(Diff<HostNatRules> diff) throws IOException {
+    public void apply(HostResourceDiff<HostNatRules> diff) throws IOException {
         if (!diff.add().isEmpty()) {
             var rules = diff.add().getFirst().resource();
             if (Files.notExists(fingerprintFile)) {

@@ -4,17 +4,25 @@ package io.selvedge.driver.nft;
 
 import io.selvedge.plan.IkeWorker;
 import io.selvedge.ratelimit.FloodLimits;
-import io.selvedge.ratelimit.Rate;
+import io.selvedge.ratelimit.TokenBucketRate;
 import java.util.List;
 import java.util.Locale;
 
 /**
- * The rate limits for IKE exchanges on a cloud node, per remote address and port. Nodes that share a NAT are thus limited separately.
- * <p>The limits count this node's responses instead of incoming requests. An attacker can spoof requests from a peer's address, but only a peer with a valid key gets a counted response. A request above the limit is only delayed: it is dropped at first, and a later retransmission is accepted. Offsets in the rules are in bits from the start of the UDP header (RFC 7296, 3.1; RFC 3948, 2.2).
+ * The rate limits for IKE exchanges on a cloud node, per remote address and port. Nodes that share
+ * a NAT are thus limited separately.
+ *
+ * <p>The limits count this node's responses instead of incoming requests. An attacker can spoof
+ * requests from a peer's address, but only a peer with a valid key gets a counted response. A
+ * request above the limit is only delayed: it is dropped at first, and a later retransmission is
+ * accepted. Offsets in the rules are in bits from the start of the UDP header (RFC 7296, 3.1; RFC
+ * 3948, 2.2).
  */
 enum IkeRateLimit {
     /**
-     * The rate limit for IKE_AUTH exchanges, which establish tunnels. It protects the cloud node, which spends 100 ms or more updating routes, records and reports each time a tunnel goes up and down.
+     * The rate limit for IKE_AUTH exchanges, which establish tunnels. It protects the cloud node,
+     * which spends 100 ms or more updating routes, records and reports each time a tunnel goes up
+     * and down.
      */
     AUTH(35, FloodLimits.IKE_AUTH),
 
@@ -24,7 +32,9 @@ enum IkeRateLimit {
     INFORMATIONAL(37, FloodLimits.IKE_INFORMATIONAL);
 
     /**
-     * The time in seconds for which a throttled IKE request and its retransmissions are dropped. The value lets the second retransmission through: Selvedge's IKE daemons retransmit after 1 s and 2.4 s, and a node abandons the attempt after about 5 s.
+     * The time in seconds for which a throttled IKE request and its retransmissions are dropped.
+     * The value lets the second retransmission through: Selvedge's IKE daemons retransmit after 1 s
+     * and 2.4 s, and a node abandons the attempt after about 5 s.
      */
     static final int WAIT_SECONDS = 2;
 
@@ -36,7 +46,10 @@ enum IkeRateLimit {
     static final String DELAY_CHAIN = "ike_waiting";
 
     /**
-     * The nftables rules that delay an IKE request by dropping it and its early retransmissions. A request is identified by four bytes of its encrypted payload, which are the same in each retransmission. These bytes are first copied to the packet mark, because every nft(8) version supports sets of marks, but not sets of raw payload bytes.
+     * The nftables rules that delay an IKE request by dropping it and its early retransmissions. A
+     * request is identified by four bytes of its encrypted payload, which are the same in each
+     * retransmission. These bytes are first copied to the packet mark, because every nft(8) version
+     * supports sets of marks, but not sets of raw payload bytes.
      */
     static final List<String> DELAY_RULES =
             List.of(
@@ -46,16 +59,18 @@ enum IkeRateLimit {
                     "meta mark set 0");
 
     /**
-     * The UDP length in bytes above which an IKE_AUTH response is treated as a successful authentication. A rejection of an unauthorized peer is shorter, because it contains no signature.
+     * The UDP length in bytes above which an IKE_AUTH response is treated as a successful
+     * authentication. A rejection of an unauthorized peer is shorter, because it contains no
+     * signature.
      */
     private static final int MAX_REJECTION_LENGTH = 128;
 
     private static final int RESPONSE_FLAG = 0x20;
 
     final int exchange;
-    final Rate rate;
+    final TokenBucketRate rate;
 
-    IkeRateLimit(int exchange, Rate rate) {
+    IkeRateLimit(int exchange, TokenBucketRate rate) {
         this.exchange = exchange;
         this.rate = rate;
     }

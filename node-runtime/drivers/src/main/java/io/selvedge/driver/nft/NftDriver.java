@@ -4,8 +4,8 @@ package io.selvedge.driver.nft;
 
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.Driver;
-import io.selvedge.plan.Diff;
 import io.selvedge.plan.FilterResource;
+import io.selvedge.plan.HostResourceDiff;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Collection;
@@ -32,7 +32,9 @@ public final class NftDriver implements Driver<FilterResource>, DropCounters {
             List.of("nft", "-j", "list", "counters", "table", "inet", "selvedge");
 
     /**
-     * The placeholder resource key that {@link #observe} reports when the filter's chains differ from the recorded fingerprint, or no fingerprint exists. It matches no planned resource, so reconciliation rewrites the table.
+     * The placeholder resource key that {@link #observe} reports when the filter's chains differ
+     * from the recorded fingerprint, or no fingerprint exists. It matches no planned resource, so
+     * reconciliation rewrites the table.
      */
     private static final String ALTERED_KEY = "skeleton altered";
 
@@ -72,7 +74,7 @@ public final class NftDriver implements Driver<FilterResource>, DropCounters {
     }
 
     @Override
-    public void apply(Diff<FilterResource> diff) throws IOException {
+    public void apply(HostResourceDiff<FilterResource> diff) throws IOException {
         if (diff.isEmpty()) {
             return;
         }
@@ -83,11 +85,11 @@ public final class NftDriver implements Driver<FilterResource>, DropCounters {
                         ? list()
                         : Optional.of(observed);
         observed = null;
-        var planned = new TreeSet<FilterElement>();
+        var planned = new TreeSet<NftFilterElement>();
         table.ifPresent(each -> planned.addAll(each.cover().planned()));
-        diff.remove().stream().flatMap(FilterElement::parse).forEach(planned::remove);
+        diff.remove().stream().flatMap(NftFilterElement::parse).forEach(planned::remove);
         diff.add().stream()
-                .flatMap(each -> FilterElement.of(each.resource()))
+                .flatMap(each -> NftFilterElement.of(each.resource()))
                 .forEach(planned::add);
         if (skeleton != null || losesSkeleton) {
             replace(table, skeleton, planned);
@@ -109,10 +111,11 @@ public final class NftDriver implements Driver<FilterResource>, DropCounters {
     }
 
     @Override
-    public Map<DeniedPair, NftCounter> deniedPairs() throws IOException {
-        var deniedPairs = new HashMap<DeniedPair, NftCounter>();
+    public Map<DeniedCidrPair, NftCounter> deniedPairs() throws IOException {
+        var deniedPairs = new HashMap<DeniedCidrPair, NftCounter>();
         for (boolean v6 : new boolean[] {false, true}) {
-            var set = List.of("nft", "-j", "list", "set", "inet", "selvedge", DeniedPair.set(v6));
+            var set =
+                    List.of("nft", "-j", "list", "set", "inet", "selvedge", DeniedCidrPair.set(v6));
             list(set).ifPresent(table -> deniedPairs.putAll(table.deniedPairs()));
         }
         return deniedPairs;
@@ -121,7 +124,7 @@ public final class NftDriver implements Driver<FilterResource>, DropCounters {
     private void replace(
             Optional<NftTable> old,
             FilterResource.@Nullable Skeleton skeleton,
-            Collection<FilterElement> planned)
+            Collection<NftFilterElement> planned)
             throws IOException {
         fingerprint.remove();
         if (skeleton == null && planned.isEmpty()) {
@@ -136,7 +139,7 @@ public final class NftDriver implements Driver<FilterResource>, DropCounters {
         }
     }
 
-    private void change(NftTable table, SortedSet<FilterElement> planned) throws IOException {
+    private void change(NftTable table, SortedSet<NftFilterElement> planned) throws IOException {
         if (planned.isEmpty() && !table.hasChains()) {
             transact(NftScript.deleteTable());
             return;
@@ -166,7 +169,8 @@ public final class NftDriver implements Driver<FilterResource>, DropCounters {
         throw commands.failed(command, output);
     }
 
-    private static FilterResource.@Nullable Skeleton skeleton(Diff<FilterResource> diff) {
+    private static FilterResource.@Nullable Skeleton skeleton(
+            HostResourceDiff<FilterResource> diff) {
         for (var planned : diff.add()) {
             if (planned.resource() instanceof FilterResource.Skeleton skeleton) {
                 return skeleton;

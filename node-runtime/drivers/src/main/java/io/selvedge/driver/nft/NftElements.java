@@ -22,7 +22,7 @@ final class NftElements {
      * Returns the prefix tuples of a set element. There are several if another program added a
      * range that is not a single prefix.
      */
-    static List<PrefixTuple> tuples(Object element) {
+    static List<CidrTuple> tuples(Object element) {
         var tuples = new ArrayList<List<Cidr>>(List.of(List.of()));
         for (Object side : sides(element)) {
             var longer = new ArrayList<List<Cidr>>();
@@ -35,13 +35,15 @@ final class NftElements {
             }
             tuples = longer;
         }
-        return tuples.stream().map(PrefixTuple::new).toList();
+        return tuples.stream().map(CidrTuple::new).toList();
     }
 
     /**
-     * Parses an entry of the bookkeeping set that records planned filter elements that overlap other elements. An entry consists of the code of the element's {@link FilterSet}, followed by the address and length of each prefix.
+     * Parses an entry of the bookkeeping set that records planned filter elements that overlap
+     * other elements. An entry consists of the code of the element's {@link FilterSet}, followed by
+     * the address and length of each prefix.
      */
-    static FilterElement covered(Object element) {
+    static NftFilterElement covered(Object element) {
         var part = sides(element).stream().map(Object::toString).toList();
         var set = FilterSet.of(Integer.parseInt(part.getFirst()));
         var sides = new ArrayList<Cidr>();
@@ -49,7 +51,7 @@ final class NftElements {
             var length = Integer.parseInt(part.get(2 + 2 * i));
             sides.add(new Cidr(IpAddress.parse(part.get(1 + 2 * i)), length));
         }
-        return new FilterElement(set, new PrefixTuple(sides));
+        return new NftFilterElement(set, new CidrTuple(sides));
     }
 
     private static List<?> sides(Object element) {

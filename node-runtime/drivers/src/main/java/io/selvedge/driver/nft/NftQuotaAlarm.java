@@ -33,8 +33,13 @@ public enum NftQuotaAlarm {
             List.of()),
 
     /**
-     * Fires when this host appears to drop the pings that it should relay from one tunnel to another. The sign is a ping that arrives although the previous ping between the same addresses never left the host.
-     * <p>Such pings are then traced through nftables until one leaves the host. The trace rule is added only after the alarm fires, because any trace rule adds overhead to every chain on the host.
+     * Fires when this host appears to drop the pings that it should relay from one tunnel to
+     * another. The sign is a ping that arrives although the previous ping between the same
+     * addresses never left the host.
+     *
+     * <p>Such pings are then traced through nftables until one leaves the host. The trace rule is
+     * added only after the alarm fires, because any trace rule adds overhead to every chain on the
+     * host.
      */
     UNRELAYED(
             "selvedge-unrelayed",
@@ -66,7 +71,8 @@ public enum NftQuotaAlarm {
     private static final Logger LOG = LoggerFactory.getLogger(NftQuotaAlarm.class);
 
     /**
-     * The minimum interval between two packet loss alarms. Without it, a pod that repeatedly connects to a nonexistent destination would trigger the alarm constantly.
+     * The minimum interval between two packet loss alarms. Without it, a pod that repeatedly
+     * connects to a nonexistent destination would trigger the alarm constantly.
      */
     private static final Duration MIN_ALARM_INTERVAL = Duration.ofSeconds(30);
 

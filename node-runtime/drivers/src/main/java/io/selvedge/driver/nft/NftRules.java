@@ -41,7 +41,10 @@ final class NftRules {
             Files.exists(Path.of("/proc/sys/net/core/xfrm_acq_expires"));
 
     /**
-     * The packet mark for packets that were routed to a tunnel device. With kernel IPsec, such a packet passes the postrouting hook a second time, still unencrypted and now addressed to the physical output device. The mark lets the filter accept it there, while still dropping packets that another program's IPsec policy has captured.
+     * The packet mark for packets that were routed to a tunnel device. With kernel IPsec, such a
+     * packet passes the postrouting hook a second time, still unencrypted and now addressed to the
+     * physical output device. The mark lets the filter accept it there, while still dropping
+     * packets that another program's IPsec policy has captured.
      */
     private static final String TUNNEL_MARK = "0x800";
 
@@ -65,7 +68,7 @@ final class NftRules {
         rules.hostNatChain();
         rules.serviceChain();
         rules.deniedChain();
-        FloodRules.chains(skeleton)
+        FloodProtectionRules.chains(skeleton)
                 .forEach((name, lines) -> rules.chain(name, "", lines.toArray(String[]::new)));
         rules.baseChains();
         rules.policyChain();
@@ -170,7 +173,9 @@ final class NftRules {
     }
 
     /**
-     * Renders the chain for packets that were sent to this node's pod gateway address and translated (DNAT) to the host's own address. The chain accepts a packet if its addresses before the translation are an allowed pair.
+     * Renders the chain for packets that were sent to this node's pod gateway address and
+     * translated (DNAT) to the host's own address. The chain accepts a packet if its addresses
+     * before the translation are an allowed pair.
      */
     private void hostNatChain() {
         chain(
@@ -180,7 +185,9 @@ final class NftRules {
     }
 
     /**
-     * Renders the chain that authorizes Service traffic by its addresses after NAT. The first packet of a connection reaches this chain before SNAT, so its final source address is not known yet. That packet is therefore checked by its destination only.
+     * Renders the chain that authorizes Service traffic by its addresses after NAT. The first
+     * packet of a connection reaches this chain before SNAT, so its final source address is not
+     * known yet. That packet is therefore checked by its destination only.
      */
     private void serviceChain() {
         var tunnels = names(skeleton.tunnelDevices());
@@ -212,7 +219,9 @@ final class NftRules {
     }
 
     /**
-     * Renders the main policy chain of the packet filter. It accepts traffic between prefixes that are allowed to communicate. It also lets local pods connect to addresses outside the fabric, and lets such addresses reply and reach published ports.
+     * Renders the main policy chain of the packet filter. It accepts traffic between prefixes that
+     * are allowed to communicate. It also lets local pods connect to addresses outside the fabric,
+     * and lets such addresses reply and reach published ports.
      */
     private void policyChain() {
         var lines = new ArrayList<String>();
@@ -245,21 +254,25 @@ final class NftRules {
     }
 
     /**
-     * Renders the chain that drops packets between addresses that may not communicate, and counts them per pair of prefixes. Counting and dropping are separate rules, so a packet is dropped even if the set of counters is full.
+     * Renders the chain that drops packets between addresses that may not communicate, and counts
+     * them per pair of prefixes. Counting and dropping are separate rules, so a packet is dropped
+     * even if the set of counters is full.
      */
     private void deniedChain() {
         chain(
                 "denied",
                 "",
                 "update @%s { ip saddr & 255.255.255.0 . ip daddr & 255.255.255.0 counter }"
-                        .formatted(DeniedPair.set(false)),
+                        .formatted(DeniedCidrPair.set(false)),
                 "update @%s { ip6 saddr & ffff:ffff:ffff:ffff:: . ip6 daddr & ffff:ffff:ffff:ffff:: counter }"
-                        .formatted(DeniedPair.set(true)),
+                        .formatted(DeniedCidrPair.set(true)),
                 "counter name \"pair_dropped\" drop");
     }
 
     /**
-     * Renders the chain that accepts control traffic between the fabric addresses of nodes. TCP replies are recognized by their source port. Initial SYN packets are excluded from that rule, so that a sender cannot reach other ports by choosing an allowed source port.
+     * Renders the chain that accepts control traffic between the fabric addresses of nodes. TCP
+     * replies are recognized by their source port. Initial SYN packets are excluded from that rule,
+     * so that a sender cannot reach other ports by choosing an allowed source port.
      */
     private void fabricChain() {
         var lines = new ArrayList<String>();
@@ -372,7 +385,10 @@ final class NftRules {
     }
 
     /**
-     * Renders the chain that rewrites the source port of STUN requests and hole-punching packets to 4500, the IKE daemon's port. The chain runs before conntrack, so conntrack records the flow with port 4500. A stateful firewall on the host then accepts the peer's IKE packets as replies, as the NAT router does.
+     * Renders the chain that rewrites the source port of STUN requests and hole-punching packets to
+     * 4500, the IKE daemon's port. The chain runs before conntrack, so conntrack records the flow
+     * with port 4500. A stateful firewall on the host then accepts the peer's IKE packets as
+     * replies, as the NAT router does.
      */
     private void natTraversalChain() {
         var from = "udp sport " + HostConfig.PUNCH_PORT;

@@ -41,7 +41,9 @@ final class NftScript {
     private NftScript() {}
 
     /**
-     * Returns the name of the bookkeeping set that records planned filter elements that overlap other elements (see {@link IntervalCover}). The set exists only so that the plan can be read back, and no rule refers to it.
+     * Returns the name of the bookkeeping set that records planned filter elements that overlap
+     * other elements (see {@link NftIntervalMerger}). The set exists only so that the plan can be
+     * read back, and no rule refers to it.
      */
     static String coveredSet(boolean v6) {
         return v6 ? "covered6" : "covered4";
@@ -62,7 +64,7 @@ final class NftScript {
 
     /** Returns a script that replaces the whole filter table, with all counters at zero. */
     static String replaceTable(
-            FilterResource.@Nullable Skeleton skeleton, Collection<FilterElement> planned) {
+            FilterResource.@Nullable Skeleton skeleton, Collection<NftFilterElement> planned) {
         return replaceTable(skeleton, planned, Map.of(), Map.of());
     }
 
@@ -71,9 +73,9 @@ final class NftScript {
      */
     static String replaceTable(
             FilterResource.@Nullable Skeleton skeleton,
-            Collection<FilterElement> planned,
+            Collection<NftFilterElement> planned,
             Map<String, NftCounter> counters,
-            Map<DeniedPair, NftCounter> deniedPairs) {
+            Map<DeniedCidrPair, NftCounter> deniedPairs) {
         var text = new StringBuilder(deleteTable()).append("table " + TABLE + " {\n");
         for (var name : NftRules.COUNTERS) {
             var count = counters.getOrDefault(name, new NftCounter(0, 0));
@@ -92,7 +94,11 @@ final class NftScript {
                             .formatted(coveredSet(v6), type, type));
             text.append(
                     "\tset %s { type %s . %s; size %d; flags dynamic; }\n"
-                            .formatted(DeniedPair.set(v6), type, type, DeniedPair.MAX_COUNTED));
+                            .formatted(
+                                    DeniedCidrPair.set(v6),
+                                    type,
+                                    type,
+                                    DeniedCidrPair.MAX_COUNTED));
             appendRateLimitSets(v6 ? "6" : "4", addressKey(v6), text);
         }
         if (skeleton != null) {
@@ -102,7 +108,7 @@ final class NftScript {
             text.append(NftRules.render(skeleton));
         }
         text.append("}\n");
-        var cover = IntervalCover.of(planned);
+        var cover = NftIntervalMerger.of(planned);
         elements("add", text, group(cover.installed()));
         coveredElements("add", text, cover.covered());
         elements("add", text, deniedElements(deniedPairs));
@@ -159,7 +165,11 @@ final class NftScript {
         declareSet.accept(TcpRateLimit.EXCEEDED_SET, 3_600);
         text.append(
                 TIMEOUT_SET_FORMAT.formatted(
-                        FloodRules.EXCEEDED, family, key, DeniedPair.MAX_COUNTED, 3_600));
+                        FloodProtectionRules.EXCEEDED,
+                        family,
+                        key,
+                        DeniedCidrPair.MAX_COUNTED,
+                        3_600));
     }
 
     /**
@@ -169,10 +179,10 @@ final class NftScript {
      * <p>Pairs are updated individually. Sets of single prefixes are small and are rewritten
      * completely, as are sets to which another program added address ranges.
      */
-    static String change(NftTable table, Collection<FilterElement> planned) {
+    static String change(NftTable table, Collection<NftFilterElement> planned) {
         var text = new StringBuilder();
         var before = table.cover();
-        var after = IntervalCover.of(planned);
+        var after = NftIntervalMerger.of(planned);
         var installed = new TreeSet<>(before.installed());
         for (boolean v6 : FAMILIES) {
             for (var set : FilterSet.values()) {
@@ -192,21 +202,21 @@ final class NftScript {
         return text.toString();
     }
 
-    private static SortedSet<FilterElement> of(
-            SortedSet<FilterElement> elements, FilterSet set, boolean v6) {
+    private static SortedSet<NftFilterElement> of(
+            SortedSet<NftFilterElement> elements, FilterSet set, boolean v6) {
         return elements.stream()
                 .filter(each -> each.set() == set && each.isV6() == v6)
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 
-    private static SortedSet<FilterElement> minus(
-            SortedSet<FilterElement> all, SortedSet<FilterElement> excluded) {
+    private static SortedSet<NftFilterElement> minus(
+            SortedSet<NftFilterElement> all, SortedSet<NftFilterElement> excluded) {
         var remaining = new TreeSet<>(all);
         remaining.removeAll(excluded);
         return remaining;
     }
 
-    private static Map<String, List<String>> group(SortedSet<FilterElement> elements) {
+    private static Map<String, List<String>> group(SortedSet<NftFilterElement> elements) {
         return elements.stream()
                 .collect(
                         Collectors.groupingBy(
@@ -217,10 +227,11 @@ final class NftScript {
     }
 
     private static Map<String, List<String>> deniedElements(
-            Map<DeniedPair, NftCounter> deniedPairs) {
+            Map<DeniedCidrPair, NftCounter> deniedPairs) {
         var elements = new TreeMap<String, List<String>>();
         deniedPairs.forEach((pair, count) ->
-                elements.computeIfAbsent(DeniedPair.set(pair.from().isV6()), _ -> new ArrayList<>())
+                elements.computeIfAbsent(
+                                DeniedCidrPair.set(pair.from().isV6()), _ -> new ArrayList<>())
                         .add(
                                 "%s . %s counter packets %d bytes %d"
                                         .formatted(
@@ -232,7 +243,7 @@ final class NftScript {
     }
 
     private static void coveredElements(
-            String verb, StringBuilder text, SortedSet<FilterElement> elements) {
+            String verb, StringBuilder text, SortedSet<NftFilterElement> elements) {
         var byName =
                 elements.stream()
                         .collect(
@@ -244,7 +255,7 @@ final class NftScript {
         elements(verb, text, byName);
     }
 
-    private static String coveredElement(FilterElement element) {
+    private static String coveredElement(NftFilterElement element) {
         var sides = element.tuple().sides();
         var parts = new ArrayList<String>(List.of("" + element.set().code));
         for (var side : List.of(sides.getFirst(), sides.getLast())) {

@@ -27,12 +27,12 @@ import org.jspecify.annotations.Nullable;
  * @param fingerprint a digest of the table without its elements, handles and counter values
  */
 record NftTable(
-        IntervalCover cover,
+        NftIntervalMerger cover,
         SortedSet<String> sets,
         SortedSet<String> setsWithRanges,
         boolean hasChains,
         Map<String, NftCounter> counters,
-        Map<DeniedPair, NftCounter> deniedPairs,
+        Map<DeniedCidrPair, NftCounter> deniedPairs,
         String fingerprint) {
 
     static NftTable parse(String json) throws IOException {
@@ -56,12 +56,12 @@ record NftTable(
     }
 
     private static final class Reader {
-        private final SortedSet<FilterElement> installed = new TreeSet<>();
-        private final SortedSet<FilterElement> covered = new TreeSet<>();
+        private final SortedSet<NftFilterElement> installed = new TreeSet<>();
+        private final SortedSet<NftFilterElement> covered = new TreeSet<>();
         private final SortedSet<String> sets = new TreeSet<>();
         private final SortedSet<String> setsWithRanges = new TreeSet<>();
         private final Map<String, NftCounter> counters = new TreeMap<>();
-        private final Map<DeniedPair, NftCounter> deniedPairs = new HashMap<>();
+        private final Map<DeniedCidrPair, NftCounter> deniedPairs = new HashMap<>();
         private final List<Object> structure = new ArrayList<>();
         private boolean hasChains;
 
@@ -100,8 +100,8 @@ record NftTable(
                 if (name.equals(NftScript.coveredSet(false))
                         || name.equals(NftScript.coveredSet(true))) {
                     covered.add(NftElements.covered(element));
-                } else if (name.equals(DeniedPair.set(false))
-                        || name.equals(DeniedPair.set(true))) {
+                } else if (name.equals(DeniedCidrPair.set(false))
+                        || name.equals(DeniedCidrPair.set(true))) {
                     count(element);
                 } else {
                     NftScript.setOf(name).ifPresent(set -> addInstalled(name, set, element));
@@ -117,13 +117,13 @@ record NftTable(
                         new NftCounter(
                                 number(counter.get("packets")), number(counter.get("bytes")));
                 NftElements.tuples(element)
-                        .forEach(tuple -> deniedPairs.put(DeniedPair.of(tuple), count));
+                        .forEach(tuple -> deniedPairs.put(DeniedCidrPair.of(tuple), count));
             }
         }
 
         private void addInstalled(String name, FilterSet set, Object element) {
             var tuples = NftElements.tuples(element);
-            tuples.forEach(tuple -> installed.add(new FilterElement(set, tuple)));
+            tuples.forEach(tuple -> installed.add(new NftFilterElement(set, tuple)));
             if (tuples.size() > 1) {
                 setsWithRanges.add(name);
             }
@@ -131,7 +131,7 @@ record NftTable(
 
         NftTable table() throws IOException {
             var fingerprint = Digests.sha256Hex(JSON.std.asString(structure));
-            var cover = new IntervalCover(installed, covered);
+            var cover = new NftIntervalMerger(installed, covered);
             return new NftTable(
                     cover, sets, setsWithRanges, hasChains, counters, deniedPairs, fingerprint);
         }

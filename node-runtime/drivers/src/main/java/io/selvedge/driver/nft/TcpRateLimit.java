@@ -5,7 +5,7 @@ package io.selvedge.driver.nft;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.FilterResource.Skeleton;
 import io.selvedge.ratelimit.FloodLimits;
-import io.selvedge.ratelimit.Rate;
+import io.selvedge.ratelimit.TokenBucketRate;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -18,12 +18,15 @@ import java.util.stream.Collectors;
  */
 enum TcpRateLimit {
     /**
-     * The rate limit for new TCP connections, each of which costs a TLS handshake. It counts outgoing SYN-ACK packets instead of incoming SYN packets. Failed connection attempts while the JVM is down therefore do not use up a sender's allowance.
+     * The rate limit for new TCP connections, each of which costs a TLS handshake. It counts
+     * outgoing SYN-ACK packets instead of incoming SYN packets. Failed connection attempts while
+     * the JVM is down therefore do not use up a sender's allowance.
      */
     CONNECTIONS(FloodLimits.TCP_CONNECTIONS),
     SEGMENTS(FloodLimits.TCP_SEGMENTS),
     /**
-     * The rate limit for TCP bytes per sender. The burst size fits two Akka Artery frames of maximum size.
+     * The rate limit for TCP bytes per sender. The burst size fits two Akka Artery frames of
+     * maximum size.
      */
     OCTETS(FloodLimits.TCP_BYTES);
 
@@ -32,9 +35,9 @@ enum TcpRateLimit {
      */
     static final String EXCEEDED_SET = "tcp_limited";
 
-    final Rate rate;
+    final TokenBucketRate rate;
 
-    TcpRateLimit(Rate rate) {
+    TcpRateLimit(TokenBucketRate rate) {
         this.rate = rate;
     }
 

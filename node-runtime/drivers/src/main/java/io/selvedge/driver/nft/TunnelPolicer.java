@@ -7,7 +7,7 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.paths.IkeSa;
 import io.selvedge.plan.IkeWorker;
 import io.selvedge.ratelimit.FloodLimits;
-import io.selvedge.ratelimit.Rate;
+import io.selvedge.ratelimit.TokenBucketRate;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -35,7 +35,9 @@ public final class TunnelPolicer {
     public static final String TABLE = "inet selvedge-brake";
 
     /**
-     * The rate of dropped UDP datagrams or of echo requests, per second, above which a throttled node is considered to be still flooding. The rate is measured by the throttling rules, because they drop most of the flood before the packet filter can count it.
+     * The rate of dropped UDP datagrams or of echo requests, per second, above which a throttled
+     * node is considered to be still flooding. The rate is measured by the throttling rules,
+     * because they drop most of the flood before the packet filter can count it.
      */
     private static final int STILL_FLOODING_PER_SECOND = 40;
 
@@ -131,12 +133,14 @@ public final class TunnelPolicer {
     }
 
     /**
-     * Returns the nodes that are flooding this node: those of the given high-traffic nodes for which the packet filter's rate limits have dropped packets since the last query. A well-behaved node never exceeds these limits.
+     * Returns the nodes that are flooding this node: those of the given high-traffic nodes for
+     * which the packet filter's rate limits have dropped packets since the last query. A
+     * well-behaved node never exceeds these limits.
      */
     private List<IpAddress> flooders(List<IpAddress> busy) throws IOException {
         if (!hasBaseline) { // Read the initial drop counts first. The kernel retains them for an
-                            // hour, so they may include old floods that a previous process has
-                            // already handled.
+            // hour, so they may include old floods that a previous process has
+            // already handled.
             dropped.putAll(exceeded(false));
             dropped.putAll(exceeded(true));
             hasBaseline = true;
@@ -158,7 +162,7 @@ public final class TunnelPolicer {
     }
 
     private Map<IpAddress, Long> exceeded(boolean v6) throws IOException {
-        return readCounters("set inet selvedge " + FloodRules.EXCEEDED + (v6 ? 6 : 4));
+        return readCounters("set inet selvedge " + FloodProtectionRules.EXCEEDED + (v6 ? 6 : 4));
     }
 
     private List<IpAddress> stillFlooding() throws IOException {
@@ -221,7 +225,7 @@ public final class TunnelPolicer {
         return text.toString();
     }
 
-    private static String limit(String packets, Rate rate) {
+    private static String limit(String packets, TokenBucketRate rate) {
         return "%s limit rate over %d/second burst %d packets counter drop\n"
                 .formatted(packets, rate.tokens(), rate.burst());
     }

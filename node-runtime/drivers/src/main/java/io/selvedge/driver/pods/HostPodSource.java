@@ -19,8 +19,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lists the pods on this host from the best available source: a container runtime or else the CNI result cache, supplemented by the kubelet.
- * <p>A source is used only if it knows at least one pod sandbox that has an IP address from Selvedge, or if no addresses are assigned. This check excludes an unrelated runtime, such as Docker's containerd, whose empty list would make all pods appear to be gone.
+ * Lists the pods on this host from the best available source: a container runtime or else the CNI
+ * result cache, supplemented by the kubelet.
+ *
+ * <p>A source is used only if it knows at least one pod sandbox that has an IP address from
+ * Selvedge, or if no addresses are assigned. This check excludes an unrelated runtime, such as
+ * Docker's containerd, whose empty list would make all pods appear to be gone.
  */
 public final class HostPodSource implements PodSource {
     private static final Logger LOG = LoggerFactory.getLogger(HostPodSource.class);
@@ -61,8 +65,8 @@ public final class HostPodSource implements PodSource {
             }
             if (sandboxes == null && runtime.equals(trustedRuntime)) {
                 return null; // The runtime that was used before is probably restarting. Report the
-                             // pods as unknown instead of falling back to a source with less
-                             // information.
+                // pods as unknown instead of falling back to a source with less
+                // information.
             }
         }
         var sandboxes = attempt(results::read);

@@ -46,7 +46,10 @@ record KubeletPods(Path socket) {
     }
 
     /**
-     * Returns the readiness of a pod, normally from the kubelet's Ready condition. That condition is not used if the pod has no running container or is terminating. The kubelet continues to report a terminating pod as ready, although Services should no longer send new connections to it.
+     * Returns the readiness of a pod, normally from the kubelet's Ready condition. That condition
+     * is not used if the pod has no running container or is terminating. The kubelet continues to
+     * report a terminating pod as ready, although Services should no longer send new connections to
+     * it.
      */
     private static RunningPod.Readiness readiness(RunningPod pod, ProtoFields kubeletPod)
             throws IOException {

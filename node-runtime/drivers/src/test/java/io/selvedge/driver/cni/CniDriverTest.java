@@ -7,9 +7,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.driver.Driver;
 import io.selvedge.driver.testing.Golden;
 import io.selvedge.plan.Conflist;
-import io.selvedge.plan.Diff;
-import io.selvedge.plan.Planned;
-import io.selvedge.plan.Reason;
+import io.selvedge.plan.HostResourceDiff;
+import io.selvedge.plan.PlanReason;
+import io.selvedge.plan.PlannedResource;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -74,9 +74,10 @@ class CniDriverTest extends CniContract {
     void reportsPodsWithAddressesOutsidePodCidr() throws IOException {
         var conflist = firstPlan().getFirst();
         var driver = new CniDriver(directory.resolve("net.d"), directory, null);
-        var plan = new TreeMap<String, Planned<Conflist>>();
-        plan.put(conflist.key(), new Planned<>(conflist, new Reason("test", List.of())));
-        driver.apply(Diff.between(driver.observe(), plan));
+        var plan = new TreeMap<String, PlannedResource<Conflist>>();
+        plan.put(
+                conflist.key(), new PlannedResource<>(conflist, new PlanReason("test", List.of())));
+        driver.apply(HostResourceDiff.between(driver.observe(), plan));
         var leases = Files.createDirectories(directory.resolve(conflist.name()));
         Files.writeString(leases.resolve("lock"), "");
         Files.writeString(leases.resolve("last_reserved_ip.0"), "10.9.9.9");
@@ -94,9 +95,11 @@ class CniDriverTest extends CniContract {
         var conflist = conflist(1400, "fd44:0:0:1::/64");
         var driver = new CniDriver(directory.resolve("net.d"), directory, null);
         driver.apply(
-                new Diff<>(
+                new HostResourceDiff<>(
                         new TreeSet<>(),
-                        List.of(new Planned<>(conflist, new Reason("test", List.of())))));
+                        List.of(
+                                new PlannedResource<>(
+                                        conflist, new PlanReason("test", List.of())))));
         Files.writeString(
                 Files.createDirectories(directory.resolve(conflist.name())).resolve("10.244.1.2"),
                 "abc\r\neth0");
@@ -119,7 +122,10 @@ class CniDriverTest extends CniContract {
         var written = Files.getLastModifiedTime(file());
         var inode = Files.getAttribute(file(), "unix:ino");
 
-        openDriver().apply(new Diff<>(new TreeSet<>(), List.copyOf(desired(firstPlan()).values())));
+        openDriver()
+                .apply(
+                        new HostResourceDiff<>(
+                                new TreeSet<>(), List.copyOf(desired(firstPlan()).values())));
         reconcile(firstPlan());
 
         assertThat(Files.getLastModifiedTime(file())).isEqualTo(written);

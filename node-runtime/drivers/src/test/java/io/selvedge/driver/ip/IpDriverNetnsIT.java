@@ -52,7 +52,7 @@ class IpDriverNetnsIT extends IpContract {
     @Override
     protected void drift(String key) {
         var rest = key.substring(key.indexOf(' ') + 1);
-        switch (IpKeys.parse(key)) {
+        switch (IpResourceKeyParser.parse(key)) {
             case IpResource.Device _ -> node.exec("ip link del " + rest);
             case IpResource.Address(var address, _) ->
                     node.exec("ip address del %s dev selvedge0".formatted(address.asCidr()));

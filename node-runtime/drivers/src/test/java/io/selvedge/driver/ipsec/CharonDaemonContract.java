@@ -187,7 +187,8 @@ abstract class CharonDaemonContract extends IpsecBackendContract {
 
     @Test
     void matchesPeerToLastOfThousandsOfResponderConnections() throws IOException {
-        int connectionCount = WildcardAddress.CONNECTIONS_PER_RANK * WildcardAddress.MAX_RANK;
+        int connectionCount =
+                IkeWildcardAddresses.CONNECTIONS_PER_RANK * IkeWildcardAddresses.MAX_RANK;
         try (var vici = new ViciClient(rightCharon.socket(), Duration.ofSeconds(5))) {
             for (int i = 0; i < connectionCount; i++) {
                 vici.call("load-conn", responderConnection("other" + i));
@@ -398,7 +399,7 @@ abstract class CharonDaemonContract extends IpsecBackendContract {
         left =
                 new CharonIpsec(
                         leftCharon,
-                        List.of(new OwnIkeKey(LEFT_KEY.publicKey(), RIGHT_KEY.privateKey())));
+                        List.of(new LocalIkeKeyPair(LEFT_KEY.publicKey(), RIGHT_KEY.privateKey())));
 
         assertThatThrownBy(this::connect)
                 .isInstanceOf(IOException.class)

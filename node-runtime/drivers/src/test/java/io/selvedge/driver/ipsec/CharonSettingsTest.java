@@ -34,14 +34,14 @@ class CharonSettingsTest {
 
     @Test
     void computesSameKeyIdAsDaemon() {
-        assertThat(KeyId.of(KEY)).isEqualTo("0933cbba6a762e94bb7873b6dea33408ecc4983d");
-        assertThatThrownBy(() -> KeyId.of(new IkeKey(Bytes.of(new byte[32]))))
+        assertThat(StrongSwanKeyId.of(KEY)).isEqualTo("0933cbba6a762e94bb7873b6dea33408ecc4983d");
+        assertThatThrownBy(() -> StrongSwanKeyId.of(new IkeKey(Bytes.of(new byte[32]))))
                 .isInstanceOf(IllegalArgumentException.class);
     }
 
     @Test
     void omitsPrivateKeyFromToString() {
-        assertThat(new OwnIkeKey(KEY, Bytes.ofHex("cafe")).toString()).doesNotContain("cafe");
+        assertThat(new LocalIkeKeyPair(KEY, Bytes.ofHex("cafe")).toString()).doesNotContain("cafe");
     }
 
     @Test

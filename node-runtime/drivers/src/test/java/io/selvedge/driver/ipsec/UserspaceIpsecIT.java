@@ -95,16 +95,17 @@ class UserspaceIpsecIT extends CharonDaemonContract {
 
     @Test
     void usesSchedBatchWhilePacketRateIsHigh() throws IOException {
-        var batching = new SchedBatch(new CommandRunner(List.of()));
+        var batching = new IkeCpuSchedulingTuner(new CommandRunner(List.of()));
         var pid = Long.toString(Objects.requireNonNull(leftCharon.process()).pid());
         batching.recordPacketCount(0, 0, leftCharon::process);
 
-        batching.recordPacketCount(2L * SchedBatch.PACKETS_PER_SECOND, 1_000, leftCharon::process);
+        batching.recordPacketCount(
+                2L * IkeCpuSchedulingTuner.PACKETS_PER_SECOND, 1_000, leftCharon::process);
         assertThat(leftNamespace.exec("", "chrt", "-ap", pid))
                 .contains("SCHED_BATCH")
                 .doesNotContain("SCHED_OTHER");
         batching.recordPacketCount(
-                2L * SchedBatch.PACKETS_PER_SECOND + 100, 2_000, leftCharon::process);
+                2L * IkeCpuSchedulingTuner.PACKETS_PER_SECOND + 100, 2_000, leftCharon::process);
         assertThat(leftNamespace.exec("", "chrt", "-ap", pid)).doesNotContain("SCHED_BATCH");
     }
 }

@@ -3,8 +3,8 @@
 package io.selvedge.driver.memory;
 
 import io.selvedge.driver.Driver;
-import io.selvedge.plan.Diff;
-import io.selvedge.plan.Resource;
+import io.selvedge.plan.HostResource;
+import io.selvedge.plan.HostResourceDiff;
 import java.io.IOException;
 import java.util.Collections;
 import java.util.SortedSet;
@@ -15,7 +15,7 @@ import java.util.TreeSet;
  * A failing apply performs half of its additions before it throws, to simulate a partial update of
  * a real host. Thread-safe.
  */
-public final class MemoryDriver<R extends Resource> implements Driver<R> {
+public final class MemoryDriver<R extends HostResource> implements Driver<R> {
     private final String name;
     private final TreeSet<String> appliedKeys = new TreeSet<>();
     private int failuresLeft;
@@ -36,7 +36,7 @@ public final class MemoryDriver<R extends Resource> implements Driver<R> {
     }
 
     @Override
-    public synchronized void apply(Diff<R> diff) throws IOException {
+    public synchronized void apply(HostResourceDiff<R> diff) throws IOException {
         int additions = diff.add().size();
         boolean fails = failuresLeft > 0;
         for (var planned : diff.add().subList(0, fails ? additions / 2 : additions)) {

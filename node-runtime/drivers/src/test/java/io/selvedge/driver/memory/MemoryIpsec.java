@@ -5,7 +5,7 @@ package io.selvedge.driver.memory;
 import io.selvedge.driver.IpsecBackend;
 import io.selvedge.model.IkeKey;
 import io.selvedge.paths.IkeSa;
-import io.selvedge.plan.Diff;
+import io.selvedge.plan.HostResourceDiff;
 import io.selvedge.plan.IpsecResource;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -44,7 +44,7 @@ public final class MemoryIpsec implements IpsecBackend {
     }
 
     @Override
-    public void apply(Diff<IpsecResource> diff) throws IOException {
+    public void apply(HostResourceDiff<IpsecResource> diff) throws IOException {
         var rejected = new ArrayList<String>();
         for (var planned : diff.add()) {
             switch (planned.resource()) {

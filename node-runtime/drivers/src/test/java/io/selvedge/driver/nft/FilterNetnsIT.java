@@ -9,10 +9,10 @@ import io.selvedge.driver.testing.NetworkNamespace;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.paths.IkeSa;
-import io.selvedge.plan.Diff;
 import io.selvedge.plan.FilterResource;
-import io.selvedge.plan.Planned;
-import io.selvedge.plan.Reason;
+import io.selvedge.plan.HostResourceDiff;
+import io.selvedge.plan.PlanReason;
+import io.selvedge.plan.PlannedResource;
 import io.selvedge.ratelimit.FloodLimits;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -147,7 +147,7 @@ class FilterNetnsIT {
     @Test
     void dropsDeniedPacketsWhenDeniedPairSetIsFull() throws IOException {
         var tried =
-                IntStream.range(0, DeniedPair.MAX_COUNTED)
+                IntStream.range(0, DeniedCidrPair.MAX_COUNTED)
                         .mapToObj(i -> "10.%d.0.0 . 10.244.%d.0".formatted(i / 256, i % 256))
                         .collect(Collectors.joining(", "));
         node.exec("nft -f -", "add element inet selvedge denied4 { %s }\n".formatted(tried));
@@ -156,8 +156,8 @@ class FilterNetnsIT {
         assertThat(driver().deniedPairs()).isEmpty();
     }
 
-    private static DeniedPair deniedPair(String from, String to) {
-        return new DeniedPair(Cidr.parse(from), Cidr.parse(to));
+    private static DeniedCidrPair deniedPair(String from, String to) {
+        return new DeniedCidrPair(Cidr.parse(from), Cidr.parse(to));
     }
 
     @Test
@@ -440,12 +440,12 @@ class FilterNetnsIT {
     }
 
     private void applyPlan(List<FilterResource> resources) throws IOException {
-        var desired = new TreeMap<String, Planned<FilterResource>>();
-        var reason = new Reason("required by a test", List.of());
-        resources.forEach(each -> desired.put(each.key(), new Planned<>(each, reason)));
+        var desired = new TreeMap<String, PlannedResource<FilterResource>>();
+        var reason = new PlanReason("required by a test", List.of());
+        resources.forEach(each -> desired.put(each.key(), new PlannedResource<>(each, reason)));
         var driver = driver();
-        driver.apply(Diff.between(driver.observe(), desired));
-        assertThat(Diff.between(driver.observe(), desired).isEmpty()).isTrue();
+        driver.apply(HostResourceDiff.between(driver.observe(), desired));
+        assertThat(HostResourceDiff.between(driver.observe(), desired).isEmpty()).isTrue();
     }
 
     private NftDriver driver() {

@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.driver.Driver;
 import io.selvedge.driver.testing.NetworkNamespace;
-import io.selvedge.plan.Diff;
 import io.selvedge.plan.FilterResource;
+import io.selvedge.plan.HostResourceDiff;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -42,7 +42,9 @@ class NftDriverNetnsIT extends NftContract {
             node.exec("nft flush chain inet selvedge judge");
             return;
         }
-        var lost = IntervalCover.of(List.of(FilterElement.parse(key).findFirst().orElseThrow()));
+        var lost =
+                NftIntervalMerger.of(
+                        List.of(NftFilterElement.parse(key).findFirst().orElseThrow()));
         var all = NftTable.parse(node.exec("nft -j list table inet selvedge")).cover();
         // A covered element is not in the set itself, so delete the installed elements that overlap
         // it.
@@ -91,7 +93,7 @@ class NftDriverNetnsIT extends NftContract {
 
         nft("add element inet selvedge pairs4 { 1.1.1.1 . 2.2.2.2 }");
 
-        driver.apply(new Diff<>(elements, List.of()));
+        driver.apply(new HostResourceDiff<>(elements, List.of()));
 
         assertThat(driver.observe()).hasSize(2).containsAll(skeleton);
         reconcile(firstPlan());

@@ -27,14 +27,14 @@ class NftScriptTest {
                         planned,
                         counters,
                         Map.of(
-                                new DeniedPair(
+                                new DeniedCidrPair(
                                         Cidr.parse("10.244.3.0/24"), Cidr.parse("10.244.1.0/24")),
                                 new NftCounter(7, 588))));
     }
 
     @Test
     void rendersIncrementalChange() {
-        var before = IntervalCover.of(elements(new MemoryNftTest().firstPlan()));
+        var before = NftIntervalMerger.of(elements(new MemoryNftTest().firstPlan()));
         var table =
                 new NftTable(
                         before,
@@ -64,7 +64,7 @@ class NftScriptTest {
                         """);
         assertThat(after.fingerprint()).isEqualTo(before.fingerprint());
         assertThat(after.cover()).isEqualTo(before.cover());
-        var pair = new DeniedPair(Cidr.parse("10.244.3.0/24"), Cidr.parse("10.244.1.0/24"));
+        var pair = new DeniedCidrPair(Cidr.parse("10.244.3.0/24"), Cidr.parse("10.244.1.0/24"));
         assertThat(after.deniedPairs()).isEqualTo(Map.of(pair, new NftCounter(2, 168)));
     }
 
@@ -94,7 +94,7 @@ class NftScriptTest {
                 .hasMessageContaining("invalid network device name");
     }
 
-    private static Collection<FilterElement> elements(List<FilterResource> resources) {
-        return resources.stream().flatMap(FilterElement::of).toList();
+    private static Collection<NftFilterElement> elements(List<FilterResource> resources) {
+        return resources.stream().flatMap(NftFilterElement::of).toList();
     }
 }

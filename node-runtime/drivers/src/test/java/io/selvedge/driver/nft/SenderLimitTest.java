@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.ratelimit.FloodLimits;
 import io.selvedge.ratelimit.KeyedLimiter;
-import io.selvedge.ratelimit.Rate;
+import io.selvedge.ratelimit.TokenBucketRate;
 import io.selvedge.replication.gossip.GossipSettings;
 import io.selvedge.replication.gossip.SignedDatagram;
 import java.time.Instant;
@@ -27,7 +27,7 @@ public class SenderLimitTest {
      * does. Simulates a sender of the smallest datagrams at the highest allowed rate, first in one
      * burst and then for one minute.
      */
-    public static void assertLimitExceedsBudget(Rate limit, Rate bytes) {
+    public static void assertLimitExceedsBudget(TokenBucketRate limit, TokenBucketRate bytes) {
         var limiter = new KeyedLimiter<String>(bytes);
         int burstCount = 0;
         while (limiter.tryTake("edge1", SignedDatagram.cost(1), Instant.EPOCH)) {

@@ -61,7 +61,8 @@ class TcpRateLimitNetnsIT {
             (node == CLOUD ? cloudNode : peers)
                     .exec("ip address add %s%d%s dev ipsec0 nodad".formatted(fabric, node, length));
         }
-        var elements = FilterElement.of(new FilterResource.Fabric(Cidr.parse(fabric + 0 + length)));
+        var elements =
+                NftFilterElement.of(new FilterResource.Fabric(Cidr.parse(fabric + 0 + length)));
         peers.exec("ping -c 1 -w 10 " + fabric + CLOUD);
         cloudNode.exec("nft -f -", NftScript.replaceTable(NftContract.SKELETON, elements.toList()));
     }
@@ -132,7 +133,8 @@ class TcpRateLimitNetnsIT {
 
     private List<Integer> limitedNodes() {
         var set =
-                cloudNode.exec("nft list set inet selvedge tcp_limited" + (fabric.contains(":") ? 6 : 4));
+                cloudNode.exec(
+                        "nft list set inet selvedge tcp_limited" + (fabric.contains(":") ? 6 : 4));
         return Stream.of(EDGE, OTHER, AUTHORITY)
                 .filter(node -> set.contains(fabric + node))
                 .toList();

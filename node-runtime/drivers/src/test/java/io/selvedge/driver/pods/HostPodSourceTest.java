@@ -112,7 +112,8 @@ class HostPodSourceTest {
         assertThat(read())
                 .isEqualTo(
                         new PodSource.Snapshot(
-                                "the CNI result cache", List.of(tillPod(Map.of(), Readiness.UNKNOWN))));
+                                "the CNI result cache",
+                                List.of(tillPod(Map.of(), Readiness.UNKNOWN))));
     }
 
     @Test

@@ -8,12 +8,12 @@ import io.selvedge.cli.support.CommandSummary;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.JsonView;
 import io.selvedge.cli.support.OutputOption;
-import io.selvedge.cli.support.Table;
+import io.selvedge.cli.support.TextTable;
 import io.selvedge.file.BoundedFile;
 import io.selvedge.file.SecretFile;
 import io.selvedge.membership.TlsStores;
 import io.selvedge.model.IpAddress;
-import io.selvedge.node.settings.Identity;
+import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.pki.Certificates;
 import io.selvedge.pki.IkeKeys;
 import java.io.IOException;
@@ -71,7 +71,8 @@ final class CertCommand extends CommandGroup {
             certificates.addAll(trustedCas(node));
         }
         var all = new ArrayList<Map<String, Object>>();
-        var table = new Table("SUBJECT", "ISSUER", "CA", "NAMES", "KEY", "NOT BEFORE", "NOT AFTER");
+        var table =
+                new TextTable("SUBJECT", "ISSUER", "CA", "NAMES", "KEY", "NOT BEFORE", "NOT AFTER");
         for (var certificate : certificates) {
             all.add(fields(certificate));
             var json = new JsonView(all.getLast());
@@ -125,7 +126,7 @@ final class CertCommand extends CommandGroup {
                     "the certificate's validity period has not started yet: check this host's clock");
         }
         if (file == null) {
-            var grant = Identity.load(node.settings().enrollment()).grant();
+            var grant = NodeIdentity.load(node.settings().enrollment()).grant();
             if (!IkeKeys.ikeKey(certificate.getPublicKey()).equals(grant.ikeKey())
                     || !hasAddress(certificate, grant.fabricAddress())) {
                 problems.add(

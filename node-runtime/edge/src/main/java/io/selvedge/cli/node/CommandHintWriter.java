@@ -48,7 +48,10 @@ final class CommandHintWriter extends StringWriter {
     }
 
     /**
-     * Wraps the output and error streams of a parsed command, so that commands suggested in the output get the same target options, such as {@code --config}. Machine-readable output such as JSON is left unchanged.
+     * Wraps the output and error streams of a parsed command, so that commands suggested in the
+     * output get the same target options, such as {@code --config}. Machine-readable output such as
+     * JSON is left unchanged.
+     *
      * @param commands returns a root command that has the named subcommand
      */
     static void install(ParseResult call, Function<String, CommandLine> commands) {

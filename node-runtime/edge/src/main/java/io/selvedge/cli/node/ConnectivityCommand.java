@@ -5,8 +5,8 @@ package io.selvedge.cli.node;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.FabricApi;
 import io.selvedge.cli.support.JsonView;
+import io.selvedge.cli.support.NoWaitOption;
 import io.selvedge.cli.support.OutputOption;
-import io.selvedge.cli.support.WaitOption;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.LinkedHashMap;
@@ -39,7 +39,7 @@ abstract class ConnectivityCommand implements Callable<Integer> {
     private String to = "";
 
     @Mixin private OutputOption output = new OutputOption();
-    @Mixin private WaitOption waitOption = new WaitOption();
+    @Mixin private NoWaitOption waitOption = new NoWaitOption();
 
     ConnectivityCommand(FabricApi api) {
         this.api = api;
@@ -49,7 +49,8 @@ abstract class ConnectivityCommand implements Callable<Integer> {
     abstract String text(JsonView answer);
 
     /**
-     * Formats the differences between the quick first response and the final response, which includes slow nodes. Returns an empty string if nothing has changed.
+     * Formats the differences between the quick first response and the final response, which
+     * includes slow nodes. Returns an empty string if nothing has changed.
      */
     abstract String formatUpdate(JsonView first, JsonView last);
 
@@ -59,13 +60,14 @@ abstract class ConnectivityCommand implements Callable<Integer> {
     }
 
     /**
-     * Configures this command from arguments that were parsed without picocli to save startup time, and returns the action that runs the command.
+     * Configures this command from arguments that were parsed without picocli to save startup time,
+     * and returns the action that runs the command.
      */
-    final FastPathArgs.Action answer(FastPathArgs arguments) {
+    final FastCliArguments.Action answer(FastCliArguments arguments) {
         from = arguments.nodes().getFirst();
         to = arguments.nodes().getLast();
         output = OutputOption.of(arguments.json());
-        waitOption = WaitOption.of(arguments.noWait());
+        waitOption = NoWaitOption.of(arguments.noWait());
         return this::print;
     }
 
@@ -76,7 +78,7 @@ abstract class ConnectivityCommand implements Callable<Integer> {
         var first =
                 output.isJson() && waitOption.waits()
                         ? new JsonView(api.query("explain", parameters))
-                        : WaitOption.quickQuery(api, "explain", parameters);
+                        : NoWaitOption.quickQuery(api, "explain", parameters);
         output.print(out, () -> text(withNodeNames(first)), first::fields);
         if (output.isJson() || !waitOption.reportPending(out, first)) {
             return code(first);
@@ -106,7 +108,8 @@ abstract class ConnectivityCommand implements Callable<Integer> {
     }
 
     /**
-     * Returns the response with the internal identifiers (subjects) of the two nodes replaced by their names.
+     * Returns the response with the internal identifiers (subjects) of the two nodes replaced by
+     * their names.
      */
     private static JsonView withNodeNames(JsonView answer) {
         var subjects = answer.texts("subjects");

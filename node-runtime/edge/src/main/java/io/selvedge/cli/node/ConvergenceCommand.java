@@ -6,7 +6,7 @@ import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.FabricApi;
 import io.selvedge.cli.support.JsonView;
 import io.selvedge.cli.support.OutputOption;
-import io.selvedge.cli.support.Table;
+import io.selvedge.cli.support.TextTable;
 import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -27,7 +27,9 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "convergence",
         description = {
-            "Show how long configuration changes take to reach each site, and list" + " out-of-date nodes. Two times are shown: until a change is applied to" + " the kernel, and until the tunnels are healthy again.",
+            "Show how long configuration changes take to reach each site, and list"
+                    + " out-of-date nodes. Two times are shown: until a change is applied to"
+                    + " the kernel, and until the tunnels are healthy again.",
             "With CHANGE, show which nodes have applied that change. On an edge"
                     + " node, only that node is shown.",
             "Exits with 1 if a node is out of date or does not respond."
@@ -79,9 +81,9 @@ public final class ConvergenceCommand implements Callable<Integer> {
                 .formatted(sites(sites), listed, summary(answer.object("change"), sites));
     }
 
-    private static Table sites(List<JsonView> sites) {
+    private static TextTable sites(List<JsonView> sites) {
         var table =
-                new Table(
+                new TextTable(
                         "SITE",
                         "CONVERGED",
                         "CHANGES",
@@ -127,8 +129,8 @@ public final class ConvergenceCommand implements Callable<Integer> {
                 : String.format(Locale.ROOT, "%.1f s", seconds);
     }
 
-    private static Table outdatedTable(List<JsonView> nodes) {
-        var table = new Table("NODE", "SITE", "STATE", "DESIRED", "APPLIED", "SINCE", "REASON");
+    private static TextTable outdatedTable(List<JsonView> nodes) {
+        var table = new TextTable("NODE", "SITE", "STATE", "DESIRED", "APPLIED", "SINCE", "REASON");
         for (var node : nodes) {
             table.row(
                     node.text("node"),
@@ -142,9 +144,10 @@ public final class ConvergenceCommand implements Callable<Integer> {
         return table;
     }
 
-    private static Table latencyTable(List<JsonView> nodes) {
+    private static TextTable latencyTable(List<JsonView> nodes) {
         var table =
-                new Table("NODE", "SITE", "STATE", "TO KERNEL", "TO HEALTHY", "SINCE", "REASON");
+                new TextTable(
+                        "NODE", "SITE", "STATE", "TO KERNEL", "TO HEALTHY", "SINCE", "REASON");
         for (var node : nodes) {
             table.row(
                     node.text("node"),

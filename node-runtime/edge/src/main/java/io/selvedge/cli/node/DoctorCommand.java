@@ -6,7 +6,7 @@ import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.FabricApi;
 import io.selvedge.cli.support.JsonView;
 import io.selvedge.cli.support.OutputOption;
-import io.selvedge.cli.support.Table;
+import io.selvedge.cli.support.TextTable;
 import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -23,7 +23,9 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "doctor",
         description = {
-            "Run health checks on all nodes and list the problems. Errors are" + " marked with '!'. Warnings, such as traffic that falls back to a" + " relay, are marked with '-'.",
+            "Run health checks on all nodes and list the problems. Errors are"
+                    + " marked with '!'. Warnings, such as traffic that falls back to a"
+                    + " relay, are marked with '-'.",
             "On an edge node, only that node is checked. Exits with 1 if there is an error."
         },
         footer = {"  selvedge doctor", "  selvedge doctor -o json"})
@@ -53,7 +55,7 @@ public final class DoctorCommand implements Callable<Integer> {
     }
 
     private static String text(List<JsonView> nodes, List<String> problems) {
-        var table = new Table("NODE", "HEALTH", "TUNNELS", "RECORDS");
+        var table = new TextTable("NODE", "HEALTH", "TUNNELS", "RECORDS");
         var findings = new StringBuilder();
         for (var node : nodes) {
             var name = node.text("node");

@@ -4,7 +4,7 @@ package io.selvedge.cli.node;
 
 import io.selvedge.cli.support.FabricApi;
 import io.selvedge.cli.support.JsonView;
-import io.selvedge.cli.support.Table;
+import io.selvedge.cli.support.TextTable;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -17,7 +17,9 @@ import picocli.CommandLine.Command;
 @Command(
         name = "explain",
         description = {
-            "Explain why pods on node A can or cannot reach pods on node B. Both" + " nodes report each step (link) that the traffic depends on, such as" + " the route, the tunnel and the firewall,",
+            "Explain why pods on node A can or cannot reach pods on node B. Both"
+                    + " nodes report each step (link) that the traffic depends on, such as"
+                    + " the route, the tunnel and the firewall,",
             "with the records that configure that step. Exits with 1 if a link is broken."
         },
         footer = {"  selvedge explain edge1 edge2", "  selvedge explain edge1 10.244.2.7 -o json"})
@@ -56,7 +58,9 @@ public final class ExplainCommand extends ConnectivityCommand {
     }
 
     /**
-     * Returns a key for detecting whether a step (link) of the path has changed between two responses. The key omits the step's message, because the message contains elapsed times that always differ.
+     * Returns a key for detecting whether a step (link) of the path has changed between two
+     * responses. The key omits the step's message, because the message contains elapsed times that
+     * always differ.
      */
     private static String changeKey(JsonView direction, JsonView link) {
         return String.join(
@@ -69,7 +73,7 @@ public final class ExplainCommand extends ConnectivityCommand {
     }
 
     private static String table(List<JsonView> links) {
-        var table = new Table("LINK", "STATE", "REASON", "RECORDS");
+        var table = new TextTable("LINK", "STATE", "REASON", "RECORDS");
         var fixes = new StringBuilder();
         for (var link : links) {
             table.row(

@@ -5,7 +5,7 @@ package io.selvedge.cli.node;
 import io.selvedge.cli.support.CommandSummary;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.node.install.HostInstallation;
-import io.selvedge.node.settings.Identity;
+import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.plan.HostConfig;
 import io.selvedge.process.NodeLauncher;
@@ -61,7 +61,7 @@ final class InstallCommand implements Callable<Integer> {
         var settings = NodeSettings.load(underRoot(node.config()));
         var enrollment = underRoot(settings.enrollment().toAbsolutePath());
         var program = NodeLauncher.current();
-        var command = program.command(Identity.load(enrollment), node.config());
+        var command = program.command(NodeIdentity.load(enrollment), node.config());
         var filter = HostInstallation.bootFilterFile(settings);
         var filterFile = underRoot(filter);
         if (!Files.exists(filterFile)) {

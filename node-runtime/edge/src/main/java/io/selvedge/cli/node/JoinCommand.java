@@ -13,7 +13,7 @@ import io.selvedge.join.JoinRejectedException;
 import io.selvedge.join.TokenJoin;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Role;
-import io.selvedge.node.settings.Identity;
+import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.settings.NodeSettings;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -75,7 +75,9 @@ public final class JoinCommand implements Callable<Integer> {
             names = "--token-file",
             paramLabel = "FILE",
             description =
-                    "File with a Kubernetes service account token. The host joins" + " as the Node that the token is bound to, unless it has already" + " joined as that Node.")
+                    "File with a Kubernetes service account token. The host joins"
+                            + " as the Node that the token is bound to, unless it has already"
+                            + " joined as that Node.")
     private @Nullable Path tokenFile;
 
     @Spec private CommandSpec spec = CommandSpec.create();
@@ -118,12 +120,14 @@ public final class JoinCommand implements Callable<Integer> {
     }
 
     /**
-     * Returns the node's grant if an earlier run with the same invitation already enrolled this host, but was interrupted before it finished the setup.
+     * Returns the node's grant if an earlier run with the same invitation already enrolled this
+     * host, but was interrupted before it finished the setup.
+     *
      * @throws CommandException if the host was enrolled in another way
      */
     private NodeGrant existingGrant(InvitationJoin joining) throws IOException {
         if (joining.isJoined()) {
-            return Identity.load(directory).grant();
+            return NodeIdentity.load(directory).grant();
         }
         throw new CommandException(
                 ExitCode.FAILED,

@@ -51,22 +51,25 @@ public final class NodeMain extends CommandGroup {
                     "cds-train");
 
     public static void main(String[] args) {
-        run(args, words -> commandLine(NamedCommands.NONE, words), NodeMain::answer);
+        run(args, words -> commandLine(LazySubcommands.NONE, words), NodeMain::answer);
     }
 
     /**
-     * Returns an action that runs the command without starting picocli. Returns null if the command or an option is not available on a node's host.
+     * Returns an action that runs the command without starting picocli. Returns null if the command
+     * or an option is not available on a node's host.
      */
-    private static FastPathArgs.@Nullable Action answer(FastPathArgs fastPath) {
+    private static FastCliArguments.@Nullable Action answer(FastCliArguments fastPath) {
         return fastPath.targetOptions().containsKey("--lab")
                 ? null
                 : answer(fastPath, new NodeSocketClient(fastPath));
     }
 
     /**
-     * Returns an action that runs {@code explain} or {@code why-not} without starting picocli, which saves startup time. Returns null for other commands.
+     * Returns an action that runs {@code explain} or {@code why-not} without starting picocli,
+     * which saves startup time. Returns null for other commands.
      */
-    public static FastPathArgs.@Nullable Action answer(FastPathArgs fastPath, FabricApi api) {
+    public static FastCliArguments.@Nullable Action answer(
+            FastCliArguments fastPath, FabricApi api) {
         return switch (fastPath.command()) {
             case "explain" -> new ExplainCommand(api).answer(fastPath);
             case "why-not" -> new WhyNotCommand(api).answer(fastPath);
@@ -81,13 +84,13 @@ public final class NodeMain extends CommandGroup {
     public static void run(
             String[] args,
             Function<String[], CommandLine> commands,
-            Function<FastPathArgs, FastPathArgs.@Nullable Action> answers) {
+            Function<FastCliArguments, FastCliArguments.@Nullable Action> answers) {
         if (args.length > 0
                 && args[0].equals("node")
                 && System.getProperty("selvedge.log") == null) {
             System.setProperty("selvedge.log", "INFO");
         }
-        var fastPath = FastPathArgs.of(args);
+        var fastPath = FastCliArguments.of(args);
         if (fastPath != null) {
             Thread.ofPlatform().daemon().start(NodeMain::warmUpSockets);
             Thread.ofPlatform().daemon().start(NodeMain::warmUpJson);
@@ -133,7 +136,7 @@ public final class NodeMain extends CommandGroup {
      * first argument names a command, only that command is instantiated, because instantiating all
      * of them takes longer than most commands take to run.
      */
-    public static CommandLine commandLine(NamedCommands extraCommands, String... args) {
+    public static CommandLine commandLine(LazySubcommands extraCommands, String... args) {
         var names = new LinkedHashSet<>(NODE_COMMANDS);
         names.addAll(extraCommands.names());
         if (args.length > 0 && names.contains(args[0])) {
@@ -167,7 +170,7 @@ public final class NodeMain extends CommandGroup {
             case "version" -> new VersionCommand();
             case "cds-train" -> new CdsTrainingCommand();
             case "help" -> new HelpCommand();
-            default -> throw NamedCommands.unknown(name);
+            default -> throw LazySubcommands.unknown(name);
         };
     }
 

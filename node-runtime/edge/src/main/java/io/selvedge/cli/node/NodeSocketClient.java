@@ -40,7 +40,8 @@ public final class NodeSocketClient implements FabricApi {
             paramLabel = "FILE",
             defaultValue = "${env:" + SOCKET_ENV + "}",
             description =
-                    "Unix socket of the local node agent: the file node.sock in its" + " data directory. Can also be set with SELVEDGE_SOCKET.")
+                    "Unix socket of the local node agent: the file node.sock in its"
+                            + " data directory. Can also be set with SELVEDGE_SOCKET.")
     private @Nullable Path socket;
 
     private final Path defaultConfig;
@@ -50,9 +51,10 @@ public final class NodeSocketClient implements FabricApi {
     }
 
     /**
-     * Creates a client for the node that {@code --config} or {@code --socket} selects, from arguments that were parsed without picocli.
+     * Creates a client for the node that {@code --config} or {@code --socket} selects, from
+     * arguments that were parsed without picocli.
      */
-    public NodeSocketClient(FastPathArgs name) {
+    public NodeSocketClient(FastCliArguments name) {
         this();
         config = path(name.targetOptions().get("--config"));
         socket = path(name.targetOptions().getOrDefault("--socket", System.getenv(SOCKET_ENV)));
@@ -85,7 +87,9 @@ public final class NodeSocketClient implements FabricApi {
     }
 
     /**
-     * Returns the socket of the node that {@code --config} or {@code --socket} selects. Without these options, returns the socket of the node installed on this host, or empty if no node is installed.
+     * Returns the socket of the node that {@code --config} or {@code --socket} selects. Without
+     * these options, returns the socket of the node installed on this host, or empty if no node is
+     * installed.
      */
     public Optional<Path> path() {
         if (config == null && socket != null) {

@@ -25,7 +25,8 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "ping",
         description = {
-            "Ping node or pod B from a pod on node A. The packets take the same" + " path as pod traffic: through the bridge, the firewall and the tunnel.",
+            "Ping node or pod B from a pod on node A. The packets take the same"
+                    + " path as pod traffic: through the bridge, the firewall and the tunnel.",
             "Exits with 1 if no reply is received."
         },
         footer = {"  selvedge ping edge1 edge2", "  selvedge ping edge1 10.244.2.7 -c 20 -o json"})

@@ -6,7 +6,7 @@ import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.FabricApi;
 import io.selvedge.cli.support.JsonView;
 import io.selvedge.cli.support.OutputOption;
-import io.selvedge.cli.support.Table;
+import io.selvedge.cli.support.TextTable;
 import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -29,7 +29,9 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "resolve",
         description = {
-            "Resolve a name with a node's DNS server and explain the response." + " Shows which DNS rule produced the answer, and why any service" + " endpoints were left out.",
+            "Resolve a name with a node's DNS server and explain the response."
+                    + " Shows which DNS rule produced the answer, and why any service"
+                    + " endpoints were left out.",
             "Exits with 1 if the response has no records."
         },
         footer = {
@@ -58,7 +60,9 @@ public final class ResolveCommand implements Callable<Integer> {
             names = "--from",
             paramLabel = "NODE|POD",
             description =
-                    "Node whose DNS server resolves the name (default: the node" + " that this command connects to). You can also give a pod on" + " that node, by IP address or, for a service's pod, by name.")
+                    "Node whose DNS server resolves the name (default: the node"
+                            + " that this command connects to). You can also give a pod on"
+                            + " that node, by IP address or, for a service's pod, by name.")
     private @Nullable String from;
 
     @Mixin private OutputOption output = new OutputOption();
@@ -107,7 +111,7 @@ public final class ResolveCommand implements Callable<Integer> {
 
     private static String table(List<JsonView> rows, String... fields) {
         var table =
-                new Table(
+                new TextTable(
                         Stream.of(fields)
                                 .map(each -> each.toUpperCase(Locale.ROOT))
                                 .toArray(String[]::new));

@@ -6,7 +6,7 @@ import com.fasterxml.jackson.jr.ob.JSON;
 import io.selvedge.cli.support.CommandFailure;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.node.Node;
-import io.selvedge.node.settings.Identity;
+import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.process.HeapTrimmer;
 import io.selvedge.process.NodeLauncher;
@@ -33,7 +33,7 @@ import picocli.CommandLine.Spec;
 /** Implements {@code selvedge node}, which runs the node agent until the process is terminated. */
 @Command(
         name = "node",
-        subcommands = {InstallCommand.class, UninstallCommand.class, AdoptCommand.class},
+        subcommands = {InstallCommand.class, UninstallCommand.class, AdoptFabEdgeNodeCommand.class},
         description = "Run the node agent. Established tunnels stay up when the agent stops.",
         footer = "  selvedge node --config /etc/selvedge/node.conf")
 public final class RunNodeCommand implements Callable<Integer> {
@@ -67,7 +67,7 @@ public final class RunNodeCommand implements Callable<Integer> {
         if (!print) {
             return run(config);
         }
-        var identity = Identity.load(NodeSettings.load(config).enrollment());
+        var identity = NodeIdentity.load(NodeSettings.load(config).enrollment());
         var out = spec.commandLine().getOut();
         NodeLauncher.current().command(identity, config).forEach(out::println);
         return ExitCode.DONE.code();

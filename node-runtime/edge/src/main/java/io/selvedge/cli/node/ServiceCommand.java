@@ -6,7 +6,7 @@ import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.FabricApi;
 import io.selvedge.cli.support.JsonView;
 import io.selvedge.cli.support.OutputOption;
-import io.selvedge.cli.support.Table;
+import io.selvedge.cli.support.TextTable;
 import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -27,7 +27,9 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "service",
         description = {
-            "Show which pods receive a node's connections to a Kubernetes service." + " Also shows the topology rule that selected these endpoints and why" + " the",
+            "Show which pods receive a node's connections to a Kubernetes service."
+                    + " Also shows the topology rule that selected these endpoints and why"
+                    + " the",
             "other endpoints were not selected. Exits with 1 if a port has no" + " usable endpoint."
         },
         footer = {"  selvedge service till", "  selvedge service shop/till --from edge1 -o json"})
@@ -42,7 +44,9 @@ public final class ServiceCommand implements Callable<Integer> {
             names = "--from",
             paramLabel = "NODE|POD",
             description =
-                    "Node from which the connections originate (default: the node" + " that this command connects to). You can also give a pod on" + " that node, by IP address or, for a service's pod, by name.")
+                    "Node from which the connections originate (default: the node"
+                            + " that this command connects to). You can also give a pod on"
+                            + " that node, by IP address or, for a service's pod, by name.")
     private @Nullable String from;
 
     @Mixin private OutputOption output = new OutputOption();
@@ -66,7 +70,9 @@ public final class ServiceCommand implements Callable<Integer> {
     }
 
     /**
-     * Returns whether a service port has no usable endpoint. Always returns false for external traffic to a NodePort, because with a Local traffic policy most nodes are expected to have no endpoint for that traffic.
+     * Returns whether a service port has no usable endpoint. Always returns false for external
+     * traffic to a NodePort, because with a Local traffic policy most nodes are expected to have no
+     * endpoint for that traffic.
      */
     private static boolean lacksEndpoint(JsonView port) {
         return Set.of("refused", "kube-proxy").contains(port.text("rule"))
@@ -86,7 +92,7 @@ public final class ServiceCommand implements Callable<Integer> {
                                                 ? "cannot determine which pods it runs"
                                                 : "gets its list of pods from " + source));
         for (var port : answer.objects("ports")) {
-            var table = new Table("POD", "NODE", "ADDRESS", "VERDICT", "SINCE", "REASON");
+            var table = new TextTable("POD", "NODE", "ADDRESS", "VERDICT", "SINCE", "REASON");
             port.objects("endpoints")
                     .forEach(each ->
                             table.row(

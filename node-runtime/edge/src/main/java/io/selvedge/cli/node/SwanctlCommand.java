@@ -38,13 +38,17 @@ final class SwanctlCommand implements Callable<Integer> {
     @Option(
             names = "--direct",
             description =
-                    "Use the IKE daemon that handles an edge node's direct tunnels" + " to other nodes (default: the daemon for tunnels to" + " connectors).")
+                    "Use the IKE daemon that handles an edge node's direct tunnels"
+                            + " to other nodes (default: the daemon for tunnels to"
+                            + " connectors).")
     private boolean direct;
 
     @Option(
             names = "--worker",
             paramLabel = "N",
-            description = "On a connector that runs several IKE daemons, use worker daemon N," + " from 1 to 8 (default: the main daemon).")
+            description =
+                    "On a connector that runs several IKE daemons, use worker daemon N,"
+                            + " from 1 to 8 (default: the main daemon).")
     private int worker;
 
     @Parameters(

@@ -45,7 +45,9 @@ final class UninstallCommand implements Callable<Integer> {
     @Option(
             names = "--purge",
             description =
-                    "Also delete the node's keys, records and configuration. Fails" + " on the cloud node that stores the fabric's authority, whose" + " directory is never deleted.")
+                    "Also delete the node's keys, records and configuration. Fails"
+                            + " on the cloud node that stores the fabric's authority, whose"
+                            + " directory is never deleted.")
     private boolean purge;
 
     @Option(

@@ -14,13 +14,17 @@ import picocli.CommandLine.Command;
 @Command(
         name = "why-not",
         description = {
-            "Find out why pods on nodes A and B cannot reach each other. Shows the" + " first broken step (link) of the path, such as the route, the tunnel" + " or the firewall, and how to fix it.",
+            "Find out why pods on nodes A and B cannot reach each other. Shows the"
+                    + " first broken step (link) of the path, such as the route, the tunnel"
+                    + " or the firewall, and how to fix it.",
             "Exits with 1 if a link is broken, and with 3 if a node does not respond."
         },
         footer = {"  selvedge why-not edge1 edge2", "  selvedge why-not 10.244.1.9 10.244.2.7"})
 public final class WhyNotCommand extends ConnectivityCommand {
     /**
-     * The steps of a path (firewall and route) whose failures must be fixed on the node that reports them. The output names that node, because the failure message only refers to "this host".
+     * The steps of a path (firewall and route) whose failures must be fixed on the node that
+     * reports them. The output names that node, because the failure message only refers to "this
+     * host".
      */
     private static final Set<String> HOST_LOCAL_LINKS = Set.of("filter", "route");
 

@@ -38,7 +38,9 @@ public final class DurationArgument {
     }
 
     /**
-     * Adds up all number-and-unit parts of a text, such as {@code 2h} and {@code 30m} in {@code 2h30m}.
+     * Adds up all number-and-unit parts of a text, such as {@code 2h} and {@code 30m} in {@code
+     * 2h30m}.
+     *
      * @throws ArithmeticException if the sum overflows
      */
     public static Duration sum(String text) {

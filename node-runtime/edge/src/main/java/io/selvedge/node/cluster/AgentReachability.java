@@ -6,7 +6,7 @@ import io.selvedge.membership.ReachableNodes;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.node.status.StatusRegistry;
-import io.selvedge.paths.Health;
+import io.selvedge.paths.PathHealth;
 import io.selvedge.paths.PeerHealth;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -37,6 +37,6 @@ public record AgentReachability(StatusRegistry statusRegistry) implements Reacha
 
     private static boolean isResponsive(@Nullable PeerHealth peer) {
         return peer != null
-                && (peer.health() == Health.HEALTHY || peer.health() == Health.DEGRADED);
+                && (peer.health() == PathHealth.HEALTHY || peer.health() == PathHealth.DEGRADED);
     }
 }

@@ -22,12 +22,14 @@ import java.util.function.Supplier;
 public record ClusterJoinGate(
         BooleanSupplier overloaded, Supplier<Paths> paths, Duration interval) {
     /**
-     * The maximum number of check intervals for which joining is delayed after the last new direct path to a peer appeared. Without this limit, flapping paths could delay joining forever.
+     * The maximum number of check intervals for which joining is delayed after the last new direct
+     * path to a peer appeared. Without this limit, flapping paths could delay joining forever.
      */
     private static final int MAX_INTERVALS = 12;
 
     /**
-     * The number of peers that adds one check interval to the time for which paths must be stable before the node joins the Akka cluster.
+     * The number of peers that adds one check interval to the time for which paths must be stable
+     * before the node joins the Akka cluster.
      */
     private static final int PEERS_PER_INTERVAL = 8;
 

@@ -4,7 +4,7 @@ package io.selvedge.node.cluster;
 
 import io.selvedge.model.Subject;
 import io.selvedge.node.core.NodeInput;
-import io.selvedge.paths.Health;
+import io.selvedge.paths.PathHealth;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -27,9 +27,9 @@ public final class PeerRecoveryListener implements Consumer<NodeInput> {
             var recovered = new HashSet<Subject>();
             down.retainAll(peers.keySet());
             peers.forEach((peer, probed) -> {
-                if (probed.health() == Health.DOWN) {
+                if (probed.health() == PathHealth.DOWN) {
                     down.add(peer);
-                } else if (probed.health() != Health.UNKNOWN && down.remove(peer)) {
+                } else if (probed.health() != PathHealth.UNKNOWN && down.remove(peer)) {
                     recovered.add(peer);
                 }
             });

@@ -20,12 +20,15 @@ public final class ChangeLog {
     static final int MAX_CHANGES = 16;
 
     /**
-     * The memory limit of the change log, as the number of retained changes times the number of nodes. Each change stores the state of all nodes, so a large fabric retains fewer changes.
+     * The memory limit of the change log, as the number of retained changes times the number of
+     * nodes. Each change stores the state of all nodes, so a large fabric retains fewer changes.
      */
     private static final int MAX_NODE_ENTRIES = 50_000;
 
     /**
-     * The period after the authority has processed a change during which new records still count as results of that change. The period is needed because records that other cloud nodes publish arrive later.
+     * The period after the authority has processed a change during which new records still count as
+     * results of that change. The period is needed because records that other cloud nodes publish
+     * arrive later.
      */
     static final Duration SETTLE_TIME = Duration.ofSeconds(10);
 

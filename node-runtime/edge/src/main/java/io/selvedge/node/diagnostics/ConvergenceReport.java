@@ -40,7 +40,8 @@ final class ConvergenceReport {
     private final QueryTime now;
 
     /** The check results and apply times that one node reported. */
-    record NodeResponse(Subject node, String site, NodeCheckResult checks, ApplyTimes applyTimes) {}
+    record NodeResponse(
+            Subject node, String site, NodeCheckResult checks, ChangeApplyTimings applyTimes) {}
 
     /**
      * The time at which the nodes were queried.
@@ -202,7 +203,9 @@ final class ConvergenceReport {
     }
 
     /**
-     * Returns whether a node applied a configuration revision after the given change started. Comparing digests is not enough, because an earlier desired state may have had the same digest.
+     * Returns whether a node applied a configuration revision after the given change started.
+     * Comparing digests is not enough, because an earlier desired state may have had the same
+     * digest.
      */
     private boolean isSince(AppliedRevision revision, int change) {
         return !isTimed(change) || revision.appliedAt() - changes.get(change).at() >= 0;

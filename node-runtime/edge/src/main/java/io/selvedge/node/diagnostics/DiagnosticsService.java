@@ -3,7 +3,7 @@
 package io.selvedge.node.diagnostics;
 
 import com.fasterxml.jackson.jr.ob.JSON;
-import io.selvedge.explain.Explainer;
+import io.selvedge.explain.ConnectivityExplainer;
 import io.selvedge.explain.GrantDigest;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.NodeGrant;
@@ -54,14 +54,17 @@ public final class DiagnosticsService {
     private final RemoteNodeClient remoteNodes;
     private final PingService pings;
     private final ChangeLog changes;
-    private final PairDiagnostics pairs;
+    private final NodePairDiagnostics pairs;
     private final Supplier<List<String>> problems;
     private final NodeQueryRouter queryRouter;
 
     /**
      * Creates the diagnostics service for the local node.
-     * @param absenceReason returns the reason why the named node is not currently part of the fabric, or empty if no reason is known
-     * @param problems returns one message for each part of the desired state that the authority did not accept
+     *
+     * @param absenceReason returns the reason why the named node is not currently part of the
+     *     fabric, or empty if no reason is known
+     * @param problems returns one message for each part of the desired state that the authority did
+     *     not accept
      */
     public DiagnosticsService(
             StatusRegistry statusRegistry,
@@ -77,7 +80,7 @@ public final class DiagnosticsService {
         this.remoteNodes = new RemoteNodeClient(statusRegistry, remoteNodes);
         this.queryRouter = new NodeQueryRouter(statusRegistry, this.remoteNodes, nodeResolver);
         this.pings = new PingService(this.remoteNodes, echoSender, nodeResolver);
-        this.pairs = new PairDiagnostics(statusRegistry, this.remoteNodes, pings, nodeResolver);
+        this.pairs = new NodePairDiagnostics(statusRegistry, this.remoteNodes, pings, nodeResolver);
     }
 
     /** The transport for queries to other nodes, which answer them with {@link #answerRemote}. */
@@ -113,7 +116,8 @@ public final class DiagnosticsService {
     }
 
     /**
-     * Answers a diagnostic request from the node's socket, given as the words of the request line. Returns the JSON response, or null if the line is not a diagnostic request.
+     * Answers a diagnostic request from the node's socket, given as the words of the request line.
+     * Returns the JSON response, or null if the line is not a diagnostic request.
      */
     public @Nullable String answer(List<String> words) {
         DiagnosticsRequest request;
@@ -179,7 +183,8 @@ public final class DiagnosticsService {
                             NodeCheckResult.local(
                                             name(state, self), statusRegistry, state, revision)
                                     .fields());
-            case Applied() -> json(ApplyTimes.local(statusRegistry).fields(System.nanoTime()));
+            case Applied() ->
+                    json(ChangeApplyTimings.local(statusRegistry).fields(System.nanoTime()));
             case FlightRecord() ->
                     FlightRecordWriter.answer(
                             statusRegistry.flightRecorder().of(name(state, senderNode)));
@@ -191,12 +196,13 @@ public final class DiagnosticsService {
     }
 
     /**
-     * Fetches the events that a peer has recorded for its tunnel to this node (its flight record). The result fails if the peer is unreachable.
+     * Fetches the events that a peer has recorded for its tunnel to this node (its flight record).
+     * The result fails if the peer is unreachable.
      */
     public CompletionStage<String> fetchFlightRecord(String peer) {
         var state = statusRegistry.viewAndPlan();
         var path = statusRegistry.paths().peers().get(peer);
-        var node = state == null ? null : Explainer.find(state.view(), peer);
+        var node = state == null ? null : ConnectivityExplainer.find(state.view(), peer);
         return state == null || node == null || path == null || path.state() != PeerPath.State.UP
                 ? CompletableFuture.failedStage(
                         new IllegalStateException("no path to " + peer + " is up"))
@@ -273,15 +279,15 @@ public final class DiagnosticsService {
         return index;
     }
 
-    private CompletionStage<ApplyTimes> applyTimes(ViewAndPlan state, Subject node) {
+    private CompletionStage<ChangeApplyTimings> applyTimes(ViewAndPlan state, Subject node) {
         return node.equals(state.plan().self())
-                ? CompletableFuture.completedStage(ApplyTimes.local(statusRegistry))
+                ? CompletableFuture.completedStage(ChangeApplyTimings.local(statusRegistry))
                 : remoteNodes.query(
                         state,
                         node,
                         new Applied(),
-                        reply -> ApplyTimes.of(reply, System.nanoTime()),
-                        _ -> ApplyTimes.NOT_REPORTED);
+                        reply -> ChangeApplyTimings.of(reply, System.nanoTime()),
+                        _ -> ChangeApplyTimings.NOT_REPORTED);
     }
 
     private CompletionStage<NodeCheckResult> check(ViewAndPlan state, Subject node) {

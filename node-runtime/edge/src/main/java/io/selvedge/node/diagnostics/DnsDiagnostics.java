@@ -2,16 +2,16 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.diagnostics;
 
+import io.selvedge.dns.message.DnsQuestion;
 import io.selvedge.dns.message.DnsType;
 import io.selvedge.dns.message.DomainName;
-import io.selvedge.dns.message.Question;
 import io.selvedge.dns.message.ResourceRecord;
+import io.selvedge.dns.resolve.DnsLookupResult;
+import io.selvedge.dns.resolve.DnsResponseSource;
 import io.selvedge.dns.resolve.QueryLog;
-import io.selvedge.dns.resolve.Resolution;
-import io.selvedge.dns.resolve.ResponseOrigin;
 import io.selvedge.dns.server.NameServers;
 import io.selvedge.dns.zone.ZoneSettings;
-import io.selvedge.explain.Explainer;
+import io.selvedge.explain.ConnectivityExplainer;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.node.dns.DnsController;
 import io.selvedge.node.status.DnsServerState;
@@ -119,11 +119,11 @@ record DnsDiagnostics(StatusRegistry statusRegistry, View view) {
         return fields;
     }
 
-    static List<Question> searchQuestions(String text, String type, DomainName domain) {
+    static List<DnsQuestion> searchQuestions(String text, String type, DomainName domain) {
         try {
-            var address = Explainer.address(text);
+            var address = ConnectivityExplainer.address(text);
             if (address != null) {
-                return List.of(new Question(DomainName.reverse(address), DnsType.PTR));
+                return List.of(new DnsQuestion(DomainName.reverse(address), DnsType.PTR));
             }
             var name = DomainName.parse(text);
             boolean absolute =
@@ -146,7 +146,7 @@ record DnsDiagnostics(StatusRegistry statusRegistry, View view) {
                                                             .toList()))
                                     .filter(Objects::nonNull),
                             Stream.of(name))
-                    .map(each -> new Question(each, number))
+                    .map(each -> new DnsQuestion(each, number))
                     .toList();
         } catch (IllegalArgumentException invalid) {
             throw new DiagnosticsService.QueryException(400, String.valueOf(invalid.getMessage()));
@@ -192,13 +192,13 @@ record DnsDiagnostics(StatusRegistry statusRegistry, View view) {
                 : ready + "; in the same " + listed.nearness();
     }
 
-    private List<String> notes(Resolution resolution) {
+    private List<String> notes(DnsLookupResult resolution) {
         var notes = new ArrayList<String>();
         resolution
                 .upstreams()
                 .forEach((upstream, state) ->
                         notes.add("upstream %s: %s".formatted(NameServers.text(upstream), state)));
-        if (resolution.origin() != ResponseOrigin.ZONE && resolution.upstreams().isEmpty()) {
+        if (resolution.origin() != DnsResponseSource.ZONE && resolution.upstreams().isEmpty()) {
             notes.add("no upstream DNS server is configured: check selvedge.node.dns.resolv-conf");
         }
         Stream.of(statusRegistry.faults(), statusRegistry.warnings())

@@ -32,7 +32,8 @@ import org.slf4j.LoggerFactory;
  */
 public final class FlightRecordWriter {
     /**
-     * The subdirectory of the node's data directory that contains the flight records, which are the event histories of failed tunnels.
+     * The subdirectory of the node's data directory that contains the flight records, which are the
+     * event histories of failed tunnels.
      */
     public static final String DIRECTORY = "flights";
 
@@ -44,7 +45,8 @@ public final class FlightRecordWriter {
     private static final int MAX_ATTEMPTS = 360;
 
     /**
-     * The number of intervals to wait after writing a tunnel's event history before another failure of the same tunnel is written to a new file.
+     * The number of intervals to wait after writing a tunnel's event history before another failure
+     * of the same tunnel is written to a new file.
      */
     private static final int COOLDOWN_INTERVALS = 30;
 

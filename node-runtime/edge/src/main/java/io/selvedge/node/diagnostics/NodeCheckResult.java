@@ -7,7 +7,7 @@ import static io.selvedge.model.EnumNames.lower;
 import io.selvedge.explain.GrantDigest;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.status.StatusRegistry.ViewAndPlan;
-import io.selvedge.paths.Health;
+import io.selvedge.paths.PathHealth;
 import io.selvedge.paths.PeerHealth;
 import io.selvedge.paths.PeerHealth.Step;
 import io.selvedge.plan.PeerPlan;
@@ -85,7 +85,7 @@ record NodeCheckResult(
         var health = statusRegistry.tunnels().health();
         health.forEach((peer, known) -> {
             var fault = known.fault();
-            if (known.health() != Health.HEALTHY) {
+            if (known.health() != PathHealth.HEALTHY) {
                 errors.add("tunnel to %s: %s".formatted(peer, describe(known)));
             } else if (fault != null && fault.step() == Step.RELAYED) {
                 warnings.add(
@@ -119,7 +119,7 @@ record NodeCheckResult(
     }
 
     private static boolean isHealthy(@Nullable PeerHealth known) {
-        return known != null && known.health() == Health.HEALTHY;
+        return known != null && known.health() == PathHealth.HEALTHY;
     }
 
     private static List<String> truncate(List<String> names) {
@@ -136,7 +136,7 @@ record NodeCheckResult(
         var fault = known.fault();
         return fault == null
                 ? lower(known.health())
-                        + (known.health() == Health.DOWN
+                        + (known.health() == PathHealth.DOWN
                                 ? "; the cause is still being diagnosed"
                                 : "")
                 : "%s at the %s step: %s"

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.diagnostics;
 
-import io.selvedge.explain.Explainer;
+import io.selvedge.explain.ConnectivityExplainer;
 import io.selvedge.model.DidYouMean;
 import io.selvedge.model.Subject;
 import io.selvedge.node.diagnostics.DiagnosticsService.QueryException;
@@ -12,7 +12,9 @@ import java.util.function.Function;
 
 /**
  * Finds the node that a user refers to by name, fabric address or pod address.
- * @param absenceReason returns the reason why the named node is not currently part of the fabric, or empty if no reason is known
+ *
+ * @param absenceReason returns the reason why the named node is not currently part of the fabric,
+ *     or empty if no reason is known
  */
 record NodeNameResolver(Function<String, Optional<String>> absenceReason) {
     private static final int NOT_FOUND = 404;
@@ -24,7 +26,7 @@ record NodeNameResolver(Function<String, Optional<String>> absenceReason) {
      *     node, or suggests similar names
      */
     Subject node(ViewAndPlan state, String text) {
-        var node = Explainer.find(state.view(), text);
+        var node = ConnectivityExplainer.find(state.view(), text);
         if (node != null) {
             return node;
         }

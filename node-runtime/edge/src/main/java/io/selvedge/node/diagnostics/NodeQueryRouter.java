@@ -3,7 +3,7 @@
 package io.selvedge.node.diagnostics;
 
 import io.selvedge.dns.message.DomainName;
-import io.selvedge.explain.Explainer;
+import io.selvedge.explain.ConnectivityExplainer;
 import io.selvedge.node.diagnostics.DiagnosticsService.QueryException;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.status.StatusRegistry.ViewAndPlan;
@@ -75,7 +75,7 @@ record NodeQueryRouter(
             Function<UntrustedReply, Map<String, @Nullable Object>> parser) {
         var self = state.plan().self();
         var podNode =
-                from == null || Explainer.find(state.view(), from) != null
+                from == null || ConnectivityExplainer.find(state.view(), from) != null
                         ? null
                         : ServiceDiagnostics.nodeOf(statusRegistry.serviceState().services(), from);
         var node =

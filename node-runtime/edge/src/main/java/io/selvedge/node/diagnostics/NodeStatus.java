@@ -12,12 +12,12 @@ import io.selvedge.model.Subject;
 import io.selvedge.node.metrics.CertificateDates;
 import io.selvedge.node.metrics.NodeMetrics;
 import io.selvedge.node.paths.ProbeCounts;
+import io.selvedge.node.status.DriverOperationCounter;
 import io.selvedge.node.status.MonotonicClock;
-import io.selvedge.node.status.OperationLedger;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.status.UplinkState;
-import io.selvedge.paths.Health;
 import io.selvedge.paths.HealthProbeHistory;
+import io.selvedge.paths.PathHealth;
 import io.selvedge.paths.PeerHealth;
 import io.selvedge.paths.PeerPath;
 import io.selvedge.plan.ConnectorSelection;
@@ -47,7 +47,7 @@ public final class NodeStatus {
 
     private final String name;
     private final StatusRegistry statusRegistry;
-    private final OperationLedger ledger;
+    private final DriverOperationCounter ledger;
     private final Supplier<Duration> agentUptime;
     private final Supplier<@Nullable AkkaClusterManager> cluster;
     private final Supplier<EspBackend> esp;
@@ -56,7 +56,7 @@ public final class NodeStatus {
     public NodeStatus(
             String name,
             StatusRegistry statusRegistry,
-            OperationLedger ledger,
+            DriverOperationCounter ledger,
             Supplier<Duration> agentUptime,
             Supplier<@Nullable AkkaClusterManager> cluster,
             Supplier<EspBackend> esp,
@@ -194,7 +194,7 @@ public final class NodeStatus {
     }
 
     private static void health(Map<String, @Nullable Object> tunnel, @Nullable PeerHealth known) {
-        tunnel.put("health", lower(known == null ? Health.UNKNOWN : known.health()));
+        tunnel.put("health", lower(known == null ? PathHealth.UNKNOWN : known.health()));
         tunnel.put(
                 "lastProbeSuccessSecondsAgo",
                 known == null || known.lastReplyAt() == HealthProbeHistory.ProbeSummary.NEVER

@@ -4,10 +4,10 @@ package io.selvedge.node.diagnostics;
 
 import static io.selvedge.model.EnumNames.lower;
 
-import io.selvedge.explain.Explanation;
-import io.selvedge.explain.Explanation.CheckResult;
-import io.selvedge.explain.Explanation.Link;
-import io.selvedge.explain.Explanation.State;
+import io.selvedge.explain.ConnectivityExplanation;
+import io.selvedge.explain.ConnectivityExplanation.CheckResult;
+import io.selvedge.explain.ConnectivityExplanation.Link;
+import io.selvedge.explain.ConnectivityExplanation.State;
 import io.selvedge.model.IpAddress;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -29,7 +29,7 @@ record PathExplanation(String from, String to, List<CheckResult> links, @Nullabl
         links = List.copyOf(links);
     }
 
-    static PathExplanation of(Explanation explanation) {
+    static PathExplanation of(ConnectivityExplanation explanation) {
         return new PathExplanation(explanation.from(), explanation.to(), explanation.links(), null);
     }
 
@@ -54,7 +54,9 @@ record PathExplanation(String from, String to, List<CheckResult> links, @Nullabl
     }
 
     /**
-     * Replaces each "unknown peer" failure (the grant check) with the cloud node's explanation of why the two nodes may not communicate. A node that has no records of its peer cannot determine the reason itself.
+     * Replaces each "unknown peer" failure (the grant check) with the cloud node's explanation of
+     * why the two nodes may not communicate. A node that has no records of its peer cannot
+     * determine the reason itself.
      */
     static List<PathExplanation> withIsolation(
             List<PathExplanation> directions, Optional<CheckResult> isolation) {
@@ -119,7 +121,8 @@ record PathExplanation(String from, String to, List<CheckResult> links, @Nullabl
     }
 
     /**
-     * Returns a copy in which a passed health probe check is marked as unknown. Used while a live ping is still unanswered, because the earlier probe results may be out of date.
+     * Returns a copy in which a passed health probe check is marked as unknown. Used while a live
+     * ping is still unanswered, because the earlier probe results may be out of date.
      */
     PathExplanation unconfirmed() {
         return mapLinks(link ->
@@ -138,7 +141,8 @@ record PathExplanation(String from, String to, List<CheckResult> links, @Nullabl
     }
 
     /**
-     * Returns whether a check result is a failure of the health probes, as opposed to a failure of another step such as the route or the firewall.
+     * Returns whether a check result is a failure of the health probes, as opposed to a failure of
+     * another step such as the route or the firewall.
      */
     private static boolean isProbeFailure(CheckResult link) {
         return link.link() == Link.PROBES && isBroken(link);
@@ -167,7 +171,7 @@ record PathExplanation(String from, String to, List<CheckResult> links, @Nullabl
                         direction.links().stream()
                                 .filter(PathExplanation::isBroken)
                                 .map(link -> new BrokenLink(direction, link)))
-                .min(Comparator.comparing(BrokenLink::link, Explanation.BY_CAUSE))
+                .min(Comparator.comparing(BrokenLink::link, ConnectivityExplanation.BY_CAUSE))
                 .map(BrokenLink::fields)
                 .orElse(null);
     }

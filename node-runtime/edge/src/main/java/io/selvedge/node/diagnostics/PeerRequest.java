@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.diagnostics;
 
-import io.selvedge.explain.Explainer;
+import io.selvedge.explain.ConnectivityExplainer;
 import io.selvedge.model.IpAddress;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -21,9 +21,7 @@ sealed interface PeerRequest {
     /** Requests the times at which the receiver applied recent changes. */
     record Applied() implements PeerRequest {}
 
-    /**
-     * Requests the events that the receiver has recorded for its tunnel to the sender.
-     */
+    /** Requests the events that the receiver has recorded for its tunnel to the sender. */
     record FlightRecord() implements PeerRequest {}
 
     /** Requests the endpoints that the receiver selects for a Service ({@code namespace/name}). */
@@ -61,7 +59,7 @@ sealed interface PeerRequest {
             case "service/1" -> new Endpoints(last);
             case "resolve/2" -> new Lookup(words.get(1), last);
             case "echo/2" ->
-                    Explainer.address(words.get(1)) instanceof IpAddress to
+                    ConnectivityExplainer.address(words.get(1)) instanceof IpAddress to
                                     && last.matches("[1-9]\\d?")
                             ? new Echo(to, Integer.parseInt(last))
                             : null;

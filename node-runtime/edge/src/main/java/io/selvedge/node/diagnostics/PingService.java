@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.diagnostics;
 
-import io.selvedge.explain.Explainer;
+import io.selvedge.explain.ConnectivityExplainer;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.IpAddress;
@@ -29,7 +29,8 @@ final class PingService {
     private static final String MILLISECONDS = "milliseconds";
 
     /**
-     * The number of pings in each round of a connectivity check. The second round runs only if the first gets no reply, because a single lost packet does not prove an outage.
+     * The number of pings in each round of a connectivity check. The second round runs only if the
+     * first gets no reply, because a single lost packet does not prove an outage.
      */
     private static final List<Integer> ROUND_COUNTS = List.of(1, 2);
 
@@ -67,7 +68,7 @@ final class PingService {
                                     + " command on a cloud node")
                             .formatted(DiagnosticsService.name(state, one)));
         }
-        var named = Explainer.address(to);
+        var named = ConnectivityExplainer.address(to);
         var target = named == null ? target(state, one, other) : named;
         var reply = sendPings(state, one, new Echo(target, count));
         if (!reply.text(PROBLEM).isEmpty()) {
@@ -133,7 +134,7 @@ final class PingService {
     Map<String, Object> echo(ViewAndPlan state, Echo request) {
         var own = DiagnosticsService.grant(state, state.plan().self());
         var address = request.to();
-        if (Explainer.find(state.view(), address.toString()) == null
+        if (ConnectivityExplainer.find(state.view(), address.toString()) == null
                 && cloud(state).pods().stream().noneMatch(pods -> pods.contains(address))) {
             return Map.of(
                     PROBLEM,

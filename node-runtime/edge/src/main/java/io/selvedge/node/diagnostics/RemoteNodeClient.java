@@ -6,7 +6,7 @@ import io.selvedge.model.Subject;
 import io.selvedge.node.diagnostics.DiagnosticsService.QueryTransport;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.status.StatusRegistry.ViewAndPlan;
-import io.selvedge.paths.Health;
+import io.selvedge.paths.PathHealth;
 import io.selvedge.paths.PeerPath;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -64,7 +64,9 @@ record RemoteNodeClient(StatusRegistry statusRegistry, QueryTransport transport)
     }
 
     /**
-     * Returns whether no tunnel to a node is up, including a newly planned peer that has no path status yet. Such a node is not queried, because Akka would keep retrying the connection for a long time.
+     * Returns whether no tunnel to a node is up, including a newly planned peer that has no path
+     * status yet. Such a node is not queried, because Akka would keep retrying the connection for a
+     * long time.
      */
     private boolean lacksTunnel(ViewAndPlan state, Subject node) {
         var paths = statusRegistry.paths().peers();
@@ -91,7 +93,7 @@ record RemoteNodeClient(StatusRegistry statusRegistry, QueryTransport transport)
                     onNoResponse.apply("cannot be queried: no tunnel to it is up"));
         }
         var health = statusRegistry.tunnels().health().get(grant.name());
-        boolean healthy = health != null && health.health() == Health.HEALTHY;
+        boolean healthy = health != null && health.health() == PathHealth.HEALTHY;
         var timeout =
                 request instanceof PeerRequest.Echo
                         ? TIMEOUT.multipliedBy(4)

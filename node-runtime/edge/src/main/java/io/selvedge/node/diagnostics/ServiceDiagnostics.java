@@ -14,11 +14,11 @@ import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.plan.service.EndpointCandidate;
 import io.selvedge.plan.service.EndpointSelector;
 import io.selvedge.plan.service.EndpointSelector.Evaluation;
-import io.selvedge.plan.service.Frontend;
 import io.selvedge.plan.service.FrontendTable;
 import io.selvedge.plan.service.PeerLink;
+import io.selvedge.plan.service.ServiceFrontend;
 import io.selvedge.plan.service.ServicePlanner;
-import io.selvedge.replication.service.Services;
+import io.selvedge.replication.service.TrustedServices;
 import io.selvedge.replication.trust.View;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -55,7 +55,7 @@ final class ServiceDiagnostics {
      * @throws DiagnosticsService.QueryException if the name is unknown or ambiguous; the message
      *     suggests alternatives
      */
-    static String findService(Services services, String text) {
+    static String findService(TrustedServices services, String text) {
         var named =
                 services.names()
                         .filter(id -> id.equals(text) || id.endsWith("/" + text))
@@ -93,11 +93,11 @@ final class ServiceDiagnostics {
      * Returns the node of a pod that backs a service, given the pod's name or {@code
      * namespace/name}. Returns null if there is no such pod.
      */
-    static @Nullable Subject nodeOf(Services services, String pod) {
+    static @Nullable Subject nodeOf(TrustedServices services, String pod) {
         return services.names()
                 .map(services::get)
                 .filter(Objects::nonNull)
-                .map(Services.TrustedService::spec)
+                .map(TrustedServices.TrustedService::spec)
                 .flatMap(spec ->
                         spec.pods().stream()
                                 .filter(each ->
@@ -140,7 +140,8 @@ final class ServiceDiagnostics {
                                     .active()
                                     .containsKey(ServiceController.COMPONENT));
             planner.selections().stream()
-                    .filter(each -> each.entry().kind() != Frontend.Kind.NODE_PORT_FROM_TUNNEL)
+                    .filter(each ->
+                            each.entry().kind() != ServiceFrontend.Kind.NODE_PORT_FROM_TUNNEL)
                     .forEach(each -> ports.add(diagnostics.port(each)));
             trusted.spec().ports().forEach(port -> notes.addAll(notes(planner, port)));
             if (ports.isEmpty()) {
@@ -214,7 +215,8 @@ final class ServiceDiagnostics {
                     case CLUSTER_IP, HOST_PORT ->
                             "%s/%s"
                                     .formatted(
-                                            new Frontend.Backend(entry.address(), entry.port()),
+                                            new ServiceFrontend.Backend(
+                                                    entry.address(), entry.port()),
                                             entry.protocol());
                     case NODE_PORT, NODE_PORT_FROM_TUNNEL, NODE_PORT_EXTERNAL ->
                             "NodePort %d/%s%s%s"
@@ -222,7 +224,7 @@ final class ServiceDiagnostics {
                                             entry.port(),
                                             entry.protocol(),
                                             entry.address().isV6() ? " (IPv6)" : "",
-                                            entry.kind() == Frontend.Kind.NODE_PORT
+                                            entry.kind() == ServiceFrontend.Kind.NODE_PORT
                                                     ? ""
                                                     : " from outside");
                 });
@@ -245,7 +247,8 @@ final class ServiceDiagnostics {
         fields.put("node", grant == null ? "" : grant.payload().name());
         fields.put(
                 "address",
-                new Frontend.Backend(judged.candidate().address(), pod.target(port)).toString());
+                new ServiceFrontend.Backend(judged.candidate().address(), pod.target(port))
+                        .toString());
         fields.put("verdict", kebab(judged.verdict()));
         fields.put(
                 "why",
@@ -305,7 +308,9 @@ final class ServiceDiagnostics {
     }
 
     /**
-     * Returns the time since which a service endpoint has been selected or excluded for its current reason. Returns an empty string if the reason comes from the Kubernetes API, whose change times are only in the audit log.
+     * Returns the time since which a service endpoint has been selected or excluded for its current
+     * reason. Returns an empty string if the reason comes from the Kubernetes API, whose change
+     * times are only in the audit log.
      */
     private static String since(Evaluation judged) {
         var claim = judged.candidate().claim();

@@ -10,12 +10,12 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.node.settings.DnsSettings;
+import io.selvedge.node.status.ActiveFaults;
 import io.selvedge.node.status.DnsServerState;
-import io.selvedge.node.status.Faults;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.plan.IpResource;
 import io.selvedge.plan.Plan;
-import io.selvedge.plan.service.ServiceFacts;
+import io.selvedge.plan.service.ServiceDnsSnapshot;
 import io.selvedge.replication.trust.View;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -39,7 +39,7 @@ public final class DnsController implements AutoCloseable {
     private final DnsSettings settings;
     private final Path directory;
     private final StatusRegistry statusRegistry;
-    private @Nullable ServiceFacts facts;
+    private @Nullable ServiceDnsSnapshot facts;
     private @Nullable DnsServer server;
     private boolean starting;
     private boolean closed;
@@ -61,7 +61,7 @@ public final class DnsController implements AutoCloseable {
      * Updates the services, view and plan from which DNS responses are built, and starts the server
      * if necessary.
      */
-    public synchronized void update(ServiceFacts now) {
+    public synchronized void update(ServiceDnsSnapshot now) {
         if (!settings.enabled() || closed || (facts != null && facts.isSameAs(now))) {
             return;
         }
@@ -78,7 +78,7 @@ public final class DnsController implements AutoCloseable {
         }
     }
 
-    private void start(ServiceFacts first) {
+    private void start(ServiceDnsSnapshot first) {
         System.setProperty("io.netty.native.workdir", directory.toString());
         try {
             onStarted(new DnsServer(settings.server(), first, this::onCondition));
@@ -171,7 +171,7 @@ public final class DnsController implements AutoCloseable {
                                         .formatted(NameServers.text(each.getKey()))));
     }
 
-    private static void updateFault(Faults to, Stream<String> messages) {
+    private static void updateFault(ActiveFaults to, Stream<String> messages) {
         var all = messages.sorted().collect(Collectors.joining("; "));
         if (all.isEmpty()) {
             to.clear(COMPONENT);

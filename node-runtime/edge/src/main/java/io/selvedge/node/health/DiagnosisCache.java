@@ -65,7 +65,8 @@ final class DiagnosisCache {
     }
 
     /**
-     * Returns whether the first diagnosis of the peer has no result yet. A diagnosis that finds no fault stores nothing, so it is treated as pending until the second diagnosis starts.
+     * Returns whether the first diagnosis of the peer has no result yet. A diagnosis that finds no
+     * fault stores nothing, so it is treated as pending until the second diagnosis starts.
      */
     boolean isPending(UnreachablePeer peer) {
         var finding = finding(peer);

@@ -34,7 +34,9 @@ final class DiagnosisQueue {
     private static final long BUSY_MILLIS = 10_000;
 
     /**
-     * The number of peers per base interval between diagnostic tasks on an overloaded host. For example, 8 peers double the interval, up to a factor of 4. A node with many peers always has some unreachable peers, and would otherwise diagnose constantly.
+     * The number of peers per base interval between diagnostic tasks on an overloaded host. For
+     * example, 8 peers double the interval, up to a factor of 4. A node with many peers always has
+     * some unreachable peers, and would otherwise diagnose constantly.
      */
     private static final int PEERS_PER_INTERVAL = 4;
 

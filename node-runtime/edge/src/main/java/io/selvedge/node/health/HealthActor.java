@@ -21,9 +21,9 @@ import io.selvedge.node.paths.IkeProber;
 import io.selvedge.node.paths.Prober;
 import io.selvedge.node.status.MonotonicClock;
 import io.selvedge.node.status.StatusRegistry;
-import io.selvedge.paths.Health;
 import io.selvedge.paths.HealthProbeHistory;
 import io.selvedge.paths.IkeEndpoint;
+import io.selvedge.paths.PathHealth;
 import io.selvedge.paths.PeerHealth;
 import io.selvedge.paths.PeerHealth.Fault;
 import io.selvedge.paths.PeerHealth.Step;
@@ -61,7 +61,8 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
     private static final Duration RECOVERY_DELAY = Duration.ofMillis(100);
 
     /**
-     * The maximum number of peers for which health is re-evaluated immediately when an unhealthy path replies. With so few peers, the evaluation costs less than scheduling a timer.
+     * The maximum number of peers for which health is re-evaluated immediately when an unhealthy
+     * path replies. With so few peers, the evaluation costs less than scheduling a timer.
      */
     private static final int IMMEDIATE_MAX_PEERS = 8;
 
@@ -131,7 +132,9 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
             StatusRegistry statusRegistry) {}
 
     /**
-     * The key that assigns a probe target to a prober. Connectors get a separate prober, so that their probe rate does not depend on the number of other peers. Equal rates are needed to compare connectors with each other.
+     * The key that assigns a probe target to a prober. Connectors get a separate prober, so that
+     * their probe rate does not depend on the number of other peers. Equal rates are needed to
+     * compare connectors with each other.
      */
     private record ProberKey(ProbeSource from, boolean forConnectors) {}
 
@@ -273,7 +276,8 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
     }
 
     private Behavior<Command> onAnswered(ProbeAnswered answer) {
-        boolean wasHealthy = history.of(answer.address(), nowMillis()).health() == Health.HEALTHY;
+        boolean wasHealthy =
+                history.of(answer.address(), nowMillis()).health() == PathHealth.HEALTHY;
         history.answered(answer.address(), nowMillis());
         // Probe faster to confirm a latency change, unless the host is overloaded (which inflates
         // round-trip times) or has no services that use the latency.
@@ -314,7 +318,8 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
                 new NodeInput.ConnectorUnresponsive(
                         plan.cloud().connectorAddresses().stream()
                                 .filter(address ->
-                                        history.of(address, nowMillis()).health() == Health.DOWN)
+                                        history.of(address, nowMillis()).health()
+                                                == PathHealth.DOWN)
                                 .collect(Collectors.toSet()));
         if (!report.equals(lastConnectorReport)) {
             lastConnectorReport = report;
@@ -365,7 +370,7 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
                             ? HealthEvaluator.ofFloodingPeer(peer)
                             : evaluator.of(current, peer, path);
             if (path != null
-                    && (health.health() == Health.HEALTHY
+                    && (health.health() == PathHealth.HEALTHY
                             || pathMtus.podFault(peer.name()) != null)) {
                 requestMtuSearch(current, peer, path);
             }
@@ -449,7 +454,7 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
             for (var probeTarget : probeTargets.of(current, peer)) {
                 if (probeTargets.isFromPod(probeTarget)
                         && history.of(probeTarget.target(), nowMillis()).health()
-                                == Health.HEALTHY) {
+                                == PathHealth.HEALTHY) {
                     pinged.add(probeTarget.target());
                 }
             }

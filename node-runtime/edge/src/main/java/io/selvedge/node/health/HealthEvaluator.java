@@ -4,10 +4,10 @@ package io.selvedge.node.health;
 
 import io.selvedge.model.Subject;
 import io.selvedge.node.health.UnreachablePeer.Kind;
-import io.selvedge.node.status.Faults;
-import io.selvedge.paths.Health;
+import io.selvedge.node.status.ActiveFaults;
 import io.selvedge.paths.HealthProbeHistory;
 import io.selvedge.paths.HealthProbeHistory.ProbeSummary;
+import io.selvedge.paths.PathHealth;
 import io.selvedge.paths.PeerHealth;
 import io.selvedge.paths.PeerHealth.Fault;
 import io.selvedge.paths.PeerHealth.Step;
@@ -35,7 +35,7 @@ record HealthEvaluator(
         TcpUdpProbe tcpUdpProbe,
         PathMtus pathMtus,
         DiagnosisCache diagnoses,
-        Faults faults,
+        ActiveFaults faults,
         LongSupplier millis) {
     /** The node components that must work for any tunnel to be established. */
     private static final List<String> REQUIRED_COMPONENTS =
@@ -61,20 +61,20 @@ record HealthEvaluator(
         var first = all.getFirst();
         var summary = history.of(first.target(), millis.getAsLong());
         if (path != null && path.state() != PeerPath.State.UP) {
-            return health(peer, Health.DOWN, summary, withoutTunnel(peer, first));
+            return health(peer, PathHealth.DOWN, summary, withoutTunnel(peer, first));
         }
-        if (summary.health() == Health.HEALTHY) {
+        if (summary.health() == PathHealth.HEALTHY) {
             var failedTarget = failedTarget(all);
             if (failedTarget != null) {
                 return health(
-                        peer, Health.DEGRADED, summary, reason(peer, Kind.PING, failedTarget));
+                        peer, PathHealth.DEGRADED, summary, reason(peer, Kind.PING, failedTarget));
             }
             var lost = tcpUdpProbe.blockedProtocol(first.target());
             if (lost != null) {
                 var diagnosed = reason(peer, lost, first);
                 return health(
                         peer,
-                        Health.DEGRADED,
+                        PathHealth.DEGRADED,
                         summary,
                         diagnosed == null ? PathDiagnoser.protocolFault(lost) : diagnosed);
             }
@@ -83,7 +83,7 @@ record HealthEvaluator(
                             ? null
                             : pathMtus.podFault(peer.name());
             if (mtuFault != null) {
-                return health(peer, Health.DEGRADED, summary, mtuFault);
+                return health(peer, PathHealth.DEGRADED, summary, mtuFault);
             }
         }
         var fault =
@@ -101,7 +101,9 @@ record HealthEvaluator(
     }
 
     /**
-     * Returns the relayed peers whose relay path is confirmed to work, because they have answered a probe since they switched to the relay. Each peer is mapped to the time of that switch, in monotonic milliseconds.
+     * Returns the relayed peers whose relay path is confirmed to work, because they have answered a
+     * probe since they switched to the relay. Each peer is mapped to the time of that switch, in
+     * monotonic milliseconds.
      */
     static Map<Subject, Long> verifiedRelays(
             Plan current, Map<String, PeerPath> paths, Map<String, PeerHealth> healths) {
@@ -122,7 +124,7 @@ record HealthEvaluator(
     static PeerHealth ofFloodingPeer(PeerPlan peer) {
         return health(
                 peer,
-                Health.DEGRADED,
+                PathHealth.DEGRADED,
                 ProbeSummary.NONE,
                 new Fault(
                         Step.FIREWALL,
@@ -133,7 +135,7 @@ record HealthEvaluator(
     }
 
     private static PeerHealth health(
-            PeerPlan peer, Health health, ProbeSummary summary, @Nullable Fault fault) {
+            PeerPlan peer, PathHealth health, ProbeSummary summary, @Nullable Fault fault) {
         return new PeerHealth(peer.name(), health, summary.lastReplyAt(), fault);
     }
 
@@ -189,14 +191,15 @@ record HealthEvaluator(
     }
 
     /**
-     * On a dual-stack path, returns the probe target of the second IP family if that target is down. Otherwise returns null.
+     * On a dual-stack path, returns the probe target of the second IP family if that target is
+     * down. Otherwise returns null.
      */
     private @Nullable ProbeTarget failedTarget(List<ProbeTarget> all) {
         return all.stream()
                 .skip(1)
                 .filter(probeTarget ->
                         history.of(probeTarget.target(), millis.getAsLong()).health()
-                                == Health.DOWN)
+                                == PathHealth.DOWN)
                 .findFirst()
                 .orElse(null);
     }

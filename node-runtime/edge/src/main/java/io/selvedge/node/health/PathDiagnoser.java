@@ -102,7 +102,8 @@ final class PathDiagnoser {
         }
 
         /**
-         * Returns whether pod traffic to the peer uses the cloud's own CNI instead of the tunnel. The tunnel then transports only control traffic.
+         * Returns whether pod traffic to the peer uses the cloud's own CNI instead of the tunnel.
+         * The tunnel then transports only control traffic.
          */
         boolean isWithinCloud() {
             return unreachable.peer().daemon() == Daemon.RELAY

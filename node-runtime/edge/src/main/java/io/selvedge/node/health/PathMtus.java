@@ -23,7 +23,8 @@ final class PathMtus {
     private static final long RETRY_MILLIS = 20_000;
 
     /**
-     * The delay before path MTUs are measured again after a firewall change. The delay lets the regular health probes first detect a path that is completely down.
+     * The delay before path MTUs are measured again after a firewall change. The delay lets the
+     * regular health probes first detect a path that is completely down.
      */
     private static final long RECHECK_MILLIS = 5_000;
 
@@ -45,7 +46,8 @@ final class PathMtus {
     }
 
     /**
-     * Returns whether the path's MTU should be measured now. Relayed paths are never measured, because each end already measures its own tunnel to the relay.
+     * Returns whether the path's MTU should be measured now. Relayed paths are never measured,
+     * because each end already measures its own tunnel to the relay.
      */
     boolean isDue(PeerPath path, long now) {
         var known = measurements.get(path.peer());
@@ -97,7 +99,8 @@ final class PathMtus {
     }
 
     /**
-     * Returns a fault if large packets are lost between pods although they pass through the tunnel between the nodes. Otherwise returns null. TCP MSS clamping cannot fix this loss.
+     * Returns a fault if large packets are lost between pods although they pass through the tunnel
+     * between the nodes. Otherwise returns null. TCP MSS clamping cannot fix this loss.
      */
     @Nullable Fault podFault(String peer) {
         int mtu = resultFor(peer).pods();

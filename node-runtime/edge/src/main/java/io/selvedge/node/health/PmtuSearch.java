@@ -51,8 +51,11 @@ final class PmtuSearch {
 
     /**
      * Measures the MTU between two nodes and then between their pod networks.
-     * @param nodes the fabric addresses of the two nodes. They are tested with fragmentation disabled, over a probe route that has no MTU limit of its own.
-     * @param podTargets the pod addresses. They are tested with fragmentation allowed, so that only real packet loss is detected.
+     *
+     * @param nodes the fabric addresses of the two nodes. They are tested with fragmentation
+     *     disabled, over a probe route that has no MTU limit of its own.
+     * @param podTargets the pod addresses. They are tested with fragmentation allowed, so that only
+     *     real packet loss is detected.
      */
     static Result of(ProbeTarget nodes, List<ProbeTarget> podTargets) throws IOException {
         var noFragment = List.of("--retry=1", "--dontfrag", "--tos=" + IpResource.PROBE_TOS);

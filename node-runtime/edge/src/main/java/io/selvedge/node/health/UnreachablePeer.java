@@ -28,7 +28,9 @@ record UnreachablePeer(PeerPlan peer, Kind kind, ProbeTarget probeTarget, boolea
     }
 
     /**
-     * Returns the key under which the diagnosis is cached, which is normally the peer's name. Peers that have failed to initiate their tunnel share one key, because this node cannot distinguish their failures.
+     * Returns the key under which the diagnosis is cached, which is normally the peer's name. Peers
+     * that have failed to initiate their tunnel share one key, because this node cannot distinguish
+     * their failures.
      */
     String key() {
         var connection = peer.connection();

@@ -20,12 +20,12 @@ import io.selvedge.driver.nft.NftQuotaAlarm;
 import io.selvedge.driver.nft.PacketTrace;
 import io.selvedge.driver.nft.TunnelPolicer;
 import io.selvedge.driver.nft.service.NftServiceTable;
-import io.selvedge.node.settings.Identity;
+import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.settings.NodeSettings;
-import io.selvedge.plan.Diff;
 import io.selvedge.plan.HostConfig;
+import io.selvedge.plan.HostResource;
+import io.selvedge.plan.HostResourceDiff;
 import io.selvedge.plan.Planner;
-import io.selvedge.plan.Resource;
 import io.selvedge.replication.trust.View;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -58,7 +58,7 @@ public final class HostInstallation {
      * @param enrollment the enrollment directory, as seen from this process
      */
     public static String bootFilter(NodeSettings settings, Path enrollment) throws IOException {
-        var identity = Identity.load(enrollment);
+        var identity = NodeIdentity.load(enrollment);
         var decoded = identity.records().stream().flatMap(each -> each.decode().stream()).toList();
         var plan =
                 Planner.plan(
@@ -158,7 +158,7 @@ public final class HostInstallation {
                 .toList();
     }
 
-    private static <R extends Resource> void clear(Driver<R> driver) throws IOException {
-        driver.apply(Diff.between(driver.observe(), new TreeMap<>()));
+    private static <R extends HostResource> void clear(Driver<R> driver) throws IOException {
+        driver.apply(HostResourceDiff.between(driver.observe(), new TreeMap<>()));
     }
 }

@@ -26,7 +26,9 @@ public record SysctlBackup(Path dataDir) {
     private static final Path DEVICES_V6 = PROC_SYS.resolve("net/ipv6/conf");
 
     /**
-     * The sysctls that the node agent changes only as a side effect. strongSwan sets {@code xfrm_acq_expires}. The kernel changes the two IPv4 settings whenever forwarding is switched, so they must be restored after the forwarding setting.
+     * The sysctls that the node agent changes only as a side effect. strongSwan sets {@code
+     * xfrm_acq_expires}. The kernel changes the two IPv4 settings whenever forwarding is switched,
+     * so they must be restored after the forwarding setting.
      */
     private static final List<String> INDIRECT_SYSCTLS =
             List.of(

@@ -6,7 +6,7 @@ import static io.selvedge.model.EnumNames.lower;
 
 import io.selvedge.node.status.DnsServerState;
 import io.selvedge.node.status.StatusRegistry;
-import io.selvedge.paths.Health;
+import io.selvedge.paths.PathHealth;
 import io.selvedge.paths.PeerHealth;
 import io.selvedge.socket.LineServer;
 import java.io.IOException;
@@ -119,13 +119,13 @@ public final class MetricsServer implements AutoCloseable {
                                 + "\n");
     }
 
-    private String answer(Health health) {
-        if (health == Health.HEALTHY
+    private String answer(PathHealth health) {
+        if (health == PathHealth.HEALTHY
                 && statusRegistry.dnsState() instanceof DnsServerState.Starting) {
             return unavailable("the tunnels are healthy, but the DNS server has not started yet\n");
         }
         var label = lower(health);
-        return health == Health.HEALTHY
+        return health == PathHealth.HEALTHY
                 ? answer("200 OK", TEXT_PLAIN, label + "\n")
                 : unavailable(label + "\n" + String.join("", reasons()));
     }
@@ -143,7 +143,7 @@ public final class MetricsServer implements AutoCloseable {
                 .active()
                 .forEach((part, message) -> reasons.add(part + ": " + message + "\n"));
         statusRegistry.tunnels().health().values().stream()
-                .filter(tunnel -> tunnel.health() != Health.HEALTHY)
+                .filter(tunnel -> tunnel.health() != PathHealth.HEALTHY)
                 .map(MetricsServer::reason)
                 .forEach(reasons::add);
         int more = reasons.size() - REASONS_MAX;

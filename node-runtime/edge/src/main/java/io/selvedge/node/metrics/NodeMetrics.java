@@ -4,7 +4,7 @@ package io.selvedge.node.metrics;
 
 import io.selvedge.dns.message.Rcode;
 import io.selvedge.dns.resolve.DnsCounters;
-import io.selvedge.dns.resolve.ResponseOrigin;
+import io.selvedge.dns.resolve.DnsResponseSource;
 import io.selvedge.dns.resolve.UpstreamServers;
 import io.selvedge.dns.server.NameServers;
 import io.selvedge.driver.nft.DropCounters;
@@ -12,12 +12,12 @@ import io.selvedge.driver.nft.NftCounter;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.EnumNames;
 import io.selvedge.node.paths.ProbeCounts;
-import io.selvedge.node.status.Backlog;
 import io.selvedge.node.status.DnsServerState;
+import io.selvedge.node.status.DriverOperationCounter;
 import io.selvedge.node.status.MonotonicClock;
-import io.selvedge.node.status.OperationLedger;
+import io.selvedge.node.status.QueueStats;
 import io.selvedge.node.status.StatusRegistry;
-import io.selvedge.paths.Health;
+import io.selvedge.paths.PathHealth;
 import io.selvedge.paths.PeerHealth;
 import io.selvedge.paths.PeerPath;
 import io.selvedge.replication.gossip.RejectionReason;
@@ -46,7 +46,7 @@ import org.slf4j.LoggerFactory;
  */
 public record NodeMetrics(
         StatusRegistry statusRegistry,
-        OperationLedger ledger,
+        DriverOperationCounter ledger,
         ProbeCounts probes,
         DropCounters drops,
         CertificateDates certificates,
@@ -79,7 +79,7 @@ public record NodeMetrics(
 
     private void node(PrometheusWriter text) {
         text.family(Metric.HEALTH);
-        addAll(text, Health.values(), Map.of(statusRegistry.health(), 1L));
+        addAll(text, PathHealth.values(), Map.of(statusRegistry.health(), 1L));
         text.family(Metric.FAULT);
         statusRegistry.faults().active().keySet().forEach(part -> text.add(1, part));
         text.family(Metric.UPTIME_SECONDS);
@@ -94,9 +94,10 @@ public record NodeMetrics(
         addAll(text, PeerPath.PathType.values(), count(paths, PeerPath::type));
         var tunnels = statusRegistry.tunnels();
         text.family(Metric.TUNNELS_BY_HEALTH);
-        addAll(text, Health.values(), count(tunnels.health().values(), PeerHealth::health));
+        addAll(text, PathHealth.values(), count(tunnels.health().values(), PeerHealth::health));
         text.family(Metric.TUNNEL_UP);
-        tunnels.health().forEach((peer, known) -> text.add(known.health() == Health.HEALTHY, peer));
+        tunnels.health()
+                .forEach((peer, known) -> text.add(known.health() == PathHealth.HEALTHY, peer));
         text.family(Metric.TUNNEL_LAST_PROBE_SUCCESS_TIMESTAMP_SECONDS);
         tunnels.lastProbeSuccess(Instant.now(), MonotonicClock.nowMillis())
                 .forEach((peer, at) -> text.add(seconds(at), peer));
@@ -200,7 +201,7 @@ public record NodeMetrics(
                         : null;
         var counts = dnsServer == null ? new DnsCounters() : dnsServer.server().counts();
         text.family(Metric.DNS_RESPONSES_TOTAL);
-        for (var origin : ResponseOrigin.values()) {
+        for (var origin : DnsResponseSource.values()) {
             for (var rcode : Rcode.values()) {
                 text.add(counts.of(origin, rcode), origin.toString(), rcode.name());
             }
@@ -226,7 +227,7 @@ public record NodeMetrics(
         var backlogs = statusRegistry.backlogs();
         var outbox = statusRegistry.reports().outbox();
         if (outbox != null) {
-            backlogs.put("outbox", new Backlog(outbox.depth(), outbox.dropped()));
+            backlogs.put("outbox", new QueueStats(outbox.depth(), outbox.dropped()));
         }
         text.family(Metric.QUEUE_LENGTH);
         backlogs.forEach((queue, backlog) -> text.add(backlog.length(), queue));
@@ -251,7 +252,8 @@ public record NodeMetrics(
     }
 
     /**
-     * Adds one sample for every enum value, with a count of 0 for values that do not occur. Otherwise their series would be missing, and alerts on a missing series never fire.
+     * Adds one sample for every enum value, with a count of 0 for values that do not occur.
+     * Otherwise their series would be missing, and alerts on a missing series never fire.
      */
     private static <K extends Enum<K>> void addAll(
             PrometheusWriter text, K[] kinds, Map<K, Long> counts) {

@@ -38,7 +38,8 @@ public final class FpingProber implements Prober {
     private static final Logger LOG = LoggerFactory.getLogger(FpingProber.class);
 
     /**
-     * The maximum number of probed addresses for which fast mode probes all addresses. With more addresses, fast mode probes only those that are new or recently lost a probe.
+     * The maximum number of probed addresses for which fast mode probes all addresses. With more
+     * addresses, fast mode probes only those that are new or recently lost a probe.
      */
     private static final int FAST_ALL_MAX_ADDRESSES = 8;
 
@@ -116,7 +117,9 @@ public final class FpingProber implements Prober {
         }
 
         /**
-         * Returns the fping options for one burst of fast probes. The timeout is four probe intervals for path probes and five otherwise. A failed direct path thus has two timeouts by the time the relay has replied five times.
+         * Returns the fping options for one burst of fast probes. The timeout is four probe
+         * intervals for path probes and five otherwise. A failed direct path thus has two timeouts
+         * by the time the relay has replied five times.
          */
         private List<String> fastOptions(int periodMillis) {
             long periods = this == PATH ? 4 : 5;
@@ -297,7 +300,9 @@ public final class FpingProber implements Prober {
         }
 
         /**
-         * Returns whether an address that lost probes needs more fast probes to determine its health. This is the case if it has started to reply again, or if it has lost too few probes to be considered down. Returns true at most once per incident.
+         * Returns whether an address that lost probes needs more fast probes to determine its
+         * health. This is the case if it has started to reply again, or if it has lost too few
+         * probes to be considered down. Returns true at most once per incident.
          */
         private boolean isUndecided(IpAddress address) {
             boolean undecided =
@@ -329,7 +334,11 @@ public final class FpingProber implements Prober {
         }
 
         /**
-         * Runs one fping process and reads its output until it exits or must be replaced. The process is replaced as soon as the node's shared fast mode ends. Reply counts are compared across probers, so one prober that stayed fast would make the others' addresses appear unresponsive.
+         * Runs one fping process and reads its output until it exits or must be replaced. The
+         * process is replaced as soon as the node's shared fast mode ends. Reply counts are
+         * compared across probers, so one prober that stayed fast would make the others' addresses
+         * appear unresponsive.
+         *
          * @return false if the process failed or exited by itself without any output
          */
         private boolean read(List<String> options, List<IpAddress> addresses, boolean fastMode) {
@@ -373,7 +382,9 @@ public final class FpingProber implements Prober {
         }
 
         /**
-         * Returns whether this prober should be probing at the fast rate. The read loop polls this method, because the prober gets no callback for a loss that occurs while fast mode is already active.
+         * Returns whether this prober should be probing at the fast rate. The read loop polls this
+         * method, because the prober gets no callback for a loss that occurs while fast mode is
+         * already active.
          */
         private boolean shouldProbeFast(boolean fastMode) {
             return probeRate.isFast() && (fastMode || !fastTargets().isEmpty());

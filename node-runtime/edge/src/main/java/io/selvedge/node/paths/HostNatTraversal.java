@@ -3,7 +3,7 @@
 package io.selvedge.node.paths;
 
 import io.selvedge.model.IpAddress;
-import io.selvedge.node.status.Faults;
+import io.selvedge.node.status.ActiveFaults;
 import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.paths.NatTraversalActions;
 import io.selvedge.paths.StunResult;
@@ -22,7 +22,7 @@ public final class HostNatTraversal implements NatTraversal {
 
     private final int stunPort;
     private final Consumer<StunResult> onStunResult;
-    private final Faults faults;
+    private final ActiveFaults faults;
     private final StunServer stun;
     private final Map<IkeEndpoint, TcpEncapClient> tcpClients = new HashMap<>();
     private @Nullable NatTraversalSocket natSocket;
@@ -37,7 +37,7 @@ public final class HostNatTraversal implements NatTraversal {
      * @param onStunResult receives STUN results; may be called from any thread
      * @param faults receives a fault for each port that cannot be opened
      */
-    public HostNatTraversal(int stunPort, Consumer<StunResult> onStunResult, Faults faults) {
+    public HostNatTraversal(int stunPort, Consumer<StunResult> onStunResult, ActiveFaults faults) {
         this.stunPort = stunPort;
         this.onStunResult = onStunResult;
         this.faults = faults;

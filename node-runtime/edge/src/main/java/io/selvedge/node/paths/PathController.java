@@ -9,8 +9,8 @@ import io.selvedge.model.Payload;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.Subject;
 import io.selvedge.node.core.NodeInput;
+import io.selvedge.node.status.DriverOperationCounter;
 import io.selvedge.node.status.FlightRecorder;
-import io.selvedge.node.status.OperationLedger;
 import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.paths.IkeSa;
 import io.selvedge.paths.ObservedPaths;
@@ -21,8 +21,8 @@ import io.selvedge.paths.PeerPath.State;
 import io.selvedge.paths.SaListDebouncer;
 import io.selvedge.paths.StunResult;
 import io.selvedge.paths.liveness.ProbeLog;
-import io.selvedge.paths.select.PathLogic;
-import io.selvedge.plan.Diff;
+import io.selvedge.paths.select.PathSelector;
+import io.selvedge.plan.HostResourceDiff;
 import io.selvedge.plan.IpResource;
 import io.selvedge.plan.PeerPlan.Daemon;
 import io.selvedge.plan.Plan;
@@ -49,8 +49,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Reconciles the paths of the applied plan: reads the IKE SAs and routes, and executes the
- * decisions of {@link PathLogic}. {@link #reconcile} blocks on the drivers, and the caller handles
- * a failure by calling it again later. Not thread-safe.
+ * decisions of {@link PathSelector}. {@link #reconcile} blocks on the drivers, and the caller
+ * handles a failure by calling it again later. Not thread-safe.
  */
 public final class PathController implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(PathController.class);
@@ -64,7 +64,8 @@ public final class PathController implements AutoCloseable {
     private static final int IDLE_POLL_TICKS = 3;
 
     /**
-     * The number of packets per second to one peer above which pods are assumed to be sending traffic. Selvedge's own probes and gossip stay within this rate.
+     * The number of packets per second to one peer above which pods are assumed to be sending
+     * traffic. Selvedge's own probes and gossip stay within this rate.
      */
     private static final int POD_TRAFFIC_THRESHOLD = 3;
 
@@ -94,7 +95,7 @@ public final class PathController implements AutoCloseable {
             IpsecBackend relay,
             @Nullable IpsecBackend direct,
             Driver<IpResource> routes,
-            OperationLedger ledger,
+            DriverOperationCounter ledger,
             FlightRecorder flightRecorder,
             Consumer<NodeInput> core,
             ProberFactory probers,
@@ -107,7 +108,7 @@ public final class PathController implements AutoCloseable {
     private final LongSupplier millis;
     private final NatTraversal traversal;
     private final Map<RecordType, Payload> published = new HashMap<>();
-    private final PathLogic logic;
+    private final PathSelector logic;
     private final PathProbes probes;
     private @Nullable Plan plan;
     private @Nullable SortedSet<String> routes;
@@ -139,7 +140,7 @@ public final class PathController implements AutoCloseable {
         this.deps = deps;
         this.millis = millis;
         var log = new ProbeLog();
-        this.logic = new PathLogic(log);
+        this.logic = new PathSelector(log);
         this.probes = new PathProbes(deps, logic, log, millis, mailbox);
         this.traversal =
                 deps.traversals().apply(result -> mailbox.accept(() -> logic.onStunResult(result)));
@@ -156,7 +157,8 @@ public final class PathController implements AutoCloseable {
     }
 
     /**
-     * Returns whether the node is probing several connectors to choose between them. Reconciliation must not be delayed during that time, so that failover stays fast.
+     * Returns whether the node is probing several connectors to choose between them. Reconciliation
+     * must not be delayed during that time, so that failover stays fast.
      */
     public boolean isComparing() {
         return probes.isComparing();
@@ -184,7 +186,8 @@ public final class PathController implements AutoCloseable {
     }
 
     /**
-     * Probes the direct path to a peer immediately if this node still uses that path. Called when the peer reports that it has fallen back to the relay.
+     * Probes the direct path to a peer immediately if this node still uses that path. Called when
+     * the peer reports that it has fallen back to the relay.
      */
     public void recheck(Subject peer) {
         var planned = plan == null ? null : plan.peers().get(peer);
@@ -327,7 +330,9 @@ public final class PathController implements AutoCloseable {
     }
 
     /**
-     * Returns the IKE SAs of a daemon, or its last known SAs if the daemon does not respond. Continuing with the last known SAs keeps the other daemon's paths reconciled. This is safe because probes still detect broken paths, and the IPsec driver reports the daemon's failure.
+     * Returns the IKE SAs of a daemon, or its last known SAs if the daemon does not respond.
+     * Continuing with the last known SAs keeps the other daemon's paths reconciled. This is safe
+     * because probes still detect broken paths, and the IPsec driver reports the daemon's failure.
      */
     private List<IkeSa> listSas(Daemon daemon, @Nullable IpsecBackend backend) throws IOException {
         if (backend == null) {
@@ -357,7 +362,7 @@ public final class PathController implements AutoCloseable {
     }
 
     private void applyRoutes(ObservedPaths observed, PathDecision decision) throws IOException {
-        var diff = Diff.between(observed.routes(), decision.routes());
+        var diff = HostResourceDiff.between(observed.routes(), decision.routes());
         var desired = new TreeSet<>(decision.routes().keySet());
         if (diff.isEmpty()) {
             appliedRoutes = desired;
@@ -376,7 +381,7 @@ public final class PathController implements AutoCloseable {
         appliedRoutes = desired;
     }
 
-    private static String cause(Diff<IpResource> diff, PathDecision decision) {
+    private static String cause(HostResourceDiff<IpResource> diff, PathDecision decision) {
         if (!diff.add().isEmpty()) {
             return diff.add().getFirst().reason().toString();
         }

@@ -6,7 +6,7 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.paths.PathDecision;
 import io.selvedge.paths.liveness.ProbeLog;
-import io.selvedge.paths.select.PathLogic;
+import io.selvedge.paths.select.PathSelector;
 import io.selvedge.plan.IpResource;
 import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.PeerPlan.Daemon;
@@ -22,8 +22,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends the path probes and IKE probes that {@link PathLogic} requests, and passes the results back
- * to it. Used only by the thread of the owning {@link PathController}.
+ * Sends the path probes and IKE probes that {@link PathSelector} requests, and passes the results
+ * back to it. Used only by the thread of the owning {@link PathController}.
  */
 final class PathProbes implements AutoCloseable {
     /**
@@ -33,7 +33,7 @@ final class PathProbes implements AutoCloseable {
     private static final int IKE_PROBES_PER_TICK = 2;
 
     private final PathController.Dependencies deps;
-    private final PathLogic logic;
+    private final PathSelector logic;
     private final ProbeLog log;
     private final LongSupplier millis;
     private final Consumer<BooleanSupplier> mailbox;
@@ -49,7 +49,7 @@ final class PathProbes implements AutoCloseable {
 
     PathProbes(
             PathController.Dependencies deps,
-            PathLogic logic,
+            PathSelector logic,
             ProbeLog log,
             LongSupplier millis,
             Consumer<BooleanSupplier> mailbox) {
@@ -100,7 +100,8 @@ final class PathProbes implements AutoCloseable {
     }
 
     /**
-     * Starts and stops probes according to the latest path selection decision. An unresponsive peer is probed both through its tunnel and outside it with IKE probes.
+     * Starts and stops probes according to the latest path selection decision. An unresponsive peer
+     * is probed both through its tunnel and outside it with IKE probes.
      */
     void applyDecision(PathDecision decision, Plan current) {
         decision.ikeProbeTargets().stream()

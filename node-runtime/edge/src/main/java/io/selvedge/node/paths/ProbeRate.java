@@ -23,7 +23,9 @@ public final class ProbeRate {
     private static final int PERIOD_MILLIS_BUSY = 400;
 
     /**
-     * The minimum gap in milliseconds between any two fast probes on an overloaded host. Each address is thus probed once per gap times the number of addresses, but at least every {@link #PERIOD_MILLIS_MAX}.
+     * The minimum gap in milliseconds between any two fast probes on an overloaded host. Each
+     * address is thus probed once per gap times the number of addresses, but at least every {@link
+     * #PERIOD_MILLIS_MAX}.
      */
     private static final int GAP_MILLIS_BUSY = 40;
 

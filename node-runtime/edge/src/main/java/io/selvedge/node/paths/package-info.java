@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 /**
  * Performs the I/O for path selection: reads IKE SAs, probes fabric addresses, and executes the
- * decisions of {@link io.selvedge.paths.select.PathLogic}.
+ * decisions of {@link io.selvedge.paths.select.PathSelector}.
  */
 @NullMarked
 package io.selvedge.node.paths;

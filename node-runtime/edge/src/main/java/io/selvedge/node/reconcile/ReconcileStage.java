@@ -3,9 +3,9 @@
 package io.selvedge.node.reconcile;
 
 import io.selvedge.driver.Driver;
+import io.selvedge.plan.HostResource;
 import io.selvedge.plan.Plan;
-import io.selvedge.plan.Planned;
-import io.selvedge.plan.Resource;
+import io.selvedge.plan.PlannedResource;
 import java.util.SortedMap;
 import java.util.function.Function;
 
@@ -16,17 +16,19 @@ import java.util.function.Function;
  * @param isProtective whether the stage prevents pod traffic from leaking, so that pods and tunnels
  *     must not be enabled while it fails
  */
-public record ReconcileStage<R extends Resource>(
+public record ReconcileStage<R extends HostResource>(
         String name,
         boolean isProtective,
         Driver<R> driver,
-        Function<Plan, SortedMap<String, Planned<R>>> desired) {
+        Function<Plan, SortedMap<String, PlannedResource<R>>> desired) {
     /**
      * Creates a stage that prevents traffic leaks and must succeed before pods and tunnels are
      * enabled, such as the routes or the firewall.
      */
-    public static <R extends Resource> ReconcileStage<R> protective(
-            String name, Driver<R> driver, Function<Plan, SortedMap<String, Planned<R>>> desired) {
+    public static <R extends HostResource> ReconcileStage<R> protective(
+            String name,
+            Driver<R> driver,
+            Function<Plan, SortedMap<String, PlannedResource<R>>> desired) {
         return new ReconcileStage<>(name, true, driver, desired);
     }
 
@@ -34,8 +36,10 @@ public record ReconcileStage<R extends Resource>(
      * Creates a stage that only runs after all protective stages have succeeded, such as the CNI or
      * IPsec configuration.
      */
-    public static <R extends Resource> ReconcileStage<R> dependent(
-            String name, Driver<R> driver, Function<Plan, SortedMap<String, Planned<R>>> desired) {
+    public static <R extends HostResource> ReconcileStage<R> dependent(
+            String name,
+            Driver<R> driver,
+            Function<Plan, SortedMap<String, PlannedResource<R>>> desired) {
         return new ReconcileStage<>(name, false, driver, desired);
     }
 }

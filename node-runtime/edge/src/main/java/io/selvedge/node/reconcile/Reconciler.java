@@ -2,12 +2,12 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.reconcile;
 
-import io.selvedge.node.status.Faults;
+import io.selvedge.node.status.ActiveFaults;
+import io.selvedge.node.status.DriverOperationCounter;
 import io.selvedge.node.status.Heartbeats;
-import io.selvedge.node.status.OperationLedger;
-import io.selvedge.plan.Diff;
+import io.selvedge.plan.HostResource;
+import io.selvedge.plan.HostResourceDiff;
 import io.selvedge.plan.Plan;
-import io.selvedge.plan.Resource;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -18,8 +18,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Applies a plan (the node's desired state) to the host stage by stage. The order fails closed: the routes and the firewall are in place before a pod can be created or a tunnel established.
- * <p>If the route or firewall stage fails, the stages that depend on them are skipped. The failure of any other stage affects only that stage and is reported as a fault. Calls block. Not thread-safe.
+ * Applies a plan (the node's desired state) to the host stage by stage. The order fails closed: the
+ * routes and the firewall are in place before a pod can be created or a tunnel established.
+ *
+ * <p>If the route or firewall stage fails, the stages that depend on them are skipped. The failure
+ * of any other stage affects only that stage and is reported as a fault. Calls block. Not
+ * thread-safe.
  */
 public final class Reconciler {
     private static final Logger LOG = LoggerFactory.getLogger(Reconciler.class);
@@ -28,16 +32,16 @@ public final class Reconciler {
     private static final int LOGGED_MAX = 100;
 
     private final List<ReconcileStage<?>> stages;
-    private final OperationLedger ledger;
-    private final Faults faults;
+    private final DriverOperationCounter ledger;
+    private final ActiveFaults faults;
     private final Heartbeats heartbeats;
     private final InstantSource clock;
 
     /** Creates a reconciler that runs the stages in the given order. */
     public Reconciler(
             List<ReconcileStage<?>> stages,
-            OperationLedger ledger,
-            Faults faults,
+            DriverOperationCounter ledger,
+            ActiveFaults faults,
             Heartbeats heartbeats,
             InstantSource clock) {
         this.heartbeats = heartbeats;
@@ -104,14 +108,14 @@ public final class Reconciler {
         }
     }
 
-    private <R extends Resource> void applyStage(ReconcileStage<R> stage, Plan plan, boolean drift)
-            throws IOException {
+    private <R extends HostResource> void applyStage(
+            ReconcileStage<R> stage, Plan plan, boolean drift) throws IOException {
         var driver = stage.driver();
-        var diff = Diff.between(driver.observe(), stage.desired().apply(plan));
+        var diff = HostResourceDiff.between(driver.observe(), stage.desired().apply(plan));
         if (diff.isEmpty()) {
             return;
         }
-        var cause = (drift ? OperationLedger.DRIFT_PREFIX : "") + cause(diff);
+        var cause = (drift ? DriverOperationCounter.DRIFT_PREFIX : "") + cause(diff);
         LOG.atInfo()
                 .addKeyValue("driver", driver.name())
                 .addKeyValue("cause", cause)
@@ -123,13 +127,13 @@ public final class Reconciler {
         driver.apply(diff);
     }
 
-    private static <R extends Resource> String cause(Diff<R> diff) {
+    private static <R extends HostResource> String cause(HostResourceDiff<R> diff) {
         return diff.add().isEmpty()
                 ? "no longer in the plan: " + diff.remove().first()
                 : diff.add().getFirst().reason().toString();
     }
 
-    private static <R extends Resource> String keys(Diff<R> diff) {
+    private static <R extends HostResource> String keys(HostResourceDiff<R> diff) {
         return diff.add().stream()
                 .limit(LOGGED_MAX)
                 .map(planned -> planned.resource().key())

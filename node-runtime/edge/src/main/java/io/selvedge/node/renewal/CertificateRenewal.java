@@ -18,7 +18,11 @@ import java.util.function.Supplier;
 
 /**
  * A new certificate for a node's existing key, together with the CAs that the node should trust.
- * <p>A renewal is sent as one line that is signed both by an authority and by a CA that the node already trusts. An attacker who steals only one of these two keys therefore cannot replace the node's certificate or its trusted CAs.
+ *
+ * <p>A renewal is sent as one line that is signed both by an authority and by a CA that the node
+ * already trusts. An attacker who steals only one of these two keys therefore cannot replace the
+ * node's certificate or its trusted CAs.
+ *
  * @param trusted the issuing CA, followed by the other CA during a CA rollover
  */
 public record CertificateRenewal(X509Certificate certificate, List<X509Certificate> trusted) {
@@ -89,7 +93,9 @@ public record CertificateRenewal(X509Certificate certificate, List<X509Certifica
     }
 
     /**
-     * Returns the receipt with which a node confirms that it has stored a renewed certificate. The receipt is the SHA-256 hash of the renewal line. Other nodes cannot forge it, because they never see that line.
+     * Returns the receipt with which a node confirms that it has stored a renewed certificate. The
+     * receipt is the SHA-256 hash of the renewal line. Other nodes cannot forge it, because they
+     * never see that line.
      */
     public static String receipt(String line) {
         return Sha256.of(bytes(line)).hex();

@@ -7,7 +7,7 @@ import io.selvedge.file.SecretFile;
 import io.selvedge.membership.TlsContexts;
 import io.selvedge.membership.TlsStores;
 import io.selvedge.model.RecordKey;
-import io.selvedge.node.status.Faults;
+import io.selvedge.node.status.ActiveFaults;
 import io.selvedge.pki.Certificates;
 import io.selvedge.pki.IkeKeys;
 import io.selvedge.pki.TlsIdentity;
@@ -37,16 +37,17 @@ public final class NodeCertificate {
     private static final String COMPONENT = "certificate";
 
     /**
-     * The maximum interval between two checks of the certificate's expiry. A single timer for the expiry time is not enough, because the host's clock may be changed.
+     * The maximum interval between two checks of the certificate's expiry. A single timer for the
+     * expiry time is not enough, because the host's clock may be changed.
      */
     private static final Duration MAX_CHECK_INTERVAL = Duration.ofHours(1);
 
     private final Path enrollment;
     private final Predicate<RecordKey> isAuthority;
-    private final Faults faults;
+    private final ActiveFaults faults;
     private CompletableFuture<Void> nextCheck = new CompletableFuture<>();
 
-    public NodeCertificate(Path enrollment, Predicate<RecordKey> isAuthority, Faults faults) {
+    public NodeCertificate(Path enrollment, Predicate<RecordKey> isAuthority, ActiveFaults faults) {
         this.enrollment = enrollment;
         this.isAuthority = isAuthority;
         this.faults = faults;

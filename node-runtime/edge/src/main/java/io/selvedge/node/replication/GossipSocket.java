@@ -4,9 +4,9 @@ package io.selvedge.node.replication;
 
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
-import io.selvedge.node.report.Transport;
-import io.selvedge.node.status.Faults;
-import io.selvedge.replication.record.Envelope;
+import io.selvedge.node.report.DatagramTransport;
+import io.selvedge.node.status.ActiveFaults;
+import io.selvedge.replication.record.SignedEnvelope;
 import io.selvedge.socket.DatagramListener;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -28,14 +28,14 @@ import org.slf4j.LoggerFactory;
  * the bind every second. The socket also rebinds if an interrupt of a sending thread has closed the
  * channel. Thread-safe.
  */
-public final class GossipSocket implements Transport {
+public final class GossipSocket implements DatagramTransport {
     private static final Logger LOG = LoggerFactory.getLogger(GossipSocket.class);
     private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
 
     private final InetSocketAddress localAddress;
     private final String name;
     private final BiConsumer<IpAddress, Bytes> received;
-    private final Faults faults;
+    private final ActiveFaults faults;
     private volatile @Nullable DatagramChannel channel;
     private boolean closed;
 
@@ -43,7 +43,7 @@ public final class GossipSocket implements Transport {
             InetSocketAddress localAddress,
             String name,
             BiConsumer<IpAddress, Bytes> received,
-            Faults faults) {
+            ActiveFaults faults) {
         this.localAddress = localAddress;
         this.name = name;
         this.received = received;
@@ -63,7 +63,7 @@ public final class GossipSocket implements Transport {
             int port,
             String name,
             BiConsumer<IpAddress, Bytes> received,
-            Faults faults) {
+            ActiveFaults faults) {
         var address = new InetSocketAddress(localAddress.toInetAddress(), port);
         var socket = new GossipSocket(address, name, received, faults);
         if (!socket.bind()) {
@@ -108,7 +108,7 @@ public final class GossipSocket implements Transport {
             DatagramListener.start(
                     opened,
                     name,
-                    Envelope.SIZE_MAX + 1, // one extra byte, to detect oversized datagrams
+                    SignedEnvelope.SIZE_MAX + 1, // one extra byte, to detect oversized datagrams
                     (from, datagram) ->
                             received.accept(
                                     IpAddress.of(from.getAddress().getAddress()), datagram));

@@ -6,9 +6,9 @@ import io.selvedge.driver.lan.LanCipher;
 import io.selvedge.driver.lan.LanSocket;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IkeKey;
-import io.selvedge.node.settings.Identity;
+import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.settings.NodeSettings;
-import io.selvedge.replication.node.LanAudience;
+import io.selvedge.replication.node.LanAnnouncementRecipients;
 import io.selvedge.replication.trust.View;
 import java.io.IOException;
 import java.security.SecureRandom;
@@ -20,20 +20,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends and receives the announcements through which nodes on the same LAN discover each other. The node also works without announcements, so failures are simply retried at the next {@link #refresh}. Not thread-safe.
+ * Sends and receives the announcements through which nodes on the same LAN discover each other. The
+ * node also works without announcements, so failures are simply retried at the next {@link
+ * #refresh}. Not thread-safe.
  */
 final class LanAnnouncer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(LanAnnouncer.class);
 
     private final NodeSettings settings;
-    private final Identity identity;
+    private final NodeIdentity identity;
     private final Consumer<Bytes> onAnnouncement;
     private SortedSet<IkeKey> audience = Collections.emptySortedSet();
     private @Nullable LanCipher cipher;
     private @Nullable LanSocket socket;
     private boolean warned;
 
-    LanAnnouncer(NodeSettings settings, Identity identity, Consumer<Bytes> onAnnouncement) {
+    LanAnnouncer(NodeSettings settings, NodeIdentity identity, Consumer<Bytes> onAnnouncement) {
         this.settings = settings;
         this.identity = identity;
         this.onAnnouncement = onAnnouncement;
@@ -47,7 +49,7 @@ final class LanAnnouncer implements AutoCloseable {
         if (settings.lan() == null) {
             return;
         }
-        var now = LanAudience.of(identity.subject(), view);
+        var now = LanAnnouncementRecipients.of(identity.subject(), view);
         if (!now.equals(audience)) {
             audience = now;
             cipher = cipher == null ? null : cipher.withRecipients(audience);

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.replication;
 
-import io.selvedge.node.status.Backlog;
+import io.selvedge.node.status.QueueStats;
 import io.selvedge.ratelimit.FloodLimits;
 import java.time.Duration;
 import java.util.HashMap;
@@ -82,8 +82,8 @@ final class MailboxQuota<S> {
         return late;
     }
 
-    synchronized Backlog backlog() {
-        return new Backlog(messages, shed);
+    synchronized QueueStats backlog() {
+        return new QueueStats(messages, shed);
     }
 
     /** Returns the number of messages dropped since the last call. */

@@ -17,19 +17,19 @@ import io.selvedge.model.RecordKey;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
 import io.selvedge.node.core.NodeInput;
-import io.selvedge.node.settings.Identity;
+import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.node.status.MonotonicClock;
 import io.selvedge.node.status.StatusRegistry;
-import io.selvedge.node.store.RecordFile;
+import io.selvedge.node.store.FileRecordStore;
 import io.selvedge.node.store.SequenceFile;
 import io.selvedge.ratelimit.KeyedLimiter;
 import io.selvedge.replication.gossip.GossipSettings;
 import io.selvedge.replication.gossip.SignedDatagram;
 import io.selvedge.replication.index.RecordSet;
-import io.selvedge.replication.node.FabricEffect;
-import io.selvedge.replication.node.FabricInput;
 import io.selvedge.replication.node.RecordReplica;
+import io.selvedge.replication.node.ReplicaEffect;
+import io.selvedge.replication.node.ReplicaInput;
 import io.selvedge.replication.record.RecordVerifier;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.ObservedEndpoint;
@@ -66,7 +66,9 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
     private static final int STATUS_EVERY = 2;
 
     /**
-     * The period for which a cloud node is considered reachable after its last message. A connector gossips with randomly chosen nodes, so the period must be long enough for this node to be chosen.
+     * The period for which a cloud node is considered reachable after its last message. A connector
+     * gossips with randomly chosen nodes, so the period must be long enough for this node to be
+     * chosen.
      */
     private static final Duration REACHABLE_WINDOW = Duration.ofSeconds(30);
 
@@ -129,7 +131,7 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
     private final ViewDebouncer debouncer = new ViewDebouncer();
     private final NodeSettings settings;
     private final Subject self;
-    private final RecordFile file;
+    private final FileRecordStore file;
     private final SequenceFile versions;
     private final StatusRegistry statusRegistry;
     private final AddressScanSchedule scans;
@@ -151,9 +153,9 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
     private ReplicationActor(
             ActorContext<Command> context,
             TimerScheduler<Command> timers,
-            RecordFile file,
+            FileRecordStore file,
             NodeSettings settings,
-            Identity identity,
+            NodeIdentity identity,
             StatusRegistry statusRegistry,
             LongSupplier changes,
             Consumer<NodeInput> core,
@@ -199,8 +201,8 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
             core.accept(
                     new NodeInput.HostNetworkChanged(
                             underlay.prefixes())); // Report the host's network before the first
-                                                   // view, so that the first plan already takes the
-                                                   // local prefixes into account.
+            // view, so that the first plan already takes the
+            // local prefixes into account.
         } catch (IOException unreadable) {
             LOG.atDebug().setCause(unreadable).log("failed to read the host's network; will retry");
         }
@@ -219,7 +221,7 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
      */
     public static Behavior<Command> create(
             NodeSettings settings,
-            Identity identity,
+            NodeIdentity identity,
             StatusRegistry statusRegistry,
             LongSupplier changes,
             Consumer<NodeInput> core,
@@ -227,7 +229,7 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
         return Behaviors.setup(context ->
                 Behaviors.withTimers(timers -> {
                     var file =
-                            RecordFile.open(
+                            FileRecordStore.open(
                                     settings.dataDir().resolve("records"),
                                     new SecureRandom(),
                                     new RecordVerifier());
@@ -250,9 +252,10 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
     }
 
     /**
-     * Loads the stored records from disk. Their bodies are evicted from memory after the first input has been processed, and are then read from disk on demand.
+     * Loads the stored records from disk. Their bodies are evicted from memory after the first
+     * input has been processed, and are then read from disk on demand.
      */
-    private static RecordSet loadRecords(RecordFile file) {
+    private static RecordSet loadRecords(FileRecordStore file) {
         var loaded = file.load();
         if (loaded.report().damaged()) {
             LOG.warn(
@@ -274,20 +277,20 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
                 .onMessage(DebounceElapsed.class, _ -> publishView(replica.view()))
                 .onMessage(
                         Publish.class,
-                        publish -> handle(new FabricInput.Published(publish.records())))
+                        publish -> handle(new ReplicaInput.Published(publish.records())))
                 .onMessage(
                         PublishOwn.class,
-                        own -> handle(new FabricInput.LocalRecordChanged(own.payload())))
+                        own -> handle(new ReplicaInput.LocalRecordChanged(own.payload())))
                 .onMessage(GetRecords.class, this::onGetRecords)
                 .onMessage(
                         UpdateReachable.class,
-                        reach -> handle(new FabricInput.ReachablePeersChanged(reach.peers())))
+                        reach -> handle(new ReplicaInput.ReachablePeersChanged(reach.peers())))
                 .onMessage(
                         EndpointsObserved.class,
-                        seen -> handle(new FabricInput.EndpointsObserved(seen.peers())))
+                        seen -> handle(new ReplicaInput.EndpointsObserved(seen.peers())))
                 .onMessage(
                         FellBackToRelay.class,
-                        left -> handle(new FabricInput.DirectPathLeft(left.peer())))
+                        left -> handle(new ReplicaInput.DirectPathLeft(left.peer())))
                 .onMessage(AddressAssigned.class, this::onAddressAssigned)
                 .onMessage(ScanUnderlay.class, _ -> onUnderlay())
                 .onSignal(PreRestart.class, _ -> release())
@@ -335,20 +338,20 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
                 () -> SignedDatagram.looksLikeSummary(in.datagram()))) {
             return this;
         }
-        return handle(new FabricInput.Datagram(in.from(), in.datagram()));
+        return handle(new ReplicaInput.Datagram(in.from(), in.datagram()));
     }
 
     private Behavior<Command> onAnnouncement(AnnouncementReceived received) throws IOException {
         announcements.release(LAN, received.announcement().size());
-        return handle(new FabricInput.AnnouncementReceived(received.announcement()));
+        return handle(new ReplicaInput.AnnouncementReceived(received.announcement()));
     }
 
     private Behavior<Command> onTick() throws IOException {
         int overrun = datagrams.takeOverrun() + announcements.takeOverrun();
         if (overrun > 0) {
-            handle(new FabricInput.QueueOverflowed(overrun));
+            handle(new ReplicaInput.QueueOverflowed(overrun));
         }
-        handle(new FabricInput.Tick());
+        handle(new ReplicaInput.Tick());
         statusRegistry.heartbeats().beat("fabric");
         if (++ticks % STATUS_EVERY == 0) {
             publishStatus();
@@ -372,10 +375,10 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
                     .log("failed to read the underlay addresses; will retry");
             return this;
         }
-        return handle(new FabricInput.UnderlayChanged(addresses));
+        return handle(new ReplicaInput.UnderlayChanged(addresses));
     }
 
-    private Behavior<Command> handle(FabricInput input) throws IOException {
+    private Behavior<Command> handle(ReplicaInput input) throws IOException {
         try {
             perform(replica.on(input, clock.instant(), random));
             // Evict record bodies from memory only after an input, not at startup, because the
@@ -393,30 +396,30 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
         return this;
     }
 
-    private void perform(List<FabricEffect> effects) throws IOException {
+    private void perform(List<ReplicaEffect> effects) throws IOException {
         for (var effect : effects) {
             switch (effect) {
-                case FabricEffect.Reserve(var upTo) -> versions.reserve(upTo);
-                case FabricEffect.Store(var records) -> {
+                case ReplicaEffect.Reserve(var upTo) -> versions.reserve(upTo);
+                case ReplicaEffect.Store(var records) -> {
                     file.append(records);
                     debouncer.stored(records.size(), MonotonicClock.nowMillis());
                     statusRegistry.faults().clear("records");
                 }
-                case FabricEffect.Delete(var records) -> file.drop(records);
-                case FabricEffect.Send(var to, var datagram) -> send(to, datagram);
-                case FabricEffect.Announce(var announcement) -> lan.announce(announcement);
-                case FabricEffect.ViewUpdated(var view) -> onViewChanged(view);
-                case FabricEffect.ServicesUpdated(var services) ->
+                case ReplicaEffect.Delete(var records) -> file.drop(records);
+                case ReplicaEffect.Send(var to, var datagram) -> send(to, datagram);
+                case ReplicaEffect.Announce(var announcement) -> lan.announce(announcement);
+                case ReplicaEffect.ViewUpdated(var view) -> onViewChanged(view);
+                case ReplicaEffect.ServicesUpdated(var services) ->
                         core.accept(new NodeInput.ServicesUpdated(services));
-                case FabricEffect.PeerLeftDirectPath(var peer) ->
+                case ReplicaEffect.PeerLeftDirectPath(var peer) ->
                         core.accept(new NodeInput.PeerFellBackToRelay(peer));
-                case FabricEffect.Rejected(var from, var cause, var detail) -> {
+                case ReplicaEffect.Rejected(var from, var cause, var detail) -> {
                     LOG.atDebug()
                             .addKeyValue("from", from)
                             .log("rejected gossip message, {}: {}", cause, detail);
                     onRejected.accept(from, cause + ": " + detail);
                 }
-                case FabricEffect.DuplicateIdentity(var seen) ->
+                case ReplicaEffect.DuplicateIdentity(var seen) ->
                         LOG.error(
                                 "duplicate identity: another node signs records"
                                         + " with this node's key (last version {}); stop that"

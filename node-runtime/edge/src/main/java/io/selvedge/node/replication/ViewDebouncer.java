@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.replication;
 
-import io.selvedge.ratelimit.Rate;
 import io.selvedge.ratelimit.TokenBucket;
+import io.selvedge.ratelimit.TokenBucketRate;
 import java.time.Duration;
 import java.time.Instant;
 
@@ -35,10 +35,11 @@ final class ViewDebouncer {
     private static final long MILLIS_MIN = 250;
 
     /**
-     * A token bucket that detects bulk arrivals: each stored record takes one token. View updates are debounced while the bucket is less than half full.
+     * A token bucket that detects bulk arrivals: each stored record takes one token. View updates
+     * are debounced while the bucket is less than half full.
      */
     private final TokenBucket recent =
-            new TokenBucket(new Rate(PER_SECOND, 1, 2 * BURST), Instant.EPOCH);
+            new TokenBucket(new TokenBucketRate(PER_SECOND, 1, 2 * BURST), Instant.EPOCH);
 
     private long publishedAt = Long.MIN_VALUE / 2;
 

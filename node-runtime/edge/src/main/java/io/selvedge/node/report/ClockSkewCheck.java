@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.report;
 
-import io.selvedge.model.Hlc;
+import io.selvedge.model.HybridTimestamp;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -31,11 +31,11 @@ final class ClockSkewCheck {
      * @param millis the current time of the monotonic clock in milliseconds, as in the other
      *     methods
      */
-    ClockSkewCheck(Hlc last, long millis) {
+    ClockSkewCheck(HybridTimestamp last, long millis) {
         this.offsetMillis = last.millis() - millis;
     }
 
-    void onCloudTime(Hlc now, long millis) {
+    void onCloudTime(HybridTimestamp now, long millis) {
         offsetMillis = now.millis() - millis;
         hasCloudTime = true;
     }

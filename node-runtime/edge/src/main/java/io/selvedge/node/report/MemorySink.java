@@ -4,8 +4,8 @@ package io.selvedge.node.report;
 
 import io.selvedge.model.Subject;
 import io.selvedge.model.TimestampedReport;
-import io.selvedge.report.Inbox;
-import io.selvedge.report.Receipt;
+import io.selvedge.report.ReceivedReportTracker;
+import io.selvedge.report.ReportAck;
 import io.selvedge.wire.ReportMessage;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -19,7 +19,7 @@ import java.util.concurrent.CompletionStage;
 /** An in-memory {@link ReportSink} that retains only the most recent reports. */
 public final class MemorySink implements ReportSink {
     private final int max;
-    private final Map<Subject, Inbox> inboxes = new HashMap<>();
+    private final Map<Subject, ReceivedReportTracker> inboxes = new HashMap<>();
     private final Deque<JournalEntry> journal = new ArrayDeque<>();
 
     /**
@@ -31,7 +31,8 @@ public final class MemorySink implements ReportSink {
     }
 
     /**
-     * A report stored in memory. It is identified by its node, the epoch (the generation of the node's outbox) and its sequence number within that epoch.
+     * A report stored in memory. It is identified by its node, the epoch (the generation of the
+     * node's outbox) and its sequence number within that epoch.
      */
     public record Entry(Subject node, long epoch, long number, TimestampedReport what)
             implements JournalEntry {}
@@ -39,7 +40,7 @@ public final class MemorySink implements ReportSink {
     /**
      * A gap in a node's report sequence, for reports that the node dropped before delivering them.
      */
-    public record Missed(Subject node, long epoch, Inbox.MissingRange missing)
+    public record Missed(Subject node, long epoch, ReceivedReportTracker.MissingRange missing)
             implements JournalEntry {}
 
     /** Creates a sink that retains at most the given number of entries. */
@@ -53,9 +54,9 @@ public final class MemorySink implements ReportSink {
     }
 
     @Override
-    public synchronized CompletionStage<Receipt> submit(
+    public synchronized CompletionStage<ReportAck> submit(
             Subject node, ReportMessage.FromNode message) {
-        var inbox = inboxes.getOrDefault(node, Inbox.EMPTY);
+        var inbox = inboxes.getOrDefault(node, ReceivedReportTracker.EMPTY);
         var next =
                 switch (message) {
                     case ReportMessage.Hello hello -> inbox.open(hello);
@@ -69,7 +70,7 @@ public final class MemorySink implements ReportSink {
         return CompletableFuture.completedFuture(next.receipt(message));
     }
 
-    private void append(Subject node, long epoch, Inbox.Accepted taken) {
+    private void append(Subject node, long epoch, ReceivedReportTracker.Accepted taken) {
         if (taken.missing() != null) {
             journal.add(new Missed(node, epoch, taken.missing()));
         }

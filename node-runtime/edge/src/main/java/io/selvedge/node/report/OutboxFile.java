@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.report;
 
-import io.selvedge.disk.Disk;
+import io.selvedge.disk.FileStorage;
 import io.selvedge.report.Outbox;
 import io.selvedge.report.OutboxLine;
 import java.io.ByteArrayOutputStream;
@@ -29,7 +29,7 @@ public final class OutboxFile {
     /** The file size in bytes below which the file is never compacted. */
     private static final long COMPACTION_THRESHOLD = 256 * 1024;
 
-    private final Disk disk;
+    private final FileStorage disk;
     private final Contents contents;
     private long end;
     private boolean hasTornTail;
@@ -46,7 +46,7 @@ public final class OutboxFile {
         }
     }
 
-    private OutboxFile(Disk disk, Contents contents, long end) {
+    private OutboxFile(FileStorage disk, Contents contents, long end) {
         this.disk = disk;
         this.contents = contents;
         this.end = end;
@@ -57,7 +57,7 @@ public final class OutboxFile {
      * Reads the outbox file from a disk. The caller is responsible for locking and closing the
      * disk.
      */
-    public static OutboxFile open(Disk disk) throws IOException {
+    public static OutboxFile open(FileStorage disk) throws IOException {
         if (!disk.list().contains(NAME)) {
             return new OutboxFile(disk, new Contents(List.of(), true, false), 0);
         }
@@ -101,7 +101,7 @@ public final class OutboxFile {
      * Backs up a corrupt file. Only one backup is retained, so that a failing disk does not fill up
      * with copies.
      */
-    private static void backUp(Disk disk, byte[] content) {
+    private static void backUp(FileStorage disk, byte[] content) {
         try {
             disk.replace(BACKUP_NAME, out -> out.write(content));
         } catch (IOException failed) {

@@ -3,7 +3,7 @@
 package io.selvedge.node.report;
 
 import io.selvedge.model.Bytes;
-import io.selvedge.model.Hlc;
+import io.selvedge.model.HybridTimestamp;
 import io.selvedge.report.OutboxLine;
 import io.selvedge.wire.MalformedRecord;
 import io.selvedge.wire.ReportCodec;
@@ -13,8 +13,13 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The on-disk encoding of one line of the outbox, the node's queue of unacknowledged reports. A frame consists of the body's length, a CRC-32C checksum over the file offset and the body, and the body itself. The body has the kind of line, the outbox's epoch (generation), a sequence number and kind-specific data. All integers are big-endian.
- * @param line the decoded line, or null if the checksum is valid but the body is not a valid outbox line
+ * The on-disk encoding of one line of the outbox, the node's queue of unacknowledged reports. A
+ * frame consists of the body's length, a CRC-32C checksum over the file offset and the body, and
+ * the body itself. The body has the kind of line, the outbox's epoch (generation), a sequence
+ * number and kind-specific data. All integers are big-endian.
+ *
+ * @param line the decoded line, or null if the checksum is valid but the body is not a valid outbox
+ *     line
  */
 record OutboxFrame(@Nullable OutboxLine line, int size) {
     private static final int HEADER_SIZE = 8;
@@ -85,7 +90,9 @@ record OutboxFrame(@Nullable OutboxLine line, int size) {
                     switch (kind) {
                         case KIND_HEAD ->
                                 new OutboxLine.Head(
-                                        epoch, number, new Hlc(body.getLong(), body.getInt()));
+                                        epoch,
+                                        number,
+                                        new HybridTimestamp(body.getLong(), body.getInt()));
                         case KIND_ENTRY -> {
                             byte[] report = new byte[body.remaining()];
                             body.get(report);

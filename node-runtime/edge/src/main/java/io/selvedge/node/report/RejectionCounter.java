@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.report;
 
-import io.selvedge.model.Cause;
 import io.selvedge.model.Report;
+import io.selvedge.model.ReportCause;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -25,7 +25,7 @@ public final class RejectionCounter {
     private record Pair(String from, String reason) {}
 
     public synchronized void count(String from, String reason) {
-        var pair = new Pair(Cause.truncate(from), Cause.truncate(reason));
+        var pair = new Pair(ReportCause.truncate(from), ReportCause.truncate(reason));
         boolean separate = counts.containsKey(pair) || counts.size() < PAIRS_MAX;
         counts.merge(separate ? pair : OTHERS, 1, Math::addExact);
     }
@@ -38,7 +38,7 @@ public final class RejectionCounter {
                                 new Report.RecordRefused(
                                         counted.getKey().from(),
                                         counted.getValue(),
-                                        Cause.of(counted.getKey().reason())))
+                                        ReportCause.of(counted.getKey().reason())))
                         .toList();
         counts.clear();
         return reports;

@@ -7,16 +7,16 @@ import akka.actor.typed.javadsl.AbstractBehavior;
 import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.Behaviors;
 import akka.actor.typed.javadsl.Receive;
-import io.selvedge.model.Hlc;
+import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.Subject;
 import io.selvedge.node.status.MonotonicClock;
-import io.selvedge.replication.record.Envelope;
+import io.selvedge.replication.record.SignedEnvelope;
 import io.selvedge.replication.record.Signer;
 import io.selvedge.replication.trust.View;
 import io.selvedge.report.HybridClock;
 import io.selvedge.report.JournalQuota;
 import io.selvedge.report.JournalQuotas;
-import io.selvedge.report.Receipt;
+import io.selvedge.report.ReportAck;
 import io.selvedge.wire.ReportMessage;
 import io.selvedge.wire.ReportMessageCodec;
 import java.time.Duration;
@@ -35,12 +35,15 @@ public final class ReportGatewayActor extends AbstractBehavior<ReportGatewayActo
     private static final Logger LOG = LoggerFactory.getLogger(ReportGatewayActor.class);
 
     /**
-     * The number of bytes that a hello message counts against the sender's rate limit. The value far exceeds the datagram's size, because a hello starts a new report sequence and so adds a permanent event to the journal.
+     * The number of bytes that a hello message counts against the sender's rate limit. The value
+     * far exceeds the datagram's size, because a hello starts a new report sequence and so adds a
+     * permanent event to the journal.
      */
     private static final int HELLO_BYTES = 32 * 1024;
 
     /**
-     * The time for which journal writes must succeed before their recovery is logged. Under load, successes and failures alternate, and logging each switch would flood the log.
+     * The time for which journal writes must succeed before their recovery is logged. Under load,
+     * successes and failures alternate, and logging each switch would flood the log.
      */
     private static final Duration RECOVERY_DELAY = Duration.ofSeconds(10);
 
@@ -52,19 +55,21 @@ public final class ReportGatewayActor extends AbstractBehavior<ReportGatewayActo
 
     /**
      * A report message received from a node.
-     * @param done must be run exactly once after the message is handled, so that the bounded queue can accept another message
+     *
+     * @param done must be run exactly once after the message is handled, so that the bounded queue
+     *     can accept another message
      */
     record ReportReceived(
             ReportRouter.Sender from,
             ReportMessage.FromNode message,
-            Transport transport,
+            DatagramTransport transport,
             Runnable done)
             implements Command {}
 
     private record SinkCompleted(
             ReportReceived received,
             @Nullable JournalQuota quota,
-            @Nullable Receipt receipt,
+            @Nullable ReportAck receipt,
             @Nullable Throwable failure)
             implements Command {}
 
@@ -73,7 +78,7 @@ public final class ReportGatewayActor extends AbstractBehavior<ReportGatewayActo
     private final InstantSource wallClock;
     private final ReportRateLimiter rates = new ReportRateLimiter();
     private final JournalQuotas quotas = new JournalQuotas();
-    private HybridClock clock = new HybridClock(Hlc.ZERO);
+    private HybridClock clock = new HybridClock(HybridTimestamp.ZERO);
     private @Nullable View view;
     private @Nullable Instant lastFailure;
 
@@ -132,7 +137,8 @@ public final class ReportGatewayActor extends AbstractBehavior<ReportGatewayActo
     }
 
     /**
-     * Returns the quota that limits how much a node may write to the authority's journal. Returns null for the local node, which has no quota.
+     * Returns the quota that limits how much a node may write to the authority's journal. Returns
+     * null for the local node, which has no quota.
      */
     private @Nullable JournalQuota quota(View currentView, Subject node) {
         var grant = currentView.grant(node);
@@ -178,7 +184,7 @@ public final class ReportGatewayActor extends AbstractBehavior<ReportGatewayActo
         received.transport()
                 .send(
                         received.from().address(),
-                        Envelope.sign(Envelope.Kind.REPORTS, signer, body));
+                        SignedEnvelope.sign(SignedEnvelope.Kind.REPORTS, signer, body));
         return this;
     }
 
@@ -192,17 +198,17 @@ public final class ReportGatewayActor extends AbstractBehavior<ReportGatewayActo
         }
     }
 
-    private ReportMessage answer(ReportReceived received, Receipt receipt) {
+    private ReportMessage answer(ReportReceived received, ReportAck receipt) {
         var node = received.from().key();
         if (clock.isTooFarAhead(wallClock.instant())) {
-            clock = new HybridClock(Hlc.ZERO);
+            clock = new HybridClock(HybridTimestamp.ZERO);
         }
         var now = clock.next(wallClock.instant());
         return switch (receipt) {
-            case Receipt.Opened(long epoch, long previousUpTo, boolean first) ->
+            case ReportAck.Opened(long epoch, long previousUpTo, boolean first) ->
                     new ReportMessage.Welcome(
                             node, nonce(received.message()), epoch, previousUpTo, first, now);
-            case Receipt.Journaled(long epoch, long upTo) ->
+            case ReportAck.Journaled(long epoch, long upTo) ->
                     new ReportMessage.Ack(node, epoch, upTo, now);
         };
     }

@@ -3,7 +3,7 @@
 package io.selvedge.node.report;
 
 import io.selvedge.model.Report;
-import io.selvedge.node.status.Backlog;
+import io.selvedge.node.status.QueueStats;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -50,8 +50,8 @@ public final class ReportQueue {
         reports.forEach(this::offer);
     }
 
-    public synchronized Backlog backlog() {
-        return new Backlog(waiting.size(), shed);
+    public synchronized QueueStats backlog() {
+        return new QueueStats(waiting.size(), shed);
     }
 
     /** Removes and returns all queued reports. */

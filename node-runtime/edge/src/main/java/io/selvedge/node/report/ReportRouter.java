@@ -7,12 +7,12 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.RecordKey;
 import io.selvedge.model.Subject;
-import io.selvedge.node.status.Backlog;
 import io.selvedge.node.status.MonotonicClock;
+import io.selvedge.node.status.QueueStats;
 import io.selvedge.ratelimit.FloodLimits;
 import io.selvedge.ratelimit.KeyedLimiter;
-import io.selvedge.replication.record.Envelope;
 import io.selvedge.replication.record.RecordVerifier;
+import io.selvedge.replication.record.SignedEnvelope;
 import io.selvedge.replication.trust.View;
 import io.selvedge.wire.MalformedRecord;
 import io.selvedge.wire.ReportMessage;
@@ -43,7 +43,9 @@ final class ReportRouter implements BiConsumer<IpAddress, Bytes> {
             new KeyedLimiter<>(FloodLimits.REPORT_MESSAGES);
 
     /**
-     * Rate-limits report messages from connectors and cloud nodes. They also report on other nodes, so their allowance grows with the number of nodes and with each message accepted from those nodes.
+     * Rate-limits report messages from connectors and cloud nodes. They also report on other nodes,
+     * so their allowance grows with the number of nodes and with each message accepted from those
+     * nodes.
      */
     private final KeyedLimiter<Subject> cloudLimiter =
             new KeyedLimiter<>(FloodLimits.REPORT_MESSAGES);
@@ -81,19 +83,19 @@ final class ReportRouter implements BiConsumer<IpAddress, Bytes> {
     }
 
     /** Returns the backlog of node reports that wait for the gateway. */
-    Backlog reports() {
+    QueueStats reports() {
         return toGateway.backlog();
     }
 
     /** Returns the backlog of gateway responses that wait for the outbox. */
-    Backlog answers() {
+    QueueStats answers() {
         return toOutbox.backlog();
     }
 
     @Override
     public void accept(IpAddress from, Bytes datagram) {
         try {
-            var envelope = Envelope.parse(Envelope.Kind.REPORTS, datagram);
+            var envelope = SignedEnvelope.parse(SignedEnvelope.Kind.REPORTS, datagram);
             var sender = new Sender(from, envelope.sender(), datagram.size());
             var body = isAdmitted(sender) ? envelope.open(verifier) : null;
             if (body == null) {
@@ -150,7 +152,9 @@ final class ReportRouter implements BiConsumer<IpAddress, Bytes> {
     }
 
     /**
-     * Returns whether a node is a connector to which this node may send its reports. Messages from such a connector are exempt from the message rate limit, because this node needs a response to each report.
+     * Returns whether a node is a connector to which this node may send its reports. Messages from
+     * such a connector are exempt from the message rate limit, because this node needs a response
+     * to each report.
      */
     private boolean isOwnGateway(View currentView, Subject node, NodeGrant grant) {
         var own = currentView.grant(self);
@@ -176,8 +180,8 @@ final class ReportRouter implements BiConsumer<IpAddress, Bytes> {
             permits.release();
         }
 
-        Backlog backlog() {
-            return new Backlog(
+        QueueStats backlog() {
+            return new QueueStats(
                     FloodLimits.MAX_QUEUED_REPORTS - permits.availablePermits(), shed.get());
         }
     }

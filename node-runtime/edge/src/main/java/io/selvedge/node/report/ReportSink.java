@@ -3,14 +3,14 @@
 package io.selvedge.node.report;
 
 import io.selvedge.model.Subject;
-import io.selvedge.report.Receipt;
+import io.selvedge.report.ReportAck;
 import io.selvedge.wire.ReportMessage;
 import java.util.concurrent.CompletionStage;
 
 /**
  * The destination to which a gateway passes authenticated node reports. Each report number is
- * accepted only once, as defined by {@link io.selvedge.report.Inbox}. Implementations must be
- * thread-safe and must not block.
+ * accepted only once, as defined by {@link io.selvedge.report.ReceivedReportTracker}.
+ * Implementations must be thread-safe and must not block.
  */
 public interface ReportSink {
     /**
@@ -19,5 +19,5 @@ public interface ReportSink {
      * @return a stage that completes once the state in the receipt is durable; if it fails, the
      *     message may or may not have been stored, and the node will resend it
      */
-    CompletionStage<Receipt> submit(Subject node, ReportMessage.FromNode message);
+    CompletionStage<ReportAck> submit(Subject node, ReportMessage.FromNode message);
 }

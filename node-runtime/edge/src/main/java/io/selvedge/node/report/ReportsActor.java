@@ -12,15 +12,15 @@ import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.Behaviors;
 import akka.actor.typed.javadsl.Receive;
 import akka.actor.typed.javadsl.TimerScheduler;
-import io.selvedge.disk.Disk;
-import io.selvedge.model.Cause;
+import io.selvedge.disk.FileStorage;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Report;
+import io.selvedge.model.ReportCause;
 import io.selvedge.model.Subject;
 import io.selvedge.node.core.NodeInput;
 import io.selvedge.node.status.MonotonicClock;
 import io.selvedge.node.status.StatusRegistry;
-import io.selvedge.replication.record.Envelope;
+import io.selvedge.replication.record.SignedEnvelope;
 import io.selvedge.replication.record.Signer;
 import io.selvedge.replication.trust.View;
 import io.selvedge.report.Outbox;
@@ -50,7 +50,8 @@ public final class ReportsActor extends AbstractBehavior<ReportsActor.Command> {
     private static final int REJECTIONS_EVERY = 20;
 
     /**
-     * The number of queued reports at or below which the outbox certainly has free space, even if it is configured with the smallest allowed size.
+     * The number of queued reports at or below which the outbox certainly has free space, even if
+     * it is configured with the smallest allowed size.
      */
     private static final int LOW_WATERMARK = 48;
 
@@ -95,11 +96,11 @@ public final class ReportsActor extends AbstractBehavior<ReportsActor.Command> {
     public record Dependencies(
             Subject self,
             Signer signer,
-            Disk disk,
+            FileStorage disk,
             OutboxSettings settings,
             ReportQueue queue,
             RejectionCounter rejections,
-            Transport.Opener transports,
+            DatagramTransport.Opener transports,
             @Nullable ReportSink sink,
             StatusRegistry statusRegistry,
             Consumer<NodeInput> core,
@@ -112,7 +113,8 @@ public final class ReportsActor extends AbstractBehavior<ReportsActor.Command> {
     private final GatewaySelector gateways;
     private final ClockSkewCheck skewCheck;
     private final @Nullable ActorRef<ReportGatewayActor.Command> gateway;
-    private volatile @Nullable Transport transport; // volatile because the transport's threads also
+    private volatile @Nullable DatagramTransport
+            transport; // volatile because the transport's threads also
     // read it
     private volatile @Nullable View view; // volatile because the transport's threads also read it
     private @Nullable String failure;
@@ -140,7 +142,7 @@ public final class ReportsActor extends AbstractBehavior<ReportsActor.Command> {
         if (found.corrupt()) {
             deps.statusRegistry().faults().raise(OUTBOX, CORRUPT_MESSAGE);
         }
-        outbox.add(new Report.Started(Cause.of("the node agent started")), now());
+        outbox.add(new Report.Started(ReportCause.of("the node agent started")), now());
         var sink = deps.sink();
         this.gateway =
                 sink == null
@@ -305,7 +307,8 @@ public final class ReportsActor extends AbstractBehavior<ReportsActor.Command> {
         }
         for (var message : outbox.due(MonotonicClock.nowMillis())) {
             var body = ReportMessageCodec.encode(message);
-            currentTransport.send(to, Envelope.sign(Envelope.Kind.REPORTS, deps.signer(), body));
+            currentTransport.send(
+                    to, SignedEnvelope.sign(SignedEnvelope.Kind.REPORTS, deps.signer(), body));
         }
     }
 

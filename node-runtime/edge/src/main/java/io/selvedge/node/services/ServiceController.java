@@ -12,16 +12,16 @@ import io.selvedge.model.RecordType;
 import io.selvedge.model.Subject;
 import io.selvedge.node.core.NodeEffect;
 import io.selvedge.node.core.NodeInput;
-import io.selvedge.node.status.OperationLedger;
+import io.selvedge.node.status.DriverOperationCounter;
 import io.selvedge.node.status.StatusRegistry;
-import io.selvedge.paths.Health;
+import io.selvedge.paths.PathHealth;
 import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.service.EndpointLocality;
 import io.selvedge.plan.service.FlapDamping;
 import io.selvedge.plan.service.FrontendTable;
 import io.selvedge.plan.service.LocalPodReporter;
-import io.selvedge.plan.service.ServiceFacts;
-import io.selvedge.replication.service.Services;
+import io.selvedge.plan.service.ServiceDnsSnapshot;
+import io.selvedge.replication.service.TrustedServices;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -93,10 +93,10 @@ public final class ServiceController {
     public record Dependencies(
             boolean rulesEnabled,
             ServiceTable table,
-            OperationLedger ledger,
+            DriverOperationCounter ledger,
             StatusRegistry statusRegistry,
             Consumer<NodeInput> core,
-            Consumer<ServiceFacts> dns,
+            Consumer<ServiceDnsSnapshot> dns,
             InstantSource wallClock,
             LongSupplier millis) {}
 
@@ -155,11 +155,11 @@ public final class ServiceController {
                         .filter(peer -> peer.kind() == PeerPlan.Kind.CONNECTOR)
                         .flatMap(peer -> Stream.ofNullable(now.peers().get(peer.peer())))
                         .map(FlapDamping.ProbeResult::health)
-                        .filter(health -> health != Health.UNKNOWN)
+                        .filter(health -> health != PathHealth.UNKNOWN)
                         .toList();
         return known.isEmpty()
                 ? now.view().pods(now.plan().self()).unheard()
-                : known.stream().allMatch(Health.DOWN::equals);
+                : known.stream().allMatch(PathHealth.DOWN::equals);
     }
 
     /**
@@ -173,7 +173,8 @@ public final class ServiceController {
             return CONFLICT_CHECK_MILLIS;
         }
         var peerLinks = links.at(millis);
-        deps.dns().accept(new ServiceFacts(now.services(), now.view(), now.plan(), peerLinks));
+        deps.dns()
+                .accept(new ServiceDnsSnapshot(now.services(), now.view(), now.plan(), peerLinks));
         var previous = frontends == null ? null : frontends.locality();
         var locality =
                 now.services().isEmpty()
@@ -196,7 +197,7 @@ public final class ServiceController {
     }
 
     private long reconcileRules(
-            Services services, @Nullable EndpointLocality locality, long millis) {
+            TrustedServices services, @Nullable EndpointLocality locality, long millis) {
         try {
             if (rulesState == RulesState.UNKNOWN && millis < retryAt) {
                 return retryAt;
@@ -230,7 +231,8 @@ public final class ServiceController {
         }
     }
 
-    private void applyRules(Services services, EndpointLocality locality) throws IOException {
+    private void applyRules(TrustedServices services, EndpointLocality locality)
+            throws IOException {
         var change =
                 frontends == null || rulesState != RulesState.APPLIED
                         ? null
@@ -240,7 +242,9 @@ public final class ServiceController {
             frontends = all;
             recordOperations(
                     deps.table().sync(locality.baseConfig(), all::forEach),
-                    (rulesState == RulesState.DRIFT_SUSPECTED ? OperationLedger.DRIFT_PREFIX : "")
+                    (rulesState == RulesState.DRIFT_SUSPECTED
+                                    ? DriverOperationCounter.DRIFT_PREFIX
+                                    : "")
                             + "all services");
             rulesState = RulesState.APPLIED;
         }
@@ -335,7 +339,8 @@ public final class ServiceController {
     }
 
     /**
-     * Publishes a payload in one of this node's own records, unless the payload equals the last published value. A node whose payload has always been empty therefore writes no record.
+     * Publishes a payload in one of this node's own records, unless the payload equals the last
+     * published value. A node whose payload has always been empty therefore writes no record.
      */
     private void publish(Payload now, Payload inView) {
         if (!now.equals(published.getOrDefault(now.type(), inView))) {

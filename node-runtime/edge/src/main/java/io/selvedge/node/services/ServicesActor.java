@@ -14,10 +14,10 @@ import io.selvedge.driver.PodSource;
 import io.selvedge.driver.ServiceTable;
 import io.selvedge.node.core.NodeEffect;
 import io.selvedge.node.core.NodeInput;
+import io.selvedge.node.status.DriverOperationCounter;
 import io.selvedge.node.status.MonotonicClock;
-import io.selvedge.node.status.OperationLedger;
 import io.selvedge.node.status.StatusRegistry;
-import io.selvedge.plan.service.ServiceFacts;
+import io.selvedge.plan.service.ServiceDnsSnapshot;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -74,10 +74,10 @@ public final class ServicesActor extends AbstractBehavior<ServicesActor.Command>
             TableFactory tables,
             PodSource pods,
             Path leases,
-            OperationLedger ledger,
+            DriverOperationCounter ledger,
             StatusRegistry statusRegistry,
             Consumer<NodeInput> core,
-            Consumer<ServiceFacts> dns) {}
+            Consumer<ServiceDnsSnapshot> dns) {}
 
     private final TimerScheduler<Command> timers;
     private final Dependencies deps;

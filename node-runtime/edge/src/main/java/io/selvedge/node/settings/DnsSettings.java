@@ -55,7 +55,9 @@ public record DnsSettings(
         var stale =
                 Duration.ofSeconds(
                         requireInRange(
-                                "serve-stale", dns.getDuration("serve-stale").toSeconds(), Integer.MAX_VALUE));
+                                "serve-stale",
+                                dns.getDuration("serve-stale").toSeconds(),
+                                Integer.MAX_VALUE));
         var resolve =
                 new ResolveSettings(
                         zones,

@@ -9,10 +9,13 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The settings for service load balancing on a node, which are documented in {@code reference.conf}.
+ * The settings for service load balancing on a node, which are documented in {@code
+ * reference.conf}.
+ *
  * @param runtimes the socket paths on which a container runtime may listen
  * @param kubelets the socket paths on which a kubelet may listen
- * @param cniBinDir the CNI plugin directory in which to install a script that lets a recreated pod reuse its previous IP address, or null to install no script
+ * @param cniBinDir the CNI plugin directory in which to install a script that lets a recreated pod
+ *     reuse its previous IP address, or null to install no script
  */
 public record ServiceSettings(
         boolean enabled,

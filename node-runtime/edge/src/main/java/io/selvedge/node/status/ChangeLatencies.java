@@ -75,7 +75,8 @@ public final class ChangeLatencies {
     }
 
     /**
-     * Returns whether a measurement is still open: a change has been applied to the host, but the node has not become healthy again yet.
+     * Returns whether a measurement is still open: a change has been applied to the host, but the
+     * node has not become healthy again yet.
      */
     boolean isPending() {
         return pendingSince.get() != NONE;

@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
  * Raises and clears the faults for problems that prevent a node from applying its records: no valid
  * plan, overlapping networks, or missing IPv6 support.
  */
-public record ConfigFaults(Faults faults) {
+public record ConfigFaults(ActiveFaults faults) {
     private static final Logger LOG = LoggerFactory.getLogger(ConfigFaults.class);
 
     /**

@@ -4,9 +4,9 @@ package io.selvedge.node.status;
 
 import static io.selvedge.model.EnumNames.lower;
 
-import io.selvedge.paths.Health;
 import io.selvedge.paths.IkeSa;
 import io.selvedge.paths.ObservedPaths;
+import io.selvedge.paths.PathHealth;
 import io.selvedge.paths.PeerHealth;
 import io.selvedge.paths.PeerPath;
 import io.selvedge.plan.Plan;
@@ -49,7 +49,8 @@ public final class FlightRecorder {
         private final ArrayDeque<Sample> samples = new ArrayDeque<>(4);
 
         /**
-         * A copy of the events that led to the last tunnel failure. Without the copy, newer events would push them out of the bounded history during a long outage.
+         * A copy of the events that led to the last tunnel failure. Without the copy, newer events
+         * would push them out of the bounded history during a long outage.
          */
         private List<Line> beforeFailure = List.of();
 
@@ -140,9 +141,9 @@ public final class FlightRecorder {
                             + lower(health.health())
                             + (fault == null ? "" : "; " + fault.message()));
             if (before != null
-                    && before.health() != Health.DOWN
-                    && before.health() != Health.UNKNOWN
-                    && health.health() == Health.DOWN) {
+                    && before.health() != PathHealth.DOWN
+                    && before.health() != PathHealth.UNKNOWN
+                    && health.health() == PathHealth.DOWN) {
                 failed(health.peer(), history);
             }
         }

@@ -6,8 +6,8 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.ratelimit.BoundedCache;
 import io.selvedge.ratelimit.FloodLimits;
 import io.selvedge.ratelimit.KeyedLimiter;
-import io.selvedge.ratelimit.Rate;
-import io.selvedge.replication.gossip.RateClass;
+import io.selvedge.ratelimit.TokenBucketRate;
+import io.selvedge.replication.gossip.GossipRateLimitTier;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashSet;
@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Detects nodes that send more datagrams to a connector or cloud node than a well-behaved node of
- * their {@link RateClass} would, either in a burst or over a long period. Thread-safe.
+ * their {@link GossipRateLimitTier} would, either in a burst or over a long period. Thread-safe.
  */
 public final class FloodDetector {
     private static final Duration BLOCK_DURATION = Duration.ofSeconds(1);
@@ -27,14 +27,14 @@ public final class FloodDetector {
     private final Limiters reports = new Limiters(FloodLimits.FLOOD_REPORTS);
     private final Set<IpAddress> offenders = new HashSet<>();
 
-    private final Function<IpAddress, @Nullable RateClass> rateClasses;
+    private final Function<IpAddress, @Nullable GossipRateLimitTier> rateClasses;
 
     private record Limiters(
             KeyedLimiter<IpAddress> sustained,
             KeyedLimiter<IpAddress> peak,
             KeyedLimiter<IpAddress> connectors,
             BoundedCache<IpAddress, Instant> blockedUntil) {
-        Limiters(Rate sustained) {
+        Limiters(TokenBucketRate sustained) {
             this(
                     new KeyedLimiter<>(sustained),
                     new KeyedLimiter<>(FloodLimits.FLOOD_PEAK),
@@ -49,7 +49,7 @@ public final class FloodDetector {
      * @param rateClasses returns a sender's rate class; returns null for unknown senders, and for
      *     all senders if this node is not a connector and does not run the authority
      */
-    FloodDetector(Function<IpAddress, @Nullable RateClass> rateClasses) {
+    FloodDetector(Function<IpAddress, @Nullable GossipRateLimitTier> rateClasses) {
         this.rateClasses = rateClasses;
     }
 

@@ -31,7 +31,8 @@ public final class Heartbeats {
     }
 
     /**
-     * Marks a component as failed by setting its last heartbeat to one day ago. The watchdog then treats the component as hung and restarts the process.
+     * Marks a component as failed by setting its last heartbeat to one day ago. The watchdog then
+     * treats the component as hung and restarts the process.
      */
     public void markFailed(String component) {
         last.put(component, nanos.getAsLong() - Duration.ofDays(1).toNanos());

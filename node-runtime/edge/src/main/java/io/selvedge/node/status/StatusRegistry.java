@@ -6,15 +6,15 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Scope;
-import io.selvedge.paths.Health;
 import io.selvedge.paths.HealthProbeHistory;
+import io.selvedge.paths.PathHealth;
 import io.selvedge.paths.PeerHealth;
 import io.selvedge.paths.PeerPath;
 import io.selvedge.plan.Plan;
 import io.selvedge.plan.service.EndpointLocality;
-import io.selvedge.replication.gossip.RateClass;
+import io.selvedge.replication.gossip.GossipRateLimitTier;
 import io.selvedge.replication.gossip.RejectionReason;
-import io.selvedge.replication.service.Services;
+import io.selvedge.replication.service.TrustedServices;
 import io.selvedge.replication.trust.View;
 import io.selvedge.report.Outbox;
 import java.time.Instant;
@@ -64,8 +64,8 @@ public final class StatusRegistry {
     }
 
     /**
-     * The plan of the last reconcile pass, and whether it was applied completely. {@link Faults}
-     * describe the stages that failed.
+     * The plan of the last reconcile pass, and whether it was applied completely. {@link
+     * ActiveFaults} describe the stages that failed.
      *
      * @param plan the plan, or null before the first pass
      */
@@ -112,11 +112,13 @@ public final class StatusRegistry {
     public record Reports(Outbox.@Nullable Status outbox, @Nullable String failure) {}
 
     /**
-     * The node's current view (the trusted state derived from its records) and the plan (its desired host state) that was computed from that view.
+     * The node's current view (the trusted state derived from its records) and the plan (its
+     * desired host state) that was computed from that view.
      */
     public record ViewAndPlan(View view, Plan plan) {
         /**
-         * Returns the name of the node whose pods use a prefix. If no single node is known to own the prefix, returns the prefix as text.
+         * Returns the name of the node whose pods use a prefix. If no single node is known to own
+         * the prefix, returns the prefix as text.
          */
         public String owner(Cidr prefix) {
             var node = view.podCidrOwner(prefix);
@@ -133,10 +135,11 @@ public final class StatusRegistry {
      * @param podSource the name of the source of the running pods, or empty if there is none
      */
     public record ServiceState(
-            Services services, @Nullable EndpointLocality locality, String podSource) {}
+            TrustedServices services, @Nullable EndpointLocality locality, String podSource) {}
 
     /**
-     * The key in {@link #faults()} of the fault that is raised when this node is no longer admitted to the fabric, because it was revoked or removed.
+     * The key in {@link #faults()} of the fault that is raised when this node is no longer admitted
+     * to the fabric, because it was revoked or removed.
      */
     public static final String GRANT_FAULT = "grant";
 
@@ -146,21 +149,21 @@ public final class StatusRegistry {
 
     private final FlightRecorder flightRecorder = new FlightRecorder(MonotonicClock::nowMillis);
     private final FloodDetector floodDetector = new FloodDetector(this::rateClassOf);
-    private final Faults faults = new Faults();
-    private final Faults warnings = new Faults();
+    private final ActiveFaults faults = new ActiveFaults();
+    private final ActiveFaults warnings = new ActiveFaults();
     private final Heartbeats heartbeats = new Heartbeats(System::nanoTime);
     private final ChangeLatencies changeLatencies =
-            new ChangeLatencies(() -> health() == Health.HEALTHY);
+            new ChangeLatencies(() -> health() == PathHealth.HEALTHY);
     private final ApplyHistory applyHistory = new ApplyHistory();
     private volatile Supplier<@Nullable Long> dropped = () -> null;
-    private final ConcurrentSkipListMap<String, Supplier<Backlog>> queues =
+    private final ConcurrentSkipListMap<String, Supplier<QueueStats>> queues =
             new ConcurrentSkipListMap<>();
     private volatile Reports reports = new Reports(null, null);
     private volatile Throttled throttled = new Throttled(Set.of());
     private volatile DnsServerState dnsState = new DnsServerState.Off();
     private volatile List<UplinkState> uplinks = List.of();
     private volatile Replication replication = EMPTY;
-    private volatile ServiceState serviceState = new ServiceState(Services.NONE, null, "");
+    private volatile ServiceState serviceState = new ServiceState(TrustedServices.NONE, null, "");
     private volatile @Nullable ViewAndPlan viewAndPlan;
     private volatile HostState host = new HostState(null, false);
     private final CompletableFuture<Void> started = new CompletableFuture<>();
@@ -172,7 +175,7 @@ public final class StatusRegistry {
     }
 
     /** Returns the node's active faults, which any component may raise or clear. */
-    public Faults faults() {
+    public ActiveFaults faults() {
         return faults;
     }
 
@@ -180,7 +183,7 @@ public final class StatusRegistry {
      * Returns the node's warnings, which users should see but which do not affect the node's
      * health.
      */
-    public Faults warnings() {
+    public ActiveFaults warnings() {
         return warnings;
     }
 
@@ -205,7 +208,7 @@ public final class StatusRegistry {
         return floodDetector;
     }
 
-    private @Nullable RateClass rateClassOf(IpAddress sender) {
+    private @Nullable GossipRateLimitTier rateClassOf(IpAddress sender) {
         var now = viewAndPlan();
         var node = now == null ? null : now.view().nodeAt(sender);
         if (now == null || node == null) {
@@ -214,7 +217,7 @@ public final class StatusRegistry {
         var own = now.view().grant(now.plan().self());
         var grant = now.view().grant(node);
         return (own != null && own.payload().isConnectorOrAuthority() && grant != null)
-                ? RateClass.of(grant.payload())
+                ? GossipRateLimitTier.of(grant.payload())
                 : null;
     }
 
@@ -253,7 +256,7 @@ public final class StatusRegistry {
      * Registers a queue whose backlog is read on demand. Replaces an earlier registration with the
      * same name.
      */
-    public void registerQueue(String queue, Supplier<Backlog> backlog) {
+    public void registerQueue(String queue, Supplier<QueueStats> backlog) {
         queues.put(queue, backlog);
     }
 
@@ -267,8 +270,8 @@ public final class StatusRegistry {
     }
 
     /** Returns the current backlog of each registered queue, by name. */
-    public SortedMap<String, Backlog> backlogs() {
-        var backlogs = new TreeMap<String, Backlog>();
+    public SortedMap<String, QueueStats> backlogs() {
+        var backlogs = new TreeMap<String, QueueStats>();
         queues.forEach((queue, backlog) -> backlogs.put(queue, backlog.get()));
         return backlogs;
     }
@@ -345,7 +348,7 @@ public final class StatusRegistry {
         if ((changeLatencies.isPending() || applyHistory.isPending()) && isOfLatestPlan(snapshot)) {
             long now = System.nanoTime();
             changeLatencies.tunnelsProbed(now);
-            if (health() == Health.HEALTHY) {
+            if (health() == PathHealth.HEALTHY) {
                 applyHistory.onHealthy(now);
             }
         }
@@ -371,22 +374,22 @@ public final class StatusRegistry {
      * Returns the overall health of the node. The node is down if its pods can reach no peer, and
      * degraded if any tunnel is unhealthy, a fault is active, or the plan is only partly applied.
      */
-    public Health health() {
+    public PathHealth health() {
         var peerHealth = tunnels.health().values().stream().map(PeerHealth::health).toList();
         var plan = host.plan();
         if (plan == null
                 || (peerHealth.isEmpty() && !(paths.peers().isEmpty() && plan.peers().isEmpty()))) {
-            return Health.UNKNOWN;
+            return PathHealth.UNKNOWN;
         }
-        if (!peerHealth.isEmpty() && peerHealth.stream().allMatch(Health.DOWN::equals)) {
-            return Health.DOWN;
+        if (!peerHealth.isEmpty() && peerHealth.stream().allMatch(PathHealth.DOWN::equals)) {
+            return PathHealth.DOWN;
         }
-        if (peerHealth.contains(Health.UNKNOWN) && !peerHealth.contains(Health.DOWN)) {
-            return Health.UNKNOWN;
+        if (peerHealth.contains(PathHealth.UNKNOWN) && !peerHealth.contains(PathHealth.DOWN)) {
+            return PathHealth.UNKNOWN;
         }
         boolean faultFree = host.fullyApplied() && faults.active().isEmpty();
-        return faultFree && peerHealth.stream().allMatch(Health.HEALTHY::equals)
-                ? Health.HEALTHY
-                : Health.DEGRADED;
+        return faultFree && peerHealth.stream().allMatch(PathHealth.HEALTHY::equals)
+                ? PathHealth.HEALTHY
+                : PathHealth.DEGRADED;
     }
 }

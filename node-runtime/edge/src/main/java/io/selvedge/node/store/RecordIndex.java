@@ -3,7 +3,7 @@
 package io.selvedge.node.store;
 
 import io.selvedge.model.Bytes;
-import io.selvedge.model.Version;
+import io.selvedge.model.RecordVersion;
 import io.selvedge.replication.index.RecordSet.MergeResult;
 import io.selvedge.replication.record.SignedRecord;
 import java.util.Collection;
@@ -27,12 +27,15 @@ final class RecordIndex {
     private long bytes;
 
     /**
-     * The index entry of a stored record: its hash, slot, version and location on disk. The slot is the key that all versions of the same record share.
+     * The index entry of a stored record: its hash, slot, version and location on disk. The slot is
+     * the key that all versions of the same record share.
      */
-    record Entry(Bytes hash, Bytes slot, Version version, FrameLocation location) {}
+    record Entry(Bytes hash, Bytes slot, RecordVersion version, FrameLocation location) {}
 
     /**
-     * Returns whether a record would be accepted, is already stored, is superseded, or conflicts with a stored record of the same version. Does not modify the index. See {@link io.selvedge.replication.index.RecordSet#previewMerge}.
+     * Returns whether a record would be accepted, is already stored, is superseded, or conflicts
+     * with a stored record of the same version. Does not modify the index. See {@link
+     * io.selvedge.replication.index.RecordSet#previewMerge}.
      */
     MergeResult judge(SignedRecord record) {
         var existing = bySlot.getOrDefault(record.slotHash(), List.of());

@@ -4,9 +4,9 @@ package io.selvedge.node.store;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import io.selvedge.disk.DirectoryDisk;
-import io.selvedge.disk.Disk;
-import io.selvedge.model.Version;
+import io.selvedge.disk.DirectoryFileStorage;
+import io.selvedge.disk.FileStorage;
+import io.selvedge.model.RecordVersion;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Objects;
@@ -17,13 +17,13 @@ import java.util.Objects;
  */
 public final class SequenceFile {
     /** The initial version, which is used if the file does not exist yet. */
-    public static final Version FIRST = new Version(1, 0);
+    public static final RecordVersion FIRST = new RecordVersion(1, 0);
 
-    private final Disk disk;
+    private final FileStorage disk;
     private final String name;
-    private Version reserved;
+    private RecordVersion reserved;
 
-    private SequenceFile(Disk disk, String name, Version reserved) {
+    private SequenceFile(FileStorage disk, String name, RecordVersion reserved) {
         this.disk = disk;
         this.name = name;
         this.reserved = reserved;
@@ -32,43 +32,43 @@ public final class SequenceFile {
     /**
      * Opens a sequence file, or starts a new sequence at {@link #FIRST} if the file does not exist.
      */
-    public static SequenceFile open(Disk disk, String name) throws IOException {
+    public static SequenceFile open(FileStorage disk, String name) throws IOException {
         return new SequenceFile(disk, name, disk.list().contains(name) ? read(disk, name) : FIRST);
     }
 
     /**
-     * Opens a sequence file by its path, like {@link #open(Disk, String)}. The directory need not
-     * exist.
+     * Opens a sequence file by its path, like {@link #open(FileStorage, String)}. The directory
+     * need not exist.
      */
     public static SequenceFile open(Path file) throws IOException {
         var directory =
                 Objects.requireNonNull(
                         file.toAbsolutePath().getParent(),
                         "the sequence file must have a parent directory");
-        return open(DirectoryDisk.at(directory), String.valueOf(file.getFileName()));
+        return open(DirectoryFileStorage.at(directory), String.valueOf(file.getFileName()));
     }
 
     /**
      * Returns the highest reserved version. All versions up to this one may already have been used.
      */
-    public Version reserved() {
+    public RecordVersion reserved() {
         return reserved;
     }
 
     /**
      * Reserves all versions up to the given version, and returns once the reservation is durable.
      */
-    public void reserve(Version upTo) throws IOException {
+    public void reserve(RecordVersion upTo) throws IOException {
         byte[] text = "%d.%d\n".formatted(upTo.epoch(), upTo.sequence()).getBytes(US_ASCII);
         disk.replace(name, out -> out.write(text));
         reserved = upTo;
     }
 
-    private static Version read(Disk disk, String name) throws IOException {
+    private static RecordVersion read(FileStorage disk, String name) throws IOException {
         var text = new String(disk.read(name), US_ASCII).strip();
         int dot = text.indexOf('.');
         try {
-            return new Version(
+            return new RecordVersion(
                     Long.parseLong(text.substring(0, Math.max(dot, 0))),
                     Long.parseLong(text.substring(dot + 1)));
         } catch (IllegalArgumentException broken) {

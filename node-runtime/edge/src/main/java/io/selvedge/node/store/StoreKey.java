@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.store;
 
-import io.selvedge.disk.Disk;
+import io.selvedge.disk.FileStorage;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
@@ -38,7 +38,7 @@ final class StoreKey {
     }
 
     /** Reads the key from disk, or returns null if the key file is missing or corrupt. */
-    static @Nullable StoreKey read(Disk disk) throws IOException {
+    static @Nullable StoreKey read(FileStorage disk) throws IOException {
         byte[] file;
         try {
             file = disk.read(NAME);
@@ -50,7 +50,7 @@ final class StoreKey {
     }
 
     /** Generates a new key and writes it to disk. */
-    static StoreKey generate(Disk disk, RandomGenerator random) throws IOException {
+    static StoreKey generate(FileStorage disk, RandomGenerator random) throws IOException {
         byte[] key = new byte[KEY_SIZE];
         random.nextBytes(key);
         disk.replace(NAME, out -> out.write(file(key)));

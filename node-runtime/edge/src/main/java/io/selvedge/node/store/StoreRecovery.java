@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.store;
 
-import io.selvedge.disk.Disk;
+import io.selvedge.disk.FileStorage;
 import io.selvedge.model.Bytes;
 import io.selvedge.node.store.FrameScan.LocatedFrame;
 import io.selvedge.node.store.StoreFile.Part;
@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * authenticated by their signatures instead.
  */
 final class StoreRecovery {
-    private final Disk disk;
+    private final FileStorage disk;
     private final @Nullable StoreKey key;
     private final Predicate<SignedRecord> verifier;
     private final long generation;
@@ -41,14 +41,18 @@ final class StoreRecovery {
     private long tornBytes;
 
     private StoreRecovery(
-            Disk disk, @Nullable StoreKey key, Predicate<SignedRecord> verifier, long generation) {
+            FileStorage disk,
+            @Nullable StoreKey key,
+            Predicate<SignedRecord> verifier,
+            long generation) {
         this.disk = disk;
         this.key = key;
         this.verifier = verifier;
         this.generation = generation;
     }
 
-    static StoreRecovery of(Disk disk, @Nullable StoreKey key, Predicate<SignedRecord> verifier)
+    static StoreRecovery of(
+            FileStorage disk, @Nullable StoreKey key, Predicate<SignedRecord> verifier)
             throws IOException {
         long generation = generation(disk);
         var recovery = new StoreRecovery(disk, key, verifier, generation);
@@ -61,9 +65,10 @@ final class StoreRecovery {
     }
 
     /**
-     * Returns the highest generation number among the snapshot and log files on the disk, or 0 for a new store. Each compaction starts a new generation.
+     * Returns the highest generation number among the snapshot and log files on the disk, or 0 for
+     * a new store. Each compaction starts a new generation.
      */
-    static long generation(Disk disk) throws IOException {
+    static long generation(FileStorage disk) throws IOException {
         return disk.list().stream()
                 .flatMap(name -> StoreFile.parse(name).stream())
                 .mapToLong(StoreFile::generation)
@@ -107,7 +112,8 @@ final class StoreRecovery {
     }
 
     /**
-     * Returns whether the records were authenticated by their signatures, because the HMAC key was missing or no stored HMAC was valid.
+     * Returns whether the records were authenticated by their signatures, because the HMAC key was
+     * missing or no stored HMAC was valid.
      */
     boolean usedSignatures() {
         return signaturesVerified;

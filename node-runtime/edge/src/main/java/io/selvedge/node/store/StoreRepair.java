@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.store;
 
-import io.selvedge.disk.Disk;
+import io.selvedge.disk.FileStorage;
 import java.io.IOException;
 import java.util.List;
 import java.util.Set;
@@ -19,11 +19,11 @@ final class StoreRepair {
 
     private static final Logger LOG = LoggerFactory.getLogger(StoreRepair.class);
 
-    private final Disk disk;
+    private final FileStorage disk;
     private final StoreRecovery recovery;
     private final StoreWriter files;
 
-    StoreRepair(Disk disk, StoreKey key, StoreRecovery recovery) {
+    StoreRepair(FileStorage disk, StoreKey key, StoreRecovery recovery) {
         this.disk = disk;
         this.recovery = recovery;
         this.files =
@@ -35,7 +35,7 @@ final class StoreRepair {
                         recovery.logEnd());
     }
 
-    RecordFile open(long floor) throws IOException {
+    FileRecordStore open(long floor) throws IOException {
         recovery.outdated().forEach(this::remove);
         var backups = new TreeSet<String>();
         if (!recovery.damaged().isEmpty()) {
@@ -50,12 +50,12 @@ final class StoreRepair {
             repairInPlace();
         }
         var found =
-                new RecordFile.RecoveryReport(
+                new FileRecordStore.RecoveryReport(
                         recovery.tornBytes(),
                         !recovery.damaged().isEmpty(),
                         recovery.usedSignatures(),
                         backups);
-        return RecordFile.of(disk, files, recovery, found, floor);
+        return FileRecordStore.of(disk, files, recovery, found, floor);
     }
 
     /**

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.store;
 
-import io.selvedge.disk.Disk;
+import io.selvedge.disk.FileStorage;
 import io.selvedge.model.Bytes;
 import io.selvedge.node.store.RecordIndex.Entry;
 import io.selvedge.node.store.StoreFile.Part;
@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
 final class StoreWriter {
     private static final Logger LOG = LoggerFactory.getLogger(StoreWriter.class);
 
-    private final Disk disk;
+    private final FileStorage disk;
     private final StoreKey key;
     private StoreFile snapshot;
     private StoreFile log;
@@ -44,7 +44,7 @@ final class StoreWriter {
         @Nullable Bytes of(Entry entry) throws IOException;
     }
 
-    StoreWriter(Disk disk, StoreKey key, long generation, long snapshotEnd, long logEnd) {
+    StoreWriter(FileStorage disk, StoreKey key, long generation, long snapshotEnd, long logEnd) {
         this.disk = disk;
         this.key = key;
         this.snapshot = new StoreFile(Part.SNAPSHOT, generation);
@@ -170,7 +170,8 @@ final class StoreWriter {
     }
 
     /**
-     * Deletes a new snapshot file whose write failed. If the file remained, the next start would treat it as the current generation and would ignore the log that is still in use.
+     * Deletes a new snapshot file whose write failed. If the file remained, the next start would
+     * treat it as the current generation and would ignore the log that is still in use.
      */
     private void discardSnapshot(StoreFile next) {
         try {

@@ -15,8 +15,8 @@ import io.selvedge.node.settings.UplinkSettings;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.status.UplinkState;
 import io.selvedge.node.status.UplinkState.Use;
-import io.selvedge.paths.Health;
 import io.selvedge.paths.IkeEndpoint;
+import io.selvedge.paths.PathHealth;
 import io.selvedge.paths.select.UplinkSelector;
 import io.selvedge.paths.select.UplinkSelector.Candidate;
 import io.selvedge.paths.select.UplinkSelector.ProbePolicy;
@@ -56,7 +56,8 @@ public final class UplinkController implements AutoCloseable {
     private static final int MAX_PROBE_TARGETS = 3;
 
     /**
-     * The number of one-second selection rounds for which an uplink stays usable after its data budget is exhausted. The delay lets tunnels move to another uplink without losing packets.
+     * The number of one-second selection rounds for which an uplink stays usable after its data
+     * budget is exhausted. The delay lets tunnels move to another uplink without losing packets.
      */
     private static final int GRACE_ROUNDS = 3;
 
@@ -288,7 +289,7 @@ public final class UplinkController implements AutoCloseable {
         return peers().filter(peer -> peer.daemon() == PeerPlan.Daemon.RELAY)
                 .flatMap(peer ->
                         Stream.ofNullable(statusRegistry.tunnels().health().get(peer.name())))
-                .noneMatch(known -> known.health() == Health.HEALTHY);
+                .noneMatch(known -> known.health() == PathHealth.HEALTHY);
     }
 
     private void sendProbes(Map<Uplink, List<IkeEndpoint>> probes) {

@@ -33,7 +33,9 @@ final class UplinkMeter {
     private static final int SENT = 8;
 
     /**
-     * The approximate maximum number of writes to the usage file per month. The file is written each time another 1/500 of the data budget is used, so a power failure loses at most that much recorded usage.
+     * The approximate maximum number of writes to the usage file per month. The file is written
+     * each time another 1/500 of the data budget is used, so a power failure loses at most that
+     * much recorded usage.
      */
     private static final int MAX_WRITES = 500;
 

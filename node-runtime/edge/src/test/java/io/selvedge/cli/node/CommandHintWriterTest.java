@@ -80,7 +80,7 @@ class CommandHintWriterTest {
     private void run(String... args) {
         out.getBuffer().setLength(0);
         err.getBuffer().setLength(0);
-        NodeMain.commandLine(new NamedCommands(List.of("print"), _ -> new PrintCommand()), args)
+        NodeMain.commandLine(new LazySubcommands(List.of("print"), _ -> new PrintCommand()), args)
                 .setOut(new PrintWriter(out))
                 .setErr(new PrintWriter(err))
                 .execute(args);

@@ -24,7 +24,8 @@ class DurationArgumentTest {
     @ParameterizedTest
     @ValueSource(strings = {"soon", "0m", "", "10", "-1h", "99999999999999999999d"})
     void rejectsInvalidDurationWithExamples(String invalid) {
-        assertThatThrownBy(() -> DurationArgument.parse(invalid)).hasMessageContaining("use a value such as 30m");
+        assertThatThrownBy(() -> DurationArgument.parse(invalid))
+                .hasMessageContaining("use a value such as 30m");
     }
 
     @ParameterizedTest

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.Subject;
 import io.selvedge.node.core.NodeInput;
-import io.selvedge.paths.Health;
+import io.selvedge.paths.PathHealth;
 import io.selvedge.plan.service.FlapDamping;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,14 +22,14 @@ class PeerRecoveryListenerTest {
 
     @Test
     void notifiesOnceWhenDownPeerRecovers() {
-        probe(Health.UNKNOWN, Health.HEALTHY, Health.DOWN, Health.UNKNOWN);
+        probe(PathHealth.UNKNOWN, PathHealth.HEALTHY, PathHealth.DOWN, PathHealth.UNKNOWN);
         assertThat(notifications).isEmpty();
 
-        probe(Health.DEGRADED, Health.HEALTHY);
+        probe(PathHealth.DEGRADED, PathHealth.HEALTHY);
         assertThat(notifications).containsExactly(Set.of(PEER));
     }
 
-    private void probe(Health... results) {
+    private void probe(PathHealth... results) {
         for (var health : results) {
             listener.accept(
                     new NodeInput.PeersProbed(

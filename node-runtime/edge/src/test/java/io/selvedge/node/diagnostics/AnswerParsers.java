@@ -10,7 +10,7 @@ public final class AnswerParsers {
         var _ = PeerRequest.parse(text);
         var reply = UntrustedReply.parse(text);
         NodeCheckResult.of("a", reply).fields();
-        ApplyTimes.of(reply, 0).fields(0);
+        ChangeApplyTimings.of(reply, 0).fields(0);
         PathExplanation.of("a", "b", reply).fields();
     }
 }

@@ -136,7 +136,10 @@ class ConvergenceReportTest {
         var body = json(new ConvergenceReport(two, List.of(), nodes, now()).ofAll());
         assertThat(body.get("change").isNull()).isTrue();
         assertThat(body.at("/sites/0/healthy").intValue()).isOne();
-        assertThat(lines(body)).singleElement().asString().startsWith("node2 outdated desired null");
+        assertThat(lines(body))
+                .singleElement()
+                .asString()
+                .startsWith("node2 outdated desired null");
     }
 
     @Test
@@ -183,7 +186,7 @@ class ConvergenceReportTest {
                         new NodeCheckResult(
                                 name, current, health, 0, 0, null, List.of(), faults, List.of(),
                                 problem),
-                        new ApplyTimes(
+                        new ChangeApplyTimings(
                                 HistogramSnapshot.EMPTY.with(0.5).with(2.5),
                                 HistogramSnapshot.EMPTY,
                                 List.of(arrivals))));

@@ -10,7 +10,7 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.testing.JsonSchemas;
 import io.selvedge.node.testing.SmallFabric;
-import io.selvedge.paths.Health;
+import io.selvedge.paths.PathHealth;
 import io.selvedge.paths.PeerHealth;
 import io.selvedge.plan.Plan;
 import java.io.IOException;
@@ -118,7 +118,8 @@ class DiagnosticsServiceTest {
         assertThat(body.get("pending")).hasToString("[\"node1\",\"the echo reply\"]");
         assertThat(body.at("/paths/0/links").findValuesAsText("link"))
                 .containsExactly("grant", "community");
-        assertThat(body.at("/paths/0/problem").textValue()).isEqualTo("node1 has not responded yet");
+        assertThat(body.at("/paths/0/problem").textValue())
+                .isEqualTo("node1 has not responded yet");
         assertThat(parse(cloud.answer(List.of("checks", "10000"))).get("status"))
                 .hasToString("400");
     }
@@ -143,7 +144,8 @@ class DiagnosticsServiceTest {
         assertThat(own.at("/paths/0/links")).isNotEmpty();
         assertThat(own.at("/paths/1/links")).isNotEmpty();
         var others = parse(edge1.answer(List.of("explain", "node2", "node3"))).get("body");
-        assertThat(others.at("/paths/0/problem").textValue()).contains("only accepts this query from cloud nodes");
+        assertThat(others.at("/paths/0/problem").textValue())
+                .contains("only accepts this query from cloud nodes");
         assertThat(edge2.answerRemote(fabric.address(1), "way " + SmallFabric.subject(3)))
                 .isEmpty();
         assertThat(edge2.answerRemote(fabric.address(0), "way " + SmallFabric.subject(3)))
@@ -358,7 +360,8 @@ class DiagnosticsServiceTest {
                 .values()
                 .forEach(peer ->
                         tunnels.put(
-                                peer.name(), new PeerHealth(peer.name(), Health.HEALTHY, 1, null)));
+                                peer.name(),
+                                new PeerHealth(peer.name(), PathHealth.HEALTHY, 1, null)));
         statusRegistry.publish(new StatusRegistry.Tunnels(tunnels));
     }
 

@@ -8,8 +8,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.selvedge.model.Subject;
 import io.selvedge.node.status.FlightRecorder;
-import io.selvedge.paths.Health;
 import io.selvedge.paths.ObservedPaths;
+import io.selvedge.paths.PathHealth;
 import io.selvedge.paths.PeerHealth;
 import io.selvedge.plan.CloudPlan;
 import io.selvedge.plan.Plan;
@@ -49,9 +49,9 @@ class FlightRecordWriterTest {
                                 _ -> CompletableFuture.completedStage(answer.get()),
                                 Duration.ofMillis(50))
                         ::failed);
-        recorder.observe(new PeerHealth("edge2", Health.HEALTHY, 0, null));
+        recorder.observe(new PeerHealth("edge2", PathHealth.HEALTHY, 0, null));
         now.set(5_000);
-        recorder.observe(new PeerHealth("edge2", Health.DOWN, 0, null));
+        recorder.observe(new PeerHealth("edge2", PathHealth.DOWN, 0, null));
         IntStream.range(0, 1_000).forEach(i -> recorder.note("edge2", "try " + i));
         Callable<String> newest =
                 () -> {
@@ -63,7 +63,11 @@ class FlightRecordWriterTest {
                     }
                 };
 
-        await().until(newest, text -> text.contains("edge2 are missing because it could not be queried yet"));
+        await().until(
+                        newest,
+                        text ->
+                                text.contains(
+                                        "edge2 are missing because it could not be queried yet"));
         answer.set("2500 path: \u001b[2Jnone\nno line of a flight");
         var text = await().until(newest, content -> content.contains("path:"));
 
@@ -101,8 +105,8 @@ class FlightRecordWriterTest {
     }
 
     private void failTunnel(String peer) {
-        recorder.observe(new PeerHealth(peer, Health.HEALTHY, 0, null));
-        recorder.observe(new PeerHealth(peer, Health.DOWN, 0, null));
+        recorder.observe(new PeerHealth(peer, PathHealth.HEALTHY, 0, null));
+        recorder.observe(new PeerHealth(peer, PathHealth.DOWN, 0, null));
     }
 
     private static Plan withoutPeers() {

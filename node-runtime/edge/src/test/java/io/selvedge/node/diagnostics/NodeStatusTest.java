@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.driver.ipsec.EspBackend;
 import io.selvedge.driver.nft.NftCounter;
-import io.selvedge.node.status.OperationLedger;
+import io.selvedge.node.status.DriverOperationCounter;
 import io.selvedge.node.status.StatusRegistry;
 import java.time.Duration;
 import java.util.Map;
@@ -19,7 +19,7 @@ class NodeStatusTest {
             new NodeStatus(
                     "node1",
                     statusRegistry,
-                    new OperationLedger(),
+                    new DriverOperationCounter(),
                     () -> Duration.ZERO,
                     () -> null,
                     () -> EspBackend.AUTO,

@@ -12,7 +12,7 @@ import io.selvedge.paths.PeerHealth.Fault;
 import io.selvedge.paths.PeerHealth.Step;
 import io.selvedge.plan.AlternatePaths;
 import io.selvedge.plan.PeerPlan;
-import io.selvedge.plan.Reason;
+import io.selvedge.plan.PlanReason;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
@@ -43,7 +43,7 @@ class DiagnosisCacheTest {
                         PeerPlan.Via.RELAY,
                         null,
                         List.of(),
-                        new Reason("a test", List.of()),
+                        new PlanReason("a test", List.of()),
                         AlternatePaths.NONE);
         return new UnreachablePeer(
                 plan,

@@ -15,8 +15,8 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 /**
- * Checks that {@code docs/reference/metrics.md} lists exactly the metric families that the code defines, with
- * the same types, labels and help texts.
+ * Checks that {@code docs/reference/metrics.md} lists exactly the metric families that the code
+ * defines, with the same types, labels and help texts.
  */
 class MetricsPageTest {
     private static final Path PAGE = Path.of("../../docs/reference/metrics.md");

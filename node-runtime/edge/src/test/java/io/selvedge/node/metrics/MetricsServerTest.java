@@ -5,10 +5,10 @@ package io.selvedge.node.metrics;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.node.paths.ProbeCounts;
-import io.selvedge.node.status.OperationLedger;
+import io.selvedge.node.status.DriverOperationCounter;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.testing.SmallFabric;
-import io.selvedge.paths.Health;
+import io.selvedge.paths.PathHealth;
 import io.selvedge.paths.PeerHealth;
 import io.selvedge.paths.PeerHealth.Fault;
 import io.selvedge.paths.PeerHealth.Step;
@@ -67,13 +67,16 @@ class MetricsServerTest {
     @Test
     void isReadyOnlyWhenHealthy() throws IOException, InterruptedException {
         assertThat(get("/readyz").statusCode()).isEqualTo(503);
-        assertThat(get("/readyz").body()).startsWith("unknown\n").contains("no plan has been applied");
+        assertThat(get("/readyz").body())
+                .startsWith("unknown\n")
+                .contains("no plan has been applied");
         statusRegistry.publish(
                 new StatusRegistry.HostState(new SmallFabric("127.0.87.0/24", 1).plan(1), true));
-        setTunnelHealth(new PeerHealth("edge2", Health.HEALTHY, 1, null));
+        setTunnelHealth(new PeerHealth("edge2", PathHealth.HEALTHY, 1, null));
         assertThat(get("/readyz").body()).isEqualTo("healthy\n");
         assertThat(get("/readyz").statusCode()).isEqualTo(200);
-        setTunnelHealth(new PeerHealth("edge2", Health.DOWN, 1, new Fault(Step.ROUTE, "no route")));
+        setTunnelHealth(
+                new PeerHealth("edge2", PathHealth.DOWN, 1, new Fault(Step.ROUTE, "no route")));
         statusRegistry.faults().raise("ipsec", "its daemon does not start");
         assertThat(get("/readyz").statusCode()).isEqualTo(503);
         assertThat(get("/readyz").body())
@@ -113,7 +116,7 @@ class MetricsServerTest {
         collections.incrementAndGet();
         return new NodeMetrics(
                 statusRegistry,
-                new OperationLedger(),
+                new DriverOperationCounter(),
                 new ProbeCounts(),
                 Map::of,
                 new CertificateDates(Path.of("none")),

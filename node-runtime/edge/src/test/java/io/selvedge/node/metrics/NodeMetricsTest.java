@@ -11,7 +11,7 @@ import io.selvedge.dns.resolve.UpstreamServers;
 import io.selvedge.dns.server.DnsServer;
 import io.selvedge.dns.server.NameServers;
 import io.selvedge.dns.zone.ZoneSettings;
-import io.selvedge.driver.nft.DeniedPair;
+import io.selvedge.driver.nft.DeniedCidrPair;
 import io.selvedge.driver.nft.DropCounters;
 import io.selvedge.driver.nft.NftCounter;
 import io.selvedge.membership.TlsStores;
@@ -19,23 +19,23 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.node.paths.FpingProber.Purpose;
 import io.selvedge.node.paths.ProbeCounts;
-import io.selvedge.node.status.Backlog;
 import io.selvedge.node.status.DnsServerState;
-import io.selvedge.node.status.OperationLedger;
+import io.selvedge.node.status.DriverOperationCounter;
+import io.selvedge.node.status.QueueStats;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.status.StatusRegistry.GossipStats;
 import io.selvedge.node.status.UplinkState;
 import io.selvedge.node.testing.SmallFabric;
 import io.selvedge.paths.DataBudget;
-import io.selvedge.paths.Health;
+import io.selvedge.paths.PathHealth;
 import io.selvedge.paths.PeerHealth;
 import io.selvedge.paths.PeerPath;
 import io.selvedge.pki.CertificateAuthority;
 import io.selvedge.pki.IkeKeys;
 import io.selvedge.pki.TlsIdentity;
-import io.selvedge.plan.service.ServiceFacts;
+import io.selvedge.plan.service.ServiceDnsSnapshot;
 import io.selvedge.replication.gossip.RejectionReason;
-import io.selvedge.replication.service.Services;
+import io.selvedge.replication.service.TrustedServices;
 import io.selvedge.report.Outbox;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -59,7 +59,7 @@ class NodeMetricsTest {
 
     @TempDir private Path enrollmentDir = Path.of("");
     private final StatusRegistry statusRegistry = new StatusRegistry();
-    private final OperationLedger ledger = new OperationLedger();
+    private final DriverOperationCounter ledger = new DriverOperationCounter();
     private final ProbeCounts probes = new ProbeCounts();
 
     /**
@@ -73,11 +73,11 @@ class NodeMetricsTest {
         }
 
         @Override
-        public Map<DeniedPair, NftCounter> deniedPairs() {
+        public Map<DeniedCidrPair, NftCounter> deniedPairs() {
             var own = Cidr.parse("10.244.1.0/24");
             return Map.of(
-                    new DeniedPair(own, Cidr.parse("10.244.0.0/24")), new NftCounter(2, 120),
-                    new DeniedPair(Cidr.parse("10.244.9.0/24"), own), new NftCounter(1, 60));
+                    new DeniedCidrPair(own, Cidr.parse("10.244.0.0/24")), new NftCounter(2, 120),
+                    new DeniedCidrPair(Cidr.parse("10.244.9.0/24"), own), new NftCounter(1, 60));
         }
     }
 
@@ -176,7 +176,7 @@ class NodeMetricsTest {
         for (int i = 0; i < TUNNELS; i++) {
             var peer = "edge" + i;
             var state = i == 0 ? PeerPath.State.DOWN : PeerPath.State.UP;
-            var health = i == 0 ? Health.DOWN : Health.HEALTHY;
+            var health = i == 0 ? PathHealth.DOWN : PathHealth.HEALTHY;
             paths.put(
                     peer,
                     new PeerPath(
@@ -190,7 +190,9 @@ class NodeMetricsTest {
             healths.put(peer, new PeerHealth(peer, health, 1, null));
         }
         var fabric = new SmallFabric("127.0.87.0/24", 1);
-        var facts = new ServiceFacts(Services.NONE, fabric.view(), fabric.plan(1), Map.of());
+        var facts =
+                new ServiceDnsSnapshot(
+                        TrustedServices.NONE, fabric.view(), fabric.plan(1), Map.of());
         var zones = new ZoneSettings(DomainName.parse("cluster.local"), 30, List.of());
         var settings =
                 new DnsServer.Settings(
@@ -225,7 +227,7 @@ class NodeMetricsTest {
         statusRegistry.publish(
                 new StatusRegistry.Reports(
                         new Outbox.Status(2, 300, Instant.EPOCH, 1, 17, 0), null));
-        statusRegistry.registerQueue("gossip", () -> new Backlog(0, 5));
+        statusRegistry.registerQueue("gossip", () -> new QueueStats(0, 5));
         statusRegistry.faults().raise("ipsec", "its daemon does not start");
         statusRegistry.changeLatencies().planned(0);
         statusRegistry.changeLatencies().passStarted();

@@ -12,16 +12,16 @@ import io.selvedge.driver.memory.MemoryIkeNetwork;
 import io.selvedge.driver.memory.MemoryIpsec;
 import io.selvedge.model.IpAddress;
 import io.selvedge.node.core.NodeInput;
-import io.selvedge.node.status.OperationLedger;
+import io.selvedge.node.status.DriverOperationCounter;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.testing.SmallFabric;
 import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.paths.PeerPath.PathType;
-import io.selvedge.plan.Diff;
+import io.selvedge.plan.HostResourceDiff;
 import io.selvedge.plan.IpResource;
 import io.selvedge.plan.IpsecResource;
 import io.selvedge.plan.Plan;
-import io.selvedge.plan.Planned;
+import io.selvedge.plan.PlannedResource;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -54,7 +54,7 @@ class PathsActorTest {
     private final MemoryIpsec direct = ipsec(directNetwork, 1);
     private final MemoryDriver<IpResource> routes = new MemoryDriver<>("ip");
     private final StatusRegistry statusRegistry = new StatusRegistry();
-    private final OperationLedger ledger = new OperationLedger();
+    private final DriverOperationCounter ledger = new DriverOperationCounter();
 
     private final AtomicBoolean busy = new AtomicBoolean();
 
@@ -166,7 +166,7 @@ class PathsActorTest {
                         relay,
                         direct,
                         routes,
-                        new OperationLedger(),
+                        new DriverOperationCounter(),
                         statusRegistry.flightRecorder(),
                         _ -> {},
                         (_, _, _) -> new FakeProber(),
@@ -211,9 +211,10 @@ class PathsActorTest {
         return new MemoryIpsec(network.daemon(grant.name()), List.of(grant.ikeKey()));
     }
 
-    private static void load(MemoryIpsec ipsec, SortedMap<String, Planned<IpsecResource>> desired)
+    private static void load(
+            MemoryIpsec ipsec, SortedMap<String, PlannedResource<IpsecResource>> desired)
             throws IOException {
-        ipsec.apply(Diff.between(ipsec.observe(), desired));
+        ipsec.apply(HostResourceDiff.between(ipsec.observe(), desired));
     }
 
     /** A prober that sends nothing. The test delivers probe results directly to the listener. */

@@ -13,7 +13,7 @@ import io.selvedge.driver.memory.MemoryDriver;
 import io.selvedge.node.core.NodeEffect;
 import io.selvedge.node.core.NodeEffect.Pass;
 import io.selvedge.node.core.NodeInput;
-import io.selvedge.node.status.OperationLedger;
+import io.selvedge.node.status.DriverOperationCounter;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.testing.SmallFabric;
 import io.selvedge.plan.IpResource;
@@ -97,7 +97,7 @@ class ReconcileActorTest {
         var reconciler =
                 new Reconciler(
                         List.of(stage),
-                        new OperationLedger(),
+                        new DriverOperationCounter(),
                         statusRegistry.faults(),
                         statusRegistry.heartbeats(),
                         InstantSource.system());

@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.selvedge.driver.memory.MemoryDriver;
-import io.selvedge.node.status.Faults;
+import io.selvedge.node.status.ActiveFaults;
+import io.selvedge.node.status.DriverOperationCounter;
 import io.selvedge.node.status.Heartbeats;
-import io.selvedge.node.status.OperationLedger;
 import io.selvedge.node.testing.SmallFabric;
 import io.selvedge.plan.Conflist;
 import io.selvedge.plan.FilterResource;
@@ -30,8 +30,8 @@ class ReconcilerTest {
     private final MemoryDriver<IpResource> ip = new MemoryDriver<>("ip");
     private final MemoryDriver<FilterResource> nft = new MemoryDriver<>("nft");
     private final MemoryDriver<Conflist> cni = new MemoryDriver<>("cni");
-    private final OperationLedger ledger = new OperationLedger();
-    private final Faults faults = new Faults();
+    private final DriverOperationCounter ledger = new DriverOperationCounter();
+    private final ActiveFaults faults = new ActiveFaults();
     private final AtomicLong nanos = new AtomicLong();
     private final Heartbeats heartbeats = new Heartbeats(nanos::get);
     private final Plan plan = new SmallFabric("127.0.81.0/24", 2).plan(1);

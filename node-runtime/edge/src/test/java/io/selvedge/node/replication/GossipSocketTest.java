@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
-import io.selvedge.node.status.Faults;
+import io.selvedge.node.status.ActiveFaults;
 import java.io.IOException;
 import java.net.DatagramSocket;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -23,7 +23,11 @@ class GossipSocketTest {
         var received = new LinkedBlockingQueue<Bytes>();
         try (var socket =
                 GossipSocket.open(
-                        OWN, 46_311, "test-gossip", (_, it) -> received.add(it), new Faults())) {
+                        OWN,
+                        46_311,
+                        "test-gossip",
+                        (_, it) -> received.add(it),
+                        new ActiveFaults())) {
             Thread.currentThread().interrupt();
             socket.send(OWN, HELLO);
             assertThat(Thread.interrupted()).isTrue();
@@ -37,7 +41,7 @@ class GossipSocketTest {
     @Test
     void reportsPortInUseAndBindsOnceItIsFree() throws IOException {
         var received = new LinkedBlockingQueue<Bytes>();
-        var faults = new Faults();
+        var faults = new ActiveFaults();
         var conflictingSocket = new DatagramSocket(46_312, OWN.toInetAddress());
         try (var socket =
                 GossipSocket.open(

@@ -4,7 +4,7 @@ package io.selvedge.node.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.node.status.Backlog;
+import io.selvedge.node.status.QueueStats;
 import io.selvedge.ratelimit.FloodLimits;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
@@ -24,7 +24,7 @@ class MailboxQuotaTest {
         assertThat(accepted).isPositive().isLessThan(FloodLimits.MAX_SENDER_MAILBOX_BYTES / SIZE);
         assertThat(inbox.takeOverrun()).isEqualTo(10_000 - accepted);
         assertThat(inbox.takeOverrun()).isZero();
-        assertThat(inbox.backlog()).isEqualTo(new Backlog(accepted, 10_000 - accepted));
+        assertThat(inbox.backlog()).isEqualTo(new QueueStats(accepted, 10_000 - accepted));
         assertThat(inbox.tryAcquire(2, SIZE)).isTrue();
     }
 

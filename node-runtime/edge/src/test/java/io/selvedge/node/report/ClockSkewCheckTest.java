@@ -4,7 +4,7 @@ package io.selvedge.node.report;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.model.Hlc;
+import io.selvedge.model.HybridTimestamp;
 import java.time.Duration;
 import java.time.Instant;
 import org.junit.jupiter.api.Test;
@@ -47,7 +47,7 @@ class ClockSkewCheckTest {
         assertThat(check.fault(NOON.plus(ONE_HOUR), 1_000)).isNotEqualTo(message);
     }
 
-    private static Hlc hlc(Instant instant) {
-        return new Hlc(instant.toEpochMilli(), 0);
+    private static HybridTimestamp hlc(Instant instant) {
+        return new HybridTimestamp(instant.toEpochMilli(), 0);
     }
 }

@@ -12,10 +12,10 @@ import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 
 /**
- * An in-memory network of {@link Transport}s within one process. Datagrams that match a given
- * predicate are dropped.
+ * An in-memory network of {@link DatagramTransport}s within one process. Datagrams that match a
+ * given predicate are dropped.
  */
-public final class MemoryNetwork implements Transport.Opener {
+public final class MemoryNetwork implements DatagramTransport.Opener {
     private final ConcurrentMap<IpAddress, BiConsumer<IpAddress, Bytes>> listening =
             new ConcurrentHashMap<>();
     private final Predicate<Bytes> shouldDrop;
@@ -25,12 +25,13 @@ public final class MemoryNetwork implements Transport.Opener {
     }
 
     @Override
-    public Transport open(IpAddress own, BiConsumer<IpAddress, Bytes> received) throws IOException {
+    public DatagramTransport open(IpAddress own, BiConsumer<IpAddress, Bytes> received)
+            throws IOException {
         if (listening.putIfAbsent(own, received) != null) {
             throw new IOException("Address already in use");
         }
         var open = new AtomicBoolean(true);
-        return new Transport() {
+        return new DatagramTransport() {
             @Override
             public void send(IpAddress to, Bytes datagram) {
                 var listener = listening.get(to);

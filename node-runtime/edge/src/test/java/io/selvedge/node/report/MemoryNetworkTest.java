@@ -2,11 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.report;
 
-class MemoryNetworkTest extends TransportContract {
+class MemoryNetworkTest extends DatagramTransportContract {
     private final MemoryNetwork network = new MemoryNetwork(_ -> false);
 
     @Override
-    Transport.Opener opener() {
+    DatagramTransport.Opener opener() {
         return network;
     }
 }

@@ -4,9 +4,9 @@ package io.selvedge.node.report;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.disk.MemoryDisk;
+import io.selvedge.disk.InMemoryFileStorage;
 import io.selvedge.model.Report.Gap;
-import io.selvedge.replication.gossip.RateClass;
+import io.selvedge.replication.gossip.GossipRateLimitTier;
 import io.selvedge.report.OutboxSettings;
 import java.io.IOException;
 import java.time.Duration;
@@ -26,10 +26,15 @@ public abstract class OutboxContract {
                     4,
                     Duration.ofMillis(500),
                     Duration.ofSeconds(4),
-                    RateClass.AUTHORITY);
+                    GossipRateLimitTier.AUTHORITY);
     private static final OutboxSettings SMALL_OUTBOX =
             new OutboxSettings(
-                    6_000, 300, 4, Duration.ofMillis(500), Duration.ofSeconds(4), RateClass.EDGE);
+                    6_000,
+                    300,
+                    4,
+                    Duration.ofMillis(500),
+                    Duration.ofSeconds(4),
+                    GossipRateLimitTier.EDGE);
 
     private static final int TICKS_PER_HOUR = 36_000;
 
@@ -158,7 +163,7 @@ public abstract class OutboxContract {
                 }
                 harness.tick();
             }
-        } catch (MemoryDisk.PowerCut expected) {
+        } catch (InMemoryFileStorage.PowerCut expected) {
             harness.losePower();
         } catch (IOException diskFull) {
             harness.kill();

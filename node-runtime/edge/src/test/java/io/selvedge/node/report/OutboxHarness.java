@@ -4,19 +4,19 @@ package io.selvedge.node.report;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.disk.MemoryDisk;
+import io.selvedge.disk.InMemoryFileStorage;
 import io.selvedge.model.Bytes;
-import io.selvedge.model.Cause;
-import io.selvedge.model.Hlc;
+import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.RecordKey;
 import io.selvedge.model.Report;
 import io.selvedge.model.Report.Gap;
 import io.selvedge.model.Report.Stage;
 import io.selvedge.model.Report.Way;
+import io.selvedge.model.ReportCause;
 import io.selvedge.model.Subject;
 import io.selvedge.report.Outbox;
 import io.selvedge.report.OutboxSettings;
-import io.selvedge.report.Receipt;
+import io.selvedge.report.ReportAck;
 import io.selvedge.wire.MalformedRecord;
 import io.selvedge.wire.ReportMessage;
 import io.selvedge.wire.ReportMessage.FromGateway;
@@ -56,7 +56,7 @@ public final class OutboxHarness {
     private final InspectableReportSink destination;
     private final PriorityQueue<InFlightMessage> inFlight = new PriorityQueue<>();
     private final Map<Integer, Boolean> durable = new HashMap<>();
-    private MemoryDisk disk = new MemoryDisk();
+    private InMemoryFileStorage disk = new InMemoryFileStorage();
     private @Nullable Incarnation incarnation;
     private long millis;
     private long clockOffset;
@@ -97,7 +97,7 @@ public final class OutboxHarness {
         this.lossRate = lossRate;
     }
 
-    MemoryDisk disk() {
+    InMemoryFileStorage disk() {
         return disk;
     }
 
@@ -132,7 +132,7 @@ public final class OutboxHarness {
     void report() {
         if (incarnation != null) {
             int number = ++created;
-            var cause = Cause.of("report " + number);
+            var cause = ReportCause.of("report " + number);
             incarnation.outbox.add(
                     switch (number % 6) {
                         case 0, 3 -> new Report.RecordRefused("intruder", 1, cause);
@@ -178,7 +178,7 @@ public final class OutboxHarness {
 
     void loseDisk() {
         incarnation = null;
-        disk = new MemoryDisk();
+        disk = new InMemoryFileStorage();
         diskDamaged = true;
         durable.clear(); // undelivered reports on the old disk are lost, and a gap records that
     }
@@ -229,7 +229,7 @@ public final class OutboxHarness {
      */
     long verifyJournal() {
         var seen = new HashSet<Integer>();
-        var last = Hlc.ZERO;
+        var last = HybridTimestamp.ZERO;
         long epoch = 0;
         long number = 0;
         long gaps = 0;
@@ -314,10 +314,10 @@ public final class OutboxHarness {
                 });
     }
 
-    private ReportMessage respond(FromNode message, Receipt receipt) {
-        var clock = new Hlc(Math.max(0, START_TIME.toEpochMilli() + millis), 0);
+    private ReportMessage respond(FromNode message, ReportAck receipt) {
+        var clock = new HybridTimestamp(Math.max(0, START_TIME.toEpochMilli() + millis), 0);
         return switch (receipt) {
-            case Receipt.Opened(long epoch, long previousUpTo, boolean first) ->
+            case ReportAck.Opened(long epoch, long previousUpTo, boolean first) ->
                     new ReportMessage.Welcome(
                             KEY,
                             ((ReportMessage.Hello) message).nonce(),
@@ -325,7 +325,7 @@ public final class OutboxHarness {
                             previousUpTo,
                             first,
                             clock);
-            case Receipt.Journaled(long epoch, long upTo) ->
+            case ReportAck.Journaled(long epoch, long upTo) ->
                     new ReportMessage.Ack(KEY, epoch, upTo, clock);
         };
     }

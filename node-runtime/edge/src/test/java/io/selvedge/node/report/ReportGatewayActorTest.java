@@ -8,14 +8,14 @@ import static org.awaitility.Awaitility.await;
 import akka.actor.testkit.typed.javadsl.ActorTestKit;
 import com.typesafe.config.ConfigFactory;
 import io.selvedge.model.Bytes;
-import io.selvedge.model.Hlc;
+import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Report;
 import io.selvedge.model.TimestampedReport;
 import io.selvedge.node.report.ReportGatewayActor.ReportReceived;
 import io.selvedge.node.testing.SmallFabric;
-import io.selvedge.replication.record.Envelope;
-import io.selvedge.report.Receipt;
+import io.selvedge.replication.record.SignedEnvelope;
+import io.selvedge.report.ReportAck;
 import io.selvedge.wire.MalformedRecord;
 import io.selvedge.wire.ReportMessage;
 import io.selvedge.wire.ReportMessage.Hello;
@@ -56,7 +56,7 @@ class ReportGatewayActorTest {
         ReportSink sink =
                 (_, _) -> {
                     sinkCalls.incrementAndGet();
-                    return CompletableFuture.completedFuture(new Receipt.Opened(1, 0, true));
+                    return CompletableFuture.completedFuture(new ReportAck.Opened(1, 0, true));
                 };
         var gateway =
                 kit.spawn(
@@ -84,7 +84,7 @@ class ReportGatewayActorTest {
                 (_, _) -> {
                     sinkCalls.incrementAndGet();
                     return sinkSucceeds
-                            ? CompletableFuture.completedFuture(new Receipt.Journaled(1, 0))
+                            ? CompletableFuture.completedFuture(new ReportAck.Journaled(1, 0))
                             : CompletableFuture.failedFuture(new IllegalStateException("away"));
                 };
         var gateway =
@@ -94,7 +94,9 @@ class ReportGatewayActorTest {
         gateway.tell(new ReportGatewayActor.UpdateView(fabric.view()));
         var report =
                 new TimestampedReport(
-                        NOW, Hlc.ZERO, new Report.Gap(Report.Gap.Why.DISK, 1, Hlc.ZERO));
+                        NOW,
+                        HybridTimestamp.ZERO,
+                        new Report.Gap(Report.Gap.Why.DISK, 1, HybridTimestamp.ZERO));
         var batch = new ReportMessage.Batch(1, 1, 1, Collections.nCopies(2_000, report));
 
         for (int sent = 1; sent <= 5; sent++) {
@@ -118,7 +120,7 @@ class ReportGatewayActorTest {
     @Test
     void sendsCorrectTimeAfterClockIsSetBack() {
         ReportSink sink =
-                (_, _) -> CompletableFuture.completedFuture(new Receipt.Opened(1, 0, true));
+                (_, _) -> CompletableFuture.completedFuture(new ReportAck.Opened(1, 0, true));
         var wallClock = new AtomicReference<>(NOW.plus(Duration.ofDays(365)));
         var gateway = kit.spawn(ReportGatewayActor.create(fabric.signer(0), sink, wallClock::get));
         gateway.tell(new ReportGatewayActor.UpdateView(fabric.view()));
@@ -128,26 +130,28 @@ class ReportGatewayActorTest {
         wallClock.set(NOW);
         gateway.tell(hello(1, 2, recorder));
         await().until(() -> recorder.times.size() == 2);
-        assertThat(recorder.times).last().isEqualTo(new Hlc(NOW.toEpochMilli(), 0));
+        assertThat(recorder.times).last().isEqualTo(new HybridTimestamp(NOW.toEpochMilli(), 0));
     }
 
     private ReportReceived hello(int node, long nonce) {
         return hello(node, nonce, DISCARDING_TRANSPORT);
     }
 
-    private ReportReceived hello(int node, long nonce, Transport transport) {
+    private ReportReceived hello(int node, long nonce, DatagramTransport transport) {
         var from = new ReportRouter.Sender(fabric.address(node), fabric.signer(node).key(), 150);
         return new ReportReceived(from, new Hello(nonce, 0), transport, done::incrementAndGet);
     }
 
     /** A transport that records the time in each {@code Welcome} message that the gateway sends. */
-    private static final class RecordingTransport implements Transport {
-        final List<Hlc> times = new CopyOnWriteArrayList<>();
+    private static final class RecordingTransport implements DatagramTransport {
+        final List<HybridTimestamp> times = new CopyOnWriteArrayList<>();
 
         @Override
         public void send(IpAddress to, Bytes datagram) {
             try {
-                var body = Envelope.parse(Envelope.Kind.REPORTS, datagram).open((_, _, _) -> true);
+                var body =
+                        SignedEnvelope.parse(SignedEnvelope.Kind.REPORTS, datagram)
+                                .open((_, _, _) -> true);
                 if (body != null && ReportMessageCodec.decode(body) instanceof Welcome welcome) {
                     times.add(welcome.now());
                 }
@@ -160,8 +164,8 @@ class ReportGatewayActorTest {
         public void close() {}
     }
 
-    private static final Transport DISCARDING_TRANSPORT =
-            new Transport() {
+    private static final DatagramTransport DISCARDING_TRANSPORT =
+            new DatagramTransport() {
                 @Override
                 public void send(IpAddress to, Bytes datagram) {}
 

@@ -4,16 +4,16 @@ package io.selvedge.node.report;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.model.Cause;
 import io.selvedge.model.Report;
-import io.selvedge.node.status.Backlog;
+import io.selvedge.model.ReportCause;
+import io.selvedge.node.status.QueueStats;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class ReportQueueTest {
-    private static final Report DECISION = new Report.Started(Cause.of("why"));
-    private static final Report TELEMETRY = new Report.RecordRefused("a", 1, Cause.of("why"));
+    private static final Report DECISION = new Report.Started(ReportCause.of("why"));
+    private static final Report TELEMETRY = new Report.RecordRefused("a", 1, ReportCause.of("why"));
 
     @Test
     void returnsEachReportOnce() {
@@ -28,12 +28,12 @@ class ReportQueueTest {
         var queue = new ReportQueue(10);
         IntStream.range(0, 20).forEach(_ -> queue.offer(TELEMETRY));
         IntStream.range(0, 7).forEach(_ -> queue.offer(DECISION));
-        assertThat(queue.backlog()).isEqualTo(new Backlog(10, 17));
+        assertThat(queue.backlog()).isEqualTo(new QueueStats(10, 17));
         var taken = queue.drain();
         assertThat(taken.reports()).hasSize(10).filteredOn(DECISION::equals).hasSize(5);
         assertThat(taken.dropped()).isEqualTo(17);
         assertThat(queue.drain().dropped()).isZero();
-        assertThat(queue.backlog()).isEqualTo(new Backlog(0, 17));
+        assertThat(queue.backlog()).isEqualTo(new QueueStats(0, 17));
     }
 
     @Test

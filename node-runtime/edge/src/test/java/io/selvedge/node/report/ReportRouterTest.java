@@ -6,11 +6,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.driver.nft.SenderLimitTest;
 import io.selvedge.model.Bytes;
-import io.selvedge.model.Hlc;
-import io.selvedge.node.status.Backlog;
+import io.selvedge.model.HybridTimestamp;
+import io.selvedge.node.status.QueueStats;
 import io.selvedge.node.testing.SmallFabric;
 import io.selvedge.ratelimit.FloodLimits;
-import io.selvedge.replication.record.Envelope;
+import io.selvedge.replication.record.SignedEnvelope;
 import io.selvedge.replication.record.Signer;
 import io.selvedge.wire.ReportMessage;
 import io.selvedge.wire.ReportMessage.Hello;
@@ -92,8 +92,8 @@ class ReportRouterTest {
         var edgeRouter = new ReportRouter(SmallFabric.subject(1), fabric::view, receiver);
         var body =
                 ReportMessageCodec.encode(
-                        new ReportMessage.Ack(fabric.signer(1).key(), 1, 1, Hlc.ZERO));
-        var ack = Envelope.sign(Envelope.Kind.REPORTS, fabric.signer(0), body);
+                        new ReportMessage.Ack(fabric.signer(1).key(), 1, 1, HybridTimestamp.ZERO));
+        var ack = SignedEnvelope.sign(SignedEnvelope.Kind.REPORTS, fabric.signer(0), body);
         for (int i = 0; i < 250; i++) {
             edgeRouter.accept(fabric.address(0), ack);
         }
@@ -107,8 +107,8 @@ class ReportRouterTest {
         for (int i = 0; i < 300; i++) {
             router.accept(fabric.address(0), hello(fabric.signer(0)));
         }
-        assertThat(router.reports()).isEqualTo(new Backlog(256, 44));
-        assertThat(router.answers()).isEqualTo(new Backlog(0, 0));
+        assertThat(router.reports()).isEqualTo(new QueueStats(256, 44));
+        assertThat(router.answers()).isEqualTo(new QueueStats(0, 0));
     }
 
     @Test
@@ -119,6 +119,6 @@ class ReportRouterTest {
 
     private static Bytes hello(Signer signer) {
         var body = ReportMessageCodec.encode(new Hello(7, 0));
-        return Envelope.sign(Envelope.Kind.REPORTS, signer, body);
+        return SignedEnvelope.sign(SignedEnvelope.Kind.REPORTS, signer, body);
     }
 }

@@ -4,13 +4,13 @@ package io.selvedge.node.report;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.model.Cause;
-import io.selvedge.model.Hlc;
+import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.Report;
+import io.selvedge.model.ReportCause;
 import io.selvedge.model.TimestampedReport;
-import io.selvedge.report.Receipt;
-import io.selvedge.report.Receipt.Journaled;
-import io.selvedge.report.Receipt.Opened;
+import io.selvedge.report.ReportAck;
+import io.selvedge.report.ReportAck.Journaled;
+import io.selvedge.report.ReportAck.Opened;
 import io.selvedge.wire.ReportMessage.Batch;
 import io.selvedge.wire.ReportMessage.FromNode;
 import io.selvedge.wire.ReportMessage.Hello;
@@ -53,7 +53,7 @@ public abstract class ReportSinkContract {
         assertThat(journaled()).containsExactly(1L, 2L, 3L);
     }
 
-    public final Receipt submit(FromNode message) {
+    public final ReportAck submit(FromNode message) {
         return sink().submit(OutboxHarness.NODE, message)
                 .toCompletableFuture()
                 .orTimeout(20, TimeUnit.SECONDS)
@@ -66,8 +66,8 @@ public abstract class ReportSinkContract {
                         .mapToObj(number ->
                                 new TimestampedReport(
                                         Instant.EPOCH,
-                                        new Hlc(number, 0),
-                                        new Report.Started(Cause.of("number " + number))))
+                                        new HybridTimestamp(number, 0),
+                                        new Report.Started(ReportCause.of("number " + number))))
                         .toList();
         return new Batch(epoch, 1, first, reports);
     }

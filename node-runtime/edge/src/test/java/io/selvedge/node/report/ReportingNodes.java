@@ -5,13 +5,13 @@ package io.selvedge.node.report;
 import akka.actor.testkit.typed.javadsl.ActorTestKit;
 import akka.actor.typed.ActorRef;
 import com.typesafe.config.ConfigFactory;
-import io.selvedge.disk.MemoryDisk;
-import io.selvedge.model.Cause;
+import io.selvedge.disk.InMemoryFileStorage;
 import io.selvedge.model.Report;
+import io.selvedge.model.ReportCause;
 import io.selvedge.node.core.NodeInput;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.testing.SmallFabric;
-import io.selvedge.replication.gossip.RateClass;
+import io.selvedge.replication.gossip.GossipRateLimitTier;
 import io.selvedge.replication.record.RecordSigner;
 import io.selvedge.report.OutboxSettings;
 import java.time.Duration;
@@ -35,15 +35,15 @@ public final class ReportingNodes implements AutoCloseable {
                     16,
                     Duration.ofMillis(100),
                     Duration.ofSeconds(1),
-                    RateClass.AUTHORITY);
+                    GossipRateLimitTier.AUTHORITY);
     private static final int QUEUE_CAPACITY = 1_000;
 
     private final ActorTestKit kit = ActorTestKit.create(ConfigFactory.load("fabric"));
     private final SmallFabric fabric;
-    private final Transport.Opener network;
+    private final DatagramTransport.Opener network;
     private long starts;
 
-    public ReportingNodes(SmallFabric fabric, Transport.Opener network) {
+    public ReportingNodes(SmallFabric fabric, DatagramTransport.Opener network) {
         this.fabric = fabric;
         this.network = network;
     }
@@ -73,7 +73,7 @@ public final class ReportingNodes implements AutoCloseable {
     }
 
     RunningReporter start(
-            int node, MemoryDisk disk, RecordSigner signer, @Nullable ReportSink sink) {
+            int node, InMemoryFileStorage disk, RecordSigner signer, @Nullable ReportSink sink) {
         return start(node, disk, signer, sink, new ReportQueue(QUEUE_CAPACITY));
     }
 
@@ -83,7 +83,7 @@ public final class ReportingNodes implements AutoCloseable {
      */
     public RunningReporter start(
             int node,
-            MemoryDisk disk,
+            InMemoryFileStorage disk,
             RecordSigner signer,
             @Nullable ReportSink sink,
             ReportQueue queue) {
@@ -92,7 +92,7 @@ public final class ReportingNodes implements AutoCloseable {
         statusRegistry
                 .faults()
                 .setListener((part, message, resolved) ->
-                        queue.offer(new Report.Fault(part, resolved, Cause.of(message))));
+                        queue.offer(new Report.Fault(part, resolved, ReportCause.of(message))));
         var actor =
                 kit.spawn(
                         ReportsActor.create(

@@ -5,16 +5,16 @@ package io.selvedge.node.report;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.selvedge.disk.MemoryDisk;
-import io.selvedge.model.Cause;
-import io.selvedge.model.Hlc;
+import io.selvedge.disk.InMemoryFileStorage;
+import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.Report;
+import io.selvedge.model.ReportCause;
 import io.selvedge.model.TimestampedReport;
 import io.selvedge.node.core.NodeInput.ReportsDelivered;
 import io.selvedge.node.report.ReportingNodes.RunningReporter;
 import io.selvedge.node.testing.SmallFabric;
-import io.selvedge.replication.record.Envelope;
 import io.selvedge.replication.record.RecordSigner;
+import io.selvedge.replication.record.SignedEnvelope;
 import io.selvedge.report.OutboxLine;
 import io.selvedge.wire.ReportMessage;
 import io.selvedge.wire.ReportMessageCodec;
@@ -42,7 +42,7 @@ class ReportsActorTest {
 
     private final SmallFabric fabric = new SmallFabric("127.0.87.0/24", 1);
     private final MemorySink sink = new MemorySink(10_000);
-    private final MemoryDisk disk = new MemoryDisk();
+    private final InMemoryFileStorage disk = new InMemoryFileStorage();
     private final AtomicBoolean partitioned = new AtomicBoolean();
     private final SplittableRandom random = new SplittableRandom(1);
     private final MemoryNetwork network = new MemoryNetwork(_ -> partitioned.get() || shouldDrop());
@@ -121,8 +121,8 @@ class ReportsActorTest {
      * outbox would write.
      */
     static Stream<byte[]> garbage() {
-        var head = new OutboxLine.Head(1, 7, new Hlc(1, 0));
-        var report = new TimestampedReport(Instant.EPOCH, new Hlc(1, 1), decision(1));
+        var head = new OutboxLine.Head(1, 7, new HybridTimestamp(1, 0));
+        var report = new TimestampedReport(Instant.EPOCH, new HybridTimestamp(1, 1), decision(1));
         return Stream.of(
                 new byte[4_000],
                 "what an editor left".getBytes(StandardCharsets.UTF_8),
@@ -188,7 +188,7 @@ class ReportsActorTest {
         forger.report(decisions(0, 5));
         await().atMost(TIMEOUT).until(() -> forger.depth() > 5);
         nodes.stop(forger);
-        var honest = edge(new MemoryDisk(), fabric.signer(1));
+        var honest = edge(new InMemoryFileStorage(), fabric.signer(1));
         honest.report(decisions(10, 11));
         await().atMost(TIMEOUT).until(() -> honest.isEmpty());
         assertThat(journaled()).contains(decision(10)).doesNotContain(decision(0));
@@ -202,9 +202,9 @@ class ReportsActorTest {
         try (var impostor = network.open(fabric.address(0), (_, _) -> received.set(true))) {
             await("the edge sends its first message").atMost(TIMEOUT).untilTrue(received);
             var key = fabric.signer(1).key();
-            var welcome = new ReportMessage.Welcome(key, 1_000, 9, 0, false, Hlc.ZERO);
+            var welcome = new ReportMessage.Welcome(key, 1_000, 9, 0, false, HybridTimestamp.ZERO);
             var body = ReportMessageCodec.encode(welcome);
-            var forged = Envelope.sign(Envelope.Kind.REPORTS, fabric.signer(1), body);
+            var forged = SignedEnvelope.sign(SignedEnvelope.Kind.REPORTS, fabric.signer(1), body);
             for (int i = 0; i < 20; i++) {
                 impostor.send(fabric.address(1), forged);
             }
@@ -223,10 +223,10 @@ class ReportsActorTest {
     }
 
     private RunningReporter connector() {
-        return nodes.start(0, new MemoryDisk(), fabric.signer(0), sink);
+        return nodes.start(0, new InMemoryFileStorage(), fabric.signer(0), sink);
     }
 
-    private RunningReporter edge(MemoryDisk edgesDisk, RecordSigner signer) {
+    private RunningReporter edge(InMemoryFileStorage edgesDisk, RecordSigner signer) {
         return nodes.start(1, edgesDisk, signer, null);
     }
 
@@ -248,6 +248,6 @@ class ReportsActorTest {
     }
 
     private static Report decision(int number) {
-        return new Report.Started(Cause.of("no " + number));
+        return new Report.Started(ReportCause.of("no " + number));
     }
 }

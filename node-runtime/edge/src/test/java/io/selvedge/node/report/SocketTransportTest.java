@@ -3,18 +3,18 @@
 package io.selvedge.node.report;
 
 import io.selvedge.node.replication.GossipSocket;
-import io.selvedge.node.status.Faults;
+import io.selvedge.node.status.ActiveFaults;
 import java.io.IOException;
 import java.net.DatagramSocket;
 
 /** Runs the transport contract with real UDP sockets on the loopback interface. */
-class SocketTransportTest extends TransportContract {
+class SocketTransportTest extends DatagramTransportContract {
     private final int port = freePort();
 
     @Override
-    Transport.Opener opener() {
+    DatagramTransport.Opener opener() {
         return (own, received) ->
-                GossipSocket.open(own, port, "test-socket", received, new Faults());
+                GossipSocket.open(own, port, "test-socket", received, new ActiveFaults());
     }
 
     private static int freePort() {

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * An in-memory network that drops, duplicates and reorders datagrams pseudo-randomly, based on a
  * seed. Thread-safe.
  */
-public final class UnreliableNetwork implements Transport.Opener {
+public final class UnreliableNetwork implements DatagramTransport.Opener {
     private final MemoryNetwork network = new MemoryNetwork(_ -> oneIn(8));
     private final SplittableRandom random;
 
@@ -27,9 +27,10 @@ public final class UnreliableNetwork implements Transport.Opener {
     }
 
     @Override
-    public Transport open(IpAddress own, BiConsumer<IpAddress, Bytes> received) throws IOException {
+    public DatagramTransport open(IpAddress own, BiConsumer<IpAddress, Bytes> received)
+            throws IOException {
         var transport = network.open(own, received);
-        return new Transport() {
+        return new DatagramTransport() {
             private @Nullable Runnable delayed;
 
             @Override

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.explain.GrantDigest;
 import io.selvedge.node.status.ApplyHistory.AppliedRevision;
 import io.selvedge.node.testing.SmallFabric;
-import io.selvedge.paths.Health;
+import io.selvedge.paths.PathHealth;
 import io.selvedge.paths.PeerHealth;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
@@ -67,10 +67,11 @@ class ApplyHistoryTest {
                 .values()
                 .forEach(peer ->
                         tunnels.put(
-                                peer.name(), new PeerHealth(peer.name(), Health.DOWN, 1, null)));
+                                peer.name(),
+                                new PeerHealth(peer.name(), PathHealth.DOWN, 1, null)));
         statusRegistry.publish(new StatusRegistry.Tunnels(tunnels));
         assertThat(statusRegistry.applyHistory().isPending()).isTrue();
-        tunnels.replaceAll((peer, _) -> new PeerHealth(peer, Health.HEALTHY, 1, null));
+        tunnels.replaceAll((peer, _) -> new PeerHealth(peer, PathHealth.HEALTHY, 1, null));
         statusRegistry.publish(new StatusRegistry.Tunnels(tunnels));
         assertThat(statusRegistry.applyHistory().isPending()).isFalse();
     }

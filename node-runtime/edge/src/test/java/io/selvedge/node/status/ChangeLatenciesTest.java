@@ -5,7 +5,7 @@ package io.selvedge.node.status;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.node.testing.SmallFabric;
-import io.selvedge.paths.Health;
+import io.selvedge.paths.PathHealth;
 import io.selvedge.paths.PeerHealth;
 import java.util.Map;
 import java.util.TreeMap;
@@ -93,7 +93,7 @@ class ChangeLatenciesTest {
                         new TreeMap<>(
                                 Map.of(
                                         "previous",
-                                        new PeerHealth("previous", Health.HEALTHY, 1, null)))));
+                                        new PeerHealth("previous", PathHealth.HEALTHY, 1, null)))));
         statusRegistry.changeLatencies().planned(System.nanoTime());
         statusRegistry.changeLatencies().passStarted();
         statusRegistry.changeLatencies().passSucceeded(System.nanoTime());
@@ -106,7 +106,8 @@ class ChangeLatenciesTest {
                 .values()
                 .forEach(peer ->
                         tunnels.put(
-                                peer.name(), new PeerHealth(peer.name(), Health.HEALTHY, 1, null)));
+                                peer.name(),
+                                new PeerHealth(peer.name(), PathHealth.HEALTHY, 1, null)));
         statusRegistry.publish(new StatusRegistry.Tunnels(tunnels));
         assertThat(tunnels).isNotEmpty();
         assertThat(statusRegistry.changeLatencies().toHealthy().cumulativeCounts()).endsWith(1);

@@ -27,7 +27,7 @@ class ConfigFaultsTest {
 
     @Test
     void reportsFaultWhenHostLacksIpv6InIpv6Fabric() {
-        var faults = new Faults();
+        var faults = new ActiveFaults();
         var configFaults = new ConfigFaults(faults);
         var fabric = new SmallFabric("fd71::/64", 1);
         var planWithoutIpv6 = Planner.plan(SmallFabric.subject(1), fabric.view(), WITHOUT_IPV6);

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.IpAddress;
 import io.selvedge.ratelimit.FloodLimits;
-import io.selvedge.replication.gossip.RateClass;
+import io.selvedge.replication.gossip.GossipRateLimitTier;
 import java.time.Instant;
 import java.util.function.BiConsumer;
 import java.util.stream.IntStream;
@@ -17,7 +17,7 @@ class FloodDetectorTest {
 
     private static final int DELAY_SECONDS = 3;
 
-    private RateClass rateClass = RateClass.EDGE;
+    private GossipRateLimitTier rateClass = GossipRateLimitTier.EDGE;
     private final FloodDetector detector = new FloodDetector(_ -> rateClass);
     private Instant now = Instant.EPOCH;
 
@@ -51,14 +51,14 @@ class FloodDetectorTest {
 
     @Test
     void acceptsConnectorAtPeakRateIndefinitely() {
-        rateClass = RateClass.CONNECTOR;
+        rateClass = GossipRateLimitTier.CONNECTOR;
         send(FloodLimits.PEAK_SEND.tokens(), 3_600, gossipExpecting(true));
         assertThat(detector.takeOffenders()).isEmpty();
     }
 
     @Test
     void dropsConnectorAbovePeakRateAndFlagsItFarAbove() {
-        rateClass = RateClass.CONNECTOR;
+        rateClass = GossipRateLimitTier.CONNECTOR;
         send(FloodLimits.FLOOD_CONNECTOR.tokens(), 60, detector::admitReport);
         assertThat(detector.admitReport(SENDER, now)).isFalse();
         assertThat(detector.admitGossip(SENDER, now)).isTrue();
@@ -74,7 +74,7 @@ class FloodDetectorTest {
 
     @Test
     void doesNotLimitAuthority() {
-        rateClass = RateClass.AUTHORITY;
+        rateClass = GossipRateLimitTier.AUTHORITY;
         send(300, 60, gossipExpecting(true));
         assertThat(detector.takeOffenders()).isEmpty();
     }

@@ -5,7 +5,7 @@ package io.selvedge.node.status;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.node.testing.SmallFabric;
-import io.selvedge.paths.Health;
+import io.selvedge.paths.PathHealth;
 import org.junit.jupiter.api.Test;
 
 class StatusRegistryTest {
@@ -24,7 +24,7 @@ class StatusRegistryTest {
 
         statusRegistry.publish(new StatusRegistry.ViewAndPlan(fabric.view(), emptyPlan));
 
-        assertThat(statusRegistry.health()).isEqualTo(Health.DEGRADED);
+        assertThat(statusRegistry.health()).isEqualTo(PathHealth.DEGRADED);
         assertThat(statusRegistry.faults().active().get("grant")).contains("new invitation");
 
         statusRegistry.publish(new StatusRegistry.ViewAndPlan(fabric.view(), fabric.plan(1)));

@@ -3,12 +3,12 @@
 package io.selvedge.node.store;
 
 import io.selvedge.model.Bytes;
-import io.selvedge.model.Header;
 import io.selvedge.model.Payload;
+import io.selvedge.model.RecordHeader;
 import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
-import io.selvedge.model.Version;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.wire.MalformedRecord;
 import io.selvedge.wire.RecordCodec;
@@ -38,12 +38,12 @@ final class FakeSignedRecords {
         var payload = new Payload.Endpoint(List.of(), port, "userspace", 1);
         var recordSubject = new Subject("beijing", "n" + subject);
         var header =
-                new Header(
+                new RecordHeader(
                         payload.type(),
                         recordSubject,
                         WRITER,
                         new Scope.OfNode(recordSubject),
-                        new Version(0, version));
+                        new RecordVersion(0, version));
         var body = RecordCodec.body(header, RecordCodec.payload(payload));
         try {
             return SignedRecord.parse(RecordCodec.record(body, signature(body)));

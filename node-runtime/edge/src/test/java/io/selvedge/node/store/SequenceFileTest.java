@@ -5,7 +5,7 @@ package io.selvedge.node.store;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.selvedge.model.Version;
+import io.selvedge.model.RecordVersion;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,8 +22,8 @@ class SequenceFileTest {
 
     @Test
     void persistsReservedVersion() throws IOException {
-        open().reserve(new Version(3, 64));
-        assertThat(open().reserved()).isEqualTo(new Version(3, 64));
+        open().reserve(new RecordVersion(3, 64));
+        assertThat(open().reserved()).isEqualTo(new RecordVersion(3, 64));
     }
 
     @Test

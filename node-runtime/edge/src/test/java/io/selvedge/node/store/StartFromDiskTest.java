@@ -4,11 +4,11 @@ package io.selvedge.node.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.disk.DirectoryDisk;
+import io.selvedge.disk.DirectoryFileStorage;
 import io.selvedge.model.Payload;
+import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
-import io.selvedge.model.Version;
 import io.selvedge.pki.RecordKeys;
 import io.selvedge.replication.record.RecordSigner;
 import io.selvedge.replication.record.RecordVerifier;
@@ -36,13 +36,13 @@ class StartFromDiskTest {
 
     @Test
     void verifiesSignaturesOnlyWhenStoreKeyIsLost() throws IOException {
-        try (var file = RecordFile.open(directory, new SecureRandom(), verifier())) {
+        try (var file = FileRecordStore.open(directory, new SecureRandom(), verifier())) {
             file.append(records());
         }
         start("HMACs");
         assertThat(verified).hasValue(0);
 
-        DirectoryDisk.at(directory).delete(StoreKey.NAME);
+        DirectoryFileStorage.at(directory).delete(StoreKey.NAME);
         start("signatures");
         assertThat(verified).hasValue(RECORDS);
 
@@ -52,7 +52,7 @@ class StartFromDiskTest {
 
     private void start(String verifiedBy) throws IOException {
         long startNanos = System.nanoTime();
-        try (var file = RecordFile.open(directory, new SecureRandom(), verifier())) {
+        try (var file = FileRecordStore.open(directory, new SecureRandom(), verifier())) {
             long opened = System.nanoTime();
             assertThat(file.load().records()).hasSize(RECORDS);
             System.out.printf(
@@ -81,7 +81,7 @@ class StartFromDiskTest {
                     return signer.sign(
                             subject,
                             new Scope.OfNode(subject),
-                            new Version(1, 1),
+                            new RecordVersion(1, 1),
                             new Payload.Endpoint(List.of(), 500, "userspace", 1));
                 })
                 .toList();

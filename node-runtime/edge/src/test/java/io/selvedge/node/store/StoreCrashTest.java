@@ -5,8 +5,8 @@ package io.selvedge.node.store;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.selvedge.disk.MemoryDisk;
-import io.selvedge.model.Version;
+import io.selvedge.disk.InMemoryFileStorage;
+import io.selvedge.model.RecordVersion;
 import java.io.IOException;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
@@ -25,11 +25,11 @@ class StoreCrashTest {
             long steps = diskStepsOfOneRun(seed);
             assertThat(steps).isGreaterThan(2 * OPERATIONS);
             for (long cut = 1; cut <= steps; cut++) {
-                var disk = new MemoryDisk();
+                var disk = new InMemoryFileStorage();
                 var workload = new StoreWorkload(disk, seed, COMPACTION_FLOOR);
                 disk.cutPowerAfter(cut);
                 assertThatThrownBy(() -> workload.run(OPERATIONS))
-                        .isInstanceOf(MemoryDisk.PowerCut.class);
+                        .isInstanceOf(InMemoryFileStorage.PowerCut.class);
                 disk.losePower(new SplittableRandom(seed * 1_000_003L + cut));
                 workload.recover();
                 workload.run(3);
@@ -42,14 +42,14 @@ class StoreCrashTest {
     void powerLossDuringRecoveryLosesNothing() throws IOException {
         for (int seed = 0; seed < 80; seed++) {
             var random = new SplittableRandom(seed);
-            var disk = new MemoryDisk();
+            var disk = new InMemoryFileStorage();
             var workload = new StoreWorkload(disk, seed, COMPACTION_FLOOR);
             for (int run = 0; run < 12; run++) {
                 disk.cutPowerAfter(random.nextInt(1, 12));
                 try {
                     workload.recover();
                     workload.run(5);
-                } catch (MemoryDisk.PowerCut expected) {
+                } catch (InMemoryFileStorage.PowerCut expected) {
                     // the next run recovers from the remaining data
                 }
                 disk.losePower(random);
@@ -63,11 +63,11 @@ class StoreCrashTest {
         for (int seed = 0; seed < 5; seed++) {
             long steps = diskStepsOfOneRun(seed);
             for (long kill = 1; kill <= steps; kill++) {
-                var disk = new MemoryDisk();
+                var disk = new InMemoryFileStorage();
                 var workload = new StoreWorkload(disk, seed, COMPACTION_FLOOR);
                 disk.cutPowerAfter(kill);
                 assertThatThrownBy(() -> workload.run(OPERATIONS))
-                        .isInstanceOf(MemoryDisk.PowerCut.class);
+                        .isInstanceOf(InMemoryFileStorage.PowerCut.class);
                 disk.restart();
                 workload.recover();
             }
@@ -78,7 +78,7 @@ class StoreCrashTest {
     void fullDiskFailsOperationsButLosesNothing() throws IOException {
         int failures = 0;
         for (long capacity = 60; capacity < 1_500; capacity++) {
-            var disk = new MemoryDisk();
+            var disk = new InMemoryFileStorage();
             var workload = new StoreWorkload(disk, 1 + capacity % 7, COMPACTION_FLOOR);
             disk.setCapacity(capacity);
             try {
@@ -103,7 +103,7 @@ class StoreCrashTest {
         int failures = 0;
         for (int seed = 0; seed < 8; seed++) {
             for (int first = 1; first < 3 * OPERATIONS; first++) {
-                var disk = new MemoryDisk();
+                var disk = new InMemoryFileStorage();
                 var workload = new StoreWorkload(disk, seed, COMPACTION_FLOOR);
                 workload.run(1);
                 disk.failForces(first, 1 + (seed + first) % 5);
@@ -118,21 +118,21 @@ class StoreCrashTest {
 
     @Test
     void bitFlipNeverLoadsUnverifiedRecord() throws IOException {
-        var intact = new MemoryDisk();
+        var intact = new InMemoryFileStorage();
         var workload = new StoreWorkload(intact, 3, COMPACTION_FLOOR);
         workload.run(OPERATIONS);
         var possibleHashes = workload.possibleHashes();
         for (var name : intact.list()) {
             long bits = intact.read(name).length * 8L;
             for (long bit = 0; bit < bits; bit += 3) {
-                var disk = new MemoryDisk();
+                var disk = new InMemoryFileStorage();
                 for (var other : intact.list()) {
                     byte[] content = intact.read(other);
                     disk.replace(other, out -> out.write(content));
                 }
                 disk.flipBit(name, bit);
                 try (var file =
-                        RecordFile.open(
+                        FileRecordStore.open(
                                 disk,
                                 new SplittableRandom(2),
                                 FakeSignedRecords::isSigned,
@@ -158,7 +158,7 @@ class StoreCrashTest {
     void powerLossKeepsReservedVersion() throws IOException {
         for (int cut = 1; cut < 60; cut++) {
             var random = new SplittableRandom(cut);
-            var disk = new MemoryDisk();
+            var disk = new InMemoryFileStorage();
             var acknowledged = SequenceFile.FIRST;
             for (int run = 0; run < 10; run++) {
                 disk.cutPowerAfter(1 + (cut + run) % 13);
@@ -166,11 +166,11 @@ class StoreCrashTest {
                     var versions = SequenceFile.open(disk, "sequence");
                     assertThat(versions.reserved()).isGreaterThanOrEqualTo(acknowledged);
                     for (int i = 0; i < 30; i++) {
-                        var upTo = new Version(1, versions.reserved().sequence() + 64);
+                        var upTo = new RecordVersion(1, versions.reserved().sequence() + 64);
                         versions.reserve(upTo);
                         acknowledged = upTo;
                     }
-                } catch (MemoryDisk.PowerCut expected) {
+                } catch (InMemoryFileStorage.PowerCut expected) {
                     // the next run continues from the remaining data
                 }
                 disk.losePower(random);
@@ -180,7 +180,7 @@ class StoreCrashTest {
     }
 
     private static long diskStepsOfOneRun(long seed) throws IOException {
-        var disk = new MemoryDisk();
+        var disk = new InMemoryFileStorage();
         new StoreWorkload(disk, seed, COMPACTION_FLOOR).run(OPERATIONS);
         return disk.steps();
     }

@@ -5,7 +5,7 @@ package io.selvedge.node.store;
 import static io.selvedge.node.store.FakeSignedRecords.record;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.disk.MemoryDisk;
+import io.selvedge.disk.InMemoryFileStorage;
 import io.selvedge.model.Bytes;
 import io.selvedge.replication.index.RecordSet;
 import io.selvedge.replication.record.SignedRecord;
@@ -25,7 +25,7 @@ import java.util.stream.IntStream;
 final class StoreWorkload {
     private static final int SUBJECTS = 5;
 
-    private final MemoryDisk disk;
+    private final InMemoryFileStorage disk;
     private final SplittableRandom random;
     private final long compactionFloor;
 
@@ -37,7 +37,7 @@ final class StoreWorkload {
 
     private int failures;
 
-    StoreWorkload(MemoryDisk disk, long seed, long compactionFloor) {
+    StoreWorkload(InMemoryFileStorage disk, long seed, long compactionFloor) {
         this.disk = disk;
         this.random = new SplittableRandom(seed);
         this.compactionFloor = compactionFloor;
@@ -51,8 +51,8 @@ final class StoreWorkload {
         return failures;
     }
 
-    RecordFile open() throws IOException {
-        return RecordFile.open(
+    FileRecordStore open() throws IOException {
+        return FileRecordStore.open(
                 disk, new SplittableRandom(1), FakeSignedRecords::isSigned, compactionFloor);
     }
 
@@ -83,11 +83,11 @@ final class StoreWorkload {
         }
     }
 
-    private static RecordSet contents(RecordFile file) {
+    private static RecordSet contents(FileRecordStore file) {
         return new RecordSet(file.load().records());
     }
 
-    private void append(RecordFile file) throws IOException {
+    private void append(FileRecordStore file) throws IOException {
         var records =
                 IntStream.rangeClosed(0, random.nextInt(3))
                         .mapToObj(_ ->
@@ -106,7 +106,7 @@ final class StoreWorkload {
         runTracked(steps, () -> file.append(records));
     }
 
-    private void drop(RecordFile file) throws IOException {
+    private void drop(FileRecordStore file) throws IOException {
         var records = new ArrayList<SignedRecord>(possible.getFirst().records());
         records.removeIf(_ -> random.nextInt(3) > 0);
         var steps = new ArrayList<RecordSet>();

@@ -6,11 +6,11 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.NodeGrant;
+import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Role;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
-import io.selvedge.model.Version;
-import io.selvedge.node.settings.Identity;
+import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.pki.IkeKeys;
 import io.selvedge.pki.RecordKeys;
 import io.selvedge.plan.HostConfig;
@@ -94,7 +94,7 @@ public final class SmallFabric {
                             .sign(
                                     subject(node),
                                     new Scope.OfNode(subject(node)),
-                                    new Version(1, 1),
+                                    new RecordVersion(1, 1),
                                     endpoint));
         }
     }
@@ -139,8 +139,8 @@ public final class SmallFabric {
         return signer(keys.get(node));
     }
 
-    public Identity identity(int node, Path ikeKeyFile) {
-        return new Identity(
+    public NodeIdentity identity(int node, Path ikeKeyFile) {
+        return new NodeIdentity(
                 subject(node),
                 grant(node),
                 authority.key(),
@@ -193,7 +193,7 @@ public final class SmallFabric {
     }
 
     private void publish(Subject subject, Scope scope, Payload payload) {
-        records.add(authority.sign(subject, scope, new Version(1, ++sequence), payload));
+        records.add(authority.sign(subject, scope, new RecordVersion(1, ++sequence), payload));
     }
 
     private static RecordSigner signer(RecordKeys keys) {

@@ -5,8 +5,8 @@ package io.selvedge.driver.nft.service;
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.ServiceTable;
 import io.selvedge.driver.netlink.Netlink;
-import io.selvedge.plan.service.Frontend;
 import io.selvedge.plan.service.ServiceBaseConfig;
+import io.selvedge.plan.service.ServiceFrontend;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -39,11 +39,12 @@ public final class NftServiceTable implements ServiceTable {
 
     private final CommandRunner commands;
     private final Netlink netlink;
-    private final SetElementClient sets;
+    private final NftSetNetlinkClient sets;
     private final ServiceFingerprint fingerprint;
 
     /**
-     * The number of Service frontends that have each backend count. Similarly, {@link #affinities} is the number of frontends that have each session affinity timeout.
+     * The number of Service frontends that have each backend count. Similarly, {@link #affinities}
+     * is the number of frontends that have each session affinity timeout.
      */
     private final SortedMap<Integer, Integer> counts = new TreeMap<>();
 
@@ -65,7 +66,7 @@ public final class NftServiceTable implements ServiceTable {
     public NftServiceTable(CommandRunner commands, Path stateDir) throws IOException {
         this.commands = commands;
         this.netlink = new Netlink(0);
-        this.sets = new SetElementClient(netlink);
+        this.sets = new NftSetNetlinkClient(netlink);
         this.fingerprint = new ServiceFingerprint(stateDir);
     }
 
@@ -107,7 +108,8 @@ public final class NftServiceTable implements ServiceTable {
     }
 
     @Override
-    public int change(List<Frontend> before, List<Frontend> after) throws IOException {
+    public int change(List<ServiceFrontend> before, List<ServiceFrontend> after)
+            throws IOException {
         var installed = rules;
         if (installed == null) {
             throw new IOException(
@@ -116,15 +118,15 @@ public final class NftServiceTable implements ServiceTable {
         }
         rules = null;
         var previous = needed(installed.baseConfig());
-        var remove = new HashSet<ServiceElement>();
-        var add = new ArrayList<ServiceElement>();
+        var remove = new HashSet<NftServiceElement>();
+        var add = new ArrayList<NftServiceElement>();
         for (var frontend : before) {
             count(frontend, -1);
-            ServiceElement.of(frontend, remove::add);
+            NftServiceElement.of(frontend, remove::add);
         }
         for (var frontend : after) {
             count(frontend, 1);
-            ServiceElement.of(
+            NftServiceElement.of(
                     frontend,
                     element -> {
                         if (!remove.remove(element)) {
@@ -180,9 +182,9 @@ public final class NftServiceTable implements ServiceTable {
      * Computes the difference between the set elements in the kernel and the desired set elements.
      */
     private final class ElementDiff {
-        private final Set<ServiceElement> surplus = new HashSet<>();
-        private final Set<ServiceElement> keys = new HashSet<>();
-        private final List<ServiceElement> missing = new ArrayList<>();
+        private final Set<NftServiceElement> surplus = new HashSet<>();
+        private final Set<NftServiceElement> keys = new HashSet<>();
+        private final List<NftServiceElement> missing = new ArrayList<>();
         private final StaleFlows stale;
         private boolean hasDuplicateKeys;
 
@@ -190,16 +192,16 @@ public final class NftServiceTable implements ServiceTable {
             stale = new StaleFlows(baseConfig).includeUnknown();
             counts.clear();
             affinities.clear();
-            for (var set : ServiceSet.PLANNED) {
+            for (var set : NftServiceSet.PLANNED) {
                 sets.read(set, false, surplus::add);
                 sets.read(set, true, surplus::add);
             }
         }
 
-        void addDesired(Frontend frontend) {
+        void addDesired(ServiceFrontend frontend) {
             count(frontend, 1);
             stale.addFrontend(frontend);
-            ServiceElement.of(
+            NftServiceElement.of(
                     frontend,
                     element -> {
                         if (!keys.add(element.keyOnly())) {
@@ -213,7 +215,7 @@ public final class NftServiceTable implements ServiceTable {
         int apply() throws IOException {
             keys.clear();
             surplus.stream()
-                    .filter(each -> each.set() == ServiceSet.NODE_PORTS)
+                    .filter(each -> each.set() == NftServiceSet.NODE_PORTS)
                     .forEach(stale::addPreviousNodePort);
             return transact(surplus, missing);
         }
@@ -223,7 +225,7 @@ public final class NftServiceTable implements ServiceTable {
         return transact(stale.clients(sets), List.of()) + stale.deleteUdpFlows(netlink, commands);
     }
 
-    private int transact(Collection<ServiceElement> remove, Collection<ServiceElement> add)
+    private int transact(Collection<NftServiceElement> remove, Collection<NftServiceElement> add)
             throws IOException {
         if (!remove.isEmpty() || !add.isEmpty()) {
             sets.write(remove, add);
@@ -232,8 +234,8 @@ public final class NftServiceTable implements ServiceTable {
         return remove.size() + add.size();
     }
 
-    private void count(Frontend frontend, int delta) {
-        counts.merge(ServiceElement.backendCount(frontend), delta, NftServiceTable::sum);
+    private void count(ServiceFrontend frontend, int delta) {
+        counts.merge(NftServiceElement.backendCount(frontend), delta, NftServiceTable::sum);
         affinities.merge(frontend.affinitySeconds(), delta, NftServiceTable::sum);
     }
 
@@ -268,7 +270,7 @@ public final class NftServiceTable implements ServiceTable {
                         new ServiceRules(baseConfig, new TreeSet<>(), new TreeSet<>())
                                 .chains()
                                 .keySet());
-        Stream.of(ServiceSet.values())
+        Stream.of(NftServiceSet.values())
                 .forEach(set -> names.addAll(List.of(set.nftName(false), set.nftName(true))));
         return OBJECT_HEADER
                 .matcher(listing)
@@ -278,7 +280,7 @@ public final class NftServiceTable implements ServiceTable {
 
     /** Recreates any sets that are missing from the table. */
     private void repair(String listing) throws IOException {
-        if (Stream.of(ServiceSet.values())
+        if (Stream.of(NftServiceSet.values())
                 .anyMatch(set ->
                         !listing.contains(" " + set.nftName(false) + " {")
                                 || !listing.contains(" " + set.nftName(true) + " {"))) {

@@ -34,7 +34,9 @@ record ServiceRules(
     private static final String ORIGINAL_PORT = "meta l4proto . ct original proto-dst";
 
     /**
-     * The highest number of backends per Service for which a load-balancing rule is always installed. Each backend count needs its own rule, so installing the rules for small counts in advance avoids a rule update for most Service changes.
+     * The highest number of backends per Service for which a load-balancing rule is always
+     * installed. Each backend count needs its own rule, so installing the rules for small counts in
+     * advance avoids a rule update for most Service changes.
      */
     private static final int PREALLOCATED_COUNTS = 6;
 
@@ -58,7 +60,7 @@ record ServiceRules(
      */
     static String sets() {
         var text = new StringBuilder("table " + NftServiceTable.TABLE + " {\n");
-        for (var set : ServiceSet.values()) {
+        for (var set : NftServiceSet.values()) {
             text.append(set.declaration(false))
                     .append('\n')
                     .append(set.declaration(true))
@@ -94,7 +96,10 @@ record ServiceRules(
     }
 
     /**
-     * Adds the DNAT chains that select a Service backend. There is one rule per backend count, and a packet that matches none is run through these rules a second time. The retry is needed if a Service's backend count changes while the packet is being evaluated, in which case the packet can miss both the old and the new rule.
+     * Adds the DNAT chains that select a Service backend. There is one rule per backend count, and
+     * a packet that matches none is run through these rules a second time. The retry is needed if a
+     * Service's backend count changes while the packet is being evaluated, in which case the packet
+     * can miss both the old and the new rule.
      */
     private void addDnatChains(Map<String, List<String>> chains) {
         addBackendChain(chains, "draw", "IP daddr");
@@ -148,7 +153,7 @@ record ServiceRules(
                                                 protocol,
                                                 address,
                                                 count,
-                                                count * ServiceElement.MAX_BACKENDS)));
+                                                count * NftServiceElement.MAX_BACKENDS)));
             }
         }
         chains.put(name, rules);

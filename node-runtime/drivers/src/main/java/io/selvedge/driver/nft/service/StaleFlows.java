@@ -9,12 +9,12 @@ import io.selvedge.driver.netlink.NetlinkRequest;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
-import io.selvedge.plan.service.Frontend;
-import io.selvedge.plan.service.Frontend.Backend;
-import io.selvedge.plan.service.Frontend.Entry;
-import io.selvedge.plan.service.Frontend.Kind;
-import io.selvedge.plan.service.Frontend.Protocol;
 import io.selvedge.plan.service.ServiceBaseConfig;
+import io.selvedge.plan.service.ServiceFrontend;
+import io.selvedge.plan.service.ServiceFrontend.Backend;
+import io.selvedge.plan.service.ServiceFrontend.Entry;
+import io.selvedge.plan.service.ServiceFrontend.Kind;
+import io.selvedge.plan.service.ServiceFrontend.Protocol;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -50,10 +50,13 @@ final class StaleFlows {
     }
 
     /**
-     * Returns the cleanup of conntrack and session affinity entries that an incremental Service change requires. It covers only frontends that lost a backend, and newly added UDP frontends.
+     * Returns the cleanup of conntrack and session affinity entries that an incremental Service
+     * change requires. It covers only frontends that lost a backend, and newly added UDP frontends.
      */
     static StaleFlows between(
-            ServiceBaseConfig baseConfig, List<Frontend> before, List<Frontend> after) {
+            ServiceBaseConfig baseConfig,
+            List<ServiceFrontend> before,
+            List<ServiceFrontend> after) {
         var previous = new StaleFlows(baseConfig);
         var current = new StaleFlows(baseConfig);
         before.forEach(previous::addFrontend);
@@ -74,14 +77,15 @@ final class StaleFlows {
     }
 
     /**
-     * Extends the cleanup to conntrack and session affinity entries that belong to no current Service frontend. Used for a full synchronization, when the previous frontends are unknown.
+     * Extends the cleanup to conntrack and session affinity entries that belong to no current
+     * Service frontend. Used for a full synchronization, when the previous frontends are unknown.
      */
     StaleFlows includeUnknown() {
         fullSync = true;
         return this;
     }
 
-    void addFrontend(Frontend frontend) {
+    void addFrontend(ServiceFrontend frontend) {
         var entry = frontend.entry();
         if (entry.kind() != Kind.HOST_PORT) {
             var key =
@@ -107,7 +111,7 @@ final class StaleFlows {
      * Registers a NodePort that a previous process served, so that its remaining UDP flows are
      * deleted.
      */
-    void addPreviousNodePort(ServiceElement nodePort) {
+    void addPreviousNodePort(NftServiceElement nodePort) {
         var key = ByteBuffer.wrap(nodePort.key().toArray());
         if (key.get(0) == Protocol.UDP.number()) {
             baseConfig.gateways().stream()
@@ -121,14 +125,14 @@ final class StaleFlows {
     }
 
     /** Returns the session affinity elements that point to removed backends. */
-    List<ServiceElement> clients(SetElementClient sets) throws IOException {
-        var stale = new ArrayList<ServiceElement>();
+    List<NftServiceElement> clients(NftSetNetlinkClient sets) throws IOException {
+        var stale = new ArrayList<NftServiceElement>();
         for (boolean v6 :
                 fullSync || !clients.isEmpty() ? List.of(false, true) : List.<Boolean>of()) {
-            var ports = byKey(sets, ServiceSet.CLIENT_PORTS, v6);
-            var frontends = byKey(sets, ServiceSet.CLIENT_FRONTS, v6);
+            var ports = byKey(sets, NftServiceSet.CLIENT_PORTS, v6);
+            var frontends = byKey(sets, NftServiceSet.CLIENT_FRONTS, v6);
             sets.read(
-                    ServiceSet.CLIENTS,
+                    NftServiceSet.CLIENTS,
                     v6,
                     each -> {
                         var port = ports.get(each.key());
@@ -148,14 +152,14 @@ final class StaleFlows {
         return stale;
     }
 
-    private static Map<Bytes, ServiceElement> byKey(
-            SetElementClient sets, ServiceSet set, boolean v6) throws IOException {
-        var all = new HashMap<Bytes, ServiceElement>();
+    private static Map<Bytes, NftServiceElement> byKey(
+            NftSetNetlinkClient sets, NftServiceSet set, boolean v6) throws IOException {
+        var all = new HashMap<Bytes, NftServiceElement>();
         sets.read(set, v6, each -> all.put(each.key(), each));
         return all;
     }
 
-    private boolean isStale(ServiceElement frontendEntry, Backend backend) {
+    private boolean isStale(NftServiceElement frontendEntry, Backend backend) {
         var key = ByteBuffer.wrap(frontendEntry.key().toArray());
         var validBackends =
                 clients.get(

@@ -4,14 +4,14 @@ package io.selvedge.driver.nft.service;
 
 import static io.selvedge.driver.testing.EchoServer.REFUSED;
 import static io.selvedge.driver.testing.EchoServer.TIMED_OUT;
-import static io.selvedge.plan.service.Frontend.Kind.CLUSTER_IP;
-import static io.selvedge.plan.service.Frontend.Kind.HOST_PORT;
-import static io.selvedge.plan.service.Frontend.Kind.NODE_PORT;
-import static io.selvedge.plan.service.Frontend.Kind.NODE_PORT_EXTERNAL;
-import static io.selvedge.plan.service.Frontend.Kind.NODE_PORT_FROM_TUNNEL;
-import static io.selvedge.plan.service.Frontend.Protocol.SCTP;
-import static io.selvedge.plan.service.Frontend.Protocol.TCP;
-import static io.selvedge.plan.service.Frontend.Protocol.UDP;
+import static io.selvedge.plan.service.ServiceFrontend.Kind.CLUSTER_IP;
+import static io.selvedge.plan.service.ServiceFrontend.Kind.HOST_PORT;
+import static io.selvedge.plan.service.ServiceFrontend.Kind.NODE_PORT;
+import static io.selvedge.plan.service.ServiceFrontend.Kind.NODE_PORT_EXTERNAL;
+import static io.selvedge.plan.service.ServiceFrontend.Kind.NODE_PORT_FROM_TUNNEL;
+import static io.selvedge.plan.service.ServiceFrontend.Protocol.SCTP;
+import static io.selvedge.plan.service.ServiceFrontend.Protocol.TCP;
+import static io.selvedge.plan.service.ServiceFrontend.Protocol.UDP;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -19,7 +19,7 @@ import io.selvedge.driver.ServiceTable;
 import io.selvedge.driver.ServiceTableContract;
 import io.selvedge.driver.testing.EchoServer;
 import io.selvedge.driver.testing.NetworkNamespace;
-import io.selvedge.plan.service.Frontend;
+import io.selvedge.plan.service.ServiceFrontend;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -221,7 +221,7 @@ class ServiceTableNetnsIT extends ServiceTableContract {
         var draining =
                 udp("10.244.2.11").stream()
                         .map(each ->
-                                new Frontend(
+                                new ServiceFrontend(
                                         each.service(),
                                         each.entry(),
                                         each.backends(),
@@ -254,7 +254,7 @@ class ServiceTableNetnsIT extends ServiceTableContract {
         }
     }
 
-    private static List<Frontend> udp(String... backends) {
+    private static List<ServiceFrontend> udp(String... backends) {
         return List.of(
                 frontend(CLUSTER_IP, VIP, UDP, 53, 0, backends),
                 frontend(NODE_PORT, GATEWAY, UDP, 30053, 0, backends));
@@ -268,7 +268,7 @@ class ServiceTableNetnsIT extends ServiceTableContract {
     void keepsSessionAffinityUntilEndpointRemovalOrTimeout(String address, String endpoints)
             throws IOException {
         var remaining = new ArrayList<>(List.of(endpoints.split(" ", -1)));
-        Function<Integer, Frontend> sticky =
+        Function<Integer, ServiceFrontend> sticky =
                 seconds ->
                         frontend(
                                 CLUSTER_IP,
@@ -301,7 +301,7 @@ class ServiceTableNetnsIT extends ServiceTableContract {
                 "nft list map "
                         + NftServiceTable.TABLE
                         + " "
-                        + ServiceSet.CLIENTS.nftName(address.contains(":"));
+                        + NftServiceSet.CLIENTS.nftName(address.contains(":"));
         assertThat(host.node.exec(listAffinityMap)).contains("expires");
         await().untilAsserted(() ->
                 assertThat(host.node.exec(listAffinityMap)).doesNotContain("expires"));
@@ -441,7 +441,8 @@ class ServiceTableNetnsIT extends ServiceTableContract {
         var kubeProxyTable = host.node.exec("nft list table ip kube-proxy");
         syncAll(tcp(VIP, "10.244.2.10"), tcp("10.96.0.6"));
 
-        assertThat(table.conflictingProxy()).contains("table kube-proxy", "Selvedge's rules take precedence");
+        assertThat(table.conflictingProxy())
+                .contains("table kube-proxy", "Selvedge's rules take precedence");
         assertThat(calls(host.pod, VIP, 80, 5)).containsOnlyKeys("10.244.2.10 sees 10.244.1.10");
         assertThat(calls(host.pod, "10.96.0.6", 80, 1))
                 .containsOnlyKeys("10.244.2.11 sees 10.244.1.10");

@@ -6,10 +6,10 @@ import io.selvedge.driver.nft.NftDriver;
 import io.selvedge.driver.testing.EchoServer;
 import io.selvedge.driver.testing.NetworkNamespace;
 import io.selvedge.model.Cidr;
-import io.selvedge.plan.Diff;
 import io.selvedge.plan.FilterResource;
-import io.selvedge.plan.Planned;
-import io.selvedge.plan.Reason;
+import io.selvedge.plan.HostResourceDiff;
+import io.selvedge.plan.PlanReason;
+import io.selvedge.plan.PlannedResource;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -127,13 +127,13 @@ final class ServiceTestTopology implements AutoCloseable {
         }
         new NftDriver(node.commands(), state)
                 .apply(
-                        new Diff<>(
+                        new HostResourceDiff<>(
                                 new TreeSet<>(),
                                 all.stream()
                                         .map(each ->
-                                                new Planned<>(
+                                                new PlannedResource<>(
                                                         each,
-                                                        new Reason(
+                                                        new PlanReason(
                                                                 "required by a test", List.of())))
                                         .toList()));
     }

@@ -1,9 +1,0 @@
-// SPDX-License-Identifier: Apache-2.0
-// Copyright the Selvedge authors
-package io.selvedge.actors.allocation;
-
-/**
- * A node's addresses and keys that are missing from a restored journal and were recovered from the
- * node's published grant.
- */
-public record LostAllocation(String uid, String name, NodeAllocation had, NodeKeys keys) {}

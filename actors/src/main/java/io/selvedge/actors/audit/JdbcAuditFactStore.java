@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.actors.audit;
+
+import io.selvedge.actors.persistence.Sql;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Stores the time interval during which each piece of entity state ({@link AuditFact}) is valid. A
+ * new value ends the interval of the previous value. A value that arrives late is inserted at its
+ * own timestamp and is valid until the next stored value starts.
+ */
+final class JdbcAuditFactStore implements AutoCloseable {
+    private static final String FROM_PART =
+            " FROM standing WHERE kind = ? AND entity = ? AND part = ?";
+    private static final String LATEST_FIRST = " ORDER BY kind, entity, part, begins DESC LIMIT 1";
+
+    private final PreparedStatement before;
+    private final PreparedStatement next;
+    private final PreparedStatement update;
+    private final PreparedStatement delete;
+    private final PreparedStatement insert;
+
+    private record Interval(long begins, long ends, @Nullable AuditFact fact) {}
+
+    JdbcAuditFactStore(Connection connection) throws SQLException {
+        before =
+                connection.prepareStatement(
+                        "SELECT begins, ends, fact"
+                                + FROM_PART
+                                + " AND begins <= ?"
+                                + LATEST_FIRST);
+        next =
+                connection.prepareStatement(
+                        "SELECT begins"
+                                + FROM_PART
+                                + " AND begins > ? ORDER BY kind, entity, part, begins LIMIT 1");
+        update =
+                connection.prepareStatement(
+                        "UPDATE standing SET ends = ?, fork = ?"
+                                + " WHERE kind = ? AND entity = ? AND part = ? AND begins = ?");
+        delete = connection.prepareStatement("DELETE" + FROM_PART + " AND begins = ?");
+        insert =
+                connection.prepareStatement(
+                        "INSERT INTO standing (kind, entity, part, begins, ends, fork, fact)"
+                                + " VALUES (?, ?, ?, ?, ?, ?, ?)");
+    }
+
+    void record(AuditEvent event) throws SQLException {
+        for (var change : event.changes()) {
+            record(event, change);
+        }
+    }
+
+    private void record(AuditEvent event, AuditFactChange change) throws SQLException {
+        var kind = event.entity().kind().name();
+        var id = event.entity().id();
+        var part = change.part();
+        long begins = event.millis();
+        var earlier = Sql.rows(Sql.bind(before, kind, id, part, begins), this::interval);
+        AuditFact previous = null;
+        long ends;
+        if (earlier.isEmpty()) {
+            var later = Sql.rows(Sql.bind(next, kind, id, part, begins), row -> row.getLong(1));
+            ends = later.isEmpty() ? IntervalTreeNode.NEVER : later.getFirst();
+        } else {
+            var interval = earlier.getFirst();
+            previous = interval.fact();
+            ends = interval.ends();
+            if (change.confirms(previous)) {
+                return;
+            }
+            if (interval.begins() == begins) {
+                // If two events have the same millisecond, the later event wins.
+                Sql.bind(delete, kind, id, part, begins).executeUpdate();
+            } else {
+                long node = treeNode(previous, interval.begins(), begins);
+                Sql.bind(update, begins, node, kind, id, part, interval.begins()).executeUpdate();
+            }
+        }
+        var fact = change.after(previous);
+        var json = fact == null ? null : AuditJson.text(fact);
+        Sql.bind(insert, kind, id, part, begins, ends, treeNode(fact, begins, ends), json)
+                .executeUpdate();
+    }
+
+    private static long treeNode(@Nullable AuditFact fact, long begins, long ends) {
+        return fact == null ? IntervalTreeNode.NO_FACT : IntervalTreeNode.of(begins, ends);
+    }
+
+    private Interval interval(ResultSet row) throws SQLException {
+        var fact = row.getString(3);
+        return new Interval(
+                row.getLong(1), row.getLong(2), fact == null ? null : AuditJson.fact(fact));
+    }
+
+    @Override
+    public void close() throws SQLException {
+        try (before;
+                next;
+                update;
+                delete;
+                insert) {
+            // try-with-resources closes every statement, even if closing one of them fails.
+        }
+    }
+}

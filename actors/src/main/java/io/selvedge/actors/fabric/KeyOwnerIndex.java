@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.actors.fabric;
+
+import io.selvedge.actors.allocation.AllocationTable;
+import io.selvedge.actors.entity.EntityQuery;
+import io.selvedge.actors.entity.QueryResult;
+import io.selvedge.actors.fabric.FabricState.Founded;
+import io.selvedge.model.RecordKey;
+import java.util.Collections;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/**
+ * Maps record keys to the uids of the nodes that they were ever granted to. Keys without a known
+ * node are omitted.
+ */
+public record KeyOwnerIndex(SortedMap<RecordKey, String> uids) implements QueryResult {
+    public KeyOwnerIndex {
+        uids = Collections.unmodifiableSortedMap(new TreeMap<>(uids));
+    }
+
+    /** A query for the nodes that own the given record keys. */
+    public record Of(SortedSet<RecordKey> keys) implements EntityQuery<KeyOwnerIndex> {
+        public Of {
+            keys = Collections.unmodifiableSortedSet(new TreeSet<>(keys));
+        }
+
+        @Override
+        public Class<KeyOwnerIndex> result() {
+            return KeyOwnerIndex.class;
+        }
+
+        KeyOwnerIndex in(Founded state) {
+            var uids = new TreeMap<RecordKey, String>();
+            for (var key : keys) {
+                var uid = state.holdings().recordKeys().getOrDefault(key, AllocationTable.NO_OWNER);
+                if (!uid.equals(AllocationTable.NO_OWNER)) {
+                    uids.put(key, uid);
+                }
+            }
+            return new KeyOwnerIndex(uids);
+        }
+    }
+}

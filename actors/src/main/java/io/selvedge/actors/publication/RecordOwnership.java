@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.actors.publication;
+
+import io.selvedge.actors.entity.EntityId;
+import io.selvedge.actors.entity.EntityKind;
+import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordSlot;
+import io.selvedge.model.RecordType;
+import io.selvedge.model.Scope;
+import io.selvedge.model.ServiceRecordSplitter;
+import io.selvedge.model.Subject;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Function;
+
+/**
+ * Maps each record slot (the identity of a record across its versions) to the one entity that may
+ * publish the record. All entities sign with the same key but count versions independently. Two
+ * entities that wrote the same record could therefore publish different payloads with the same
+ * version.
+ *
+ * <p>A node or Community writes every record in its own scope, including the list of live records.
+ * A service writes the records about that service. A node also writes the revocations of its own
+ * keys in the fabric scope. The Fabric entity writes all other records in the fabric scope.
+ */
+public final class RecordOwnership {
+    private final String cluster;
+    private final Function<RecordKey, Optional<Subject>> holders;
+
+    /**
+     * Creates a mapping that assigns each revocation to the node that owned the revoked key.
+     *
+     * @param holders returns the node that a key was ever granted to, if any
+     */
+    public RecordOwnership(String cluster, Function<RecordKey, Optional<Subject>> holders) {
+        this.cluster = cluster;
+        this.holders = holders;
+    }
+
+    /**
+     * Creates a mapping for an authority that lost its journal and therefore knows no key owners.
+     * All revocations are assigned to the Fabric entity.
+     */
+    public RecordOwnership(String cluster) {
+        this(cluster, _ -> Optional.empty());
+    }
+
+    public EntityId of(RecordSlot slot) {
+        return switch (slot.scope()) {
+            case Scope.OfNode(var node) -> new EntityId(EntityKind.NODE, node.toString());
+            case Scope.OfCommunity(var name) -> new EntityId(EntityKind.COMMUNITY, name);
+            case Scope.OfService(var name) ->
+                    new EntityId(
+                            EntityKind.SERVICE,
+                            Objects.requireNonNullElse(
+                                    ServiceRecordSplitter.of(slot.subject()), name));
+            case Scope.Fabric() ->
+                    revoked(slot)
+                            .flatMap(holders)
+                            .map(node -> new EntityId(EntityKind.NODE, node.toString()))
+                            .orElse(new EntityId(EntityKind.CLUSTER, cluster));
+            case Scope.Site _ -> new EntityId(EntityKind.CLUSTER, cluster);
+        };
+    }
+
+    /**
+     * Returns the revoked key if the given record identity (slot) belongs to a key revocation, and
+     * otherwise empty.
+     */
+    public static Optional<RecordKey> revoked(RecordSlot slot) {
+        String uid = slot.subject().uid();
+        return slot.type().equals(RecordType.REVOCATION)
+                        && uid.startsWith(PublicationBuilder.KEY_PREFIX)
+                ? Optional.of(
+                        RecordKey.ofHex(uid.substring(PublicationBuilder.KEY_PREFIX.length())))
+                : Optional.empty();
+    }
+}

@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.model;
+
+import java.util.List;
+
+/**
+ * The reason for a reported decision or event: a human-readable rule and the records that triggered
+ * it, each as {@code type subject@version}. Its size is limited so that many reports fit in one
+ * datagram.
+ */
+public record ReportCause(String rule, List<String> records) {
+    public static final int TEXT_MAX = 240;
+    public static final int RECORDS_MAX = 4;
+
+    private static final String FOUND_PREFIX = "as found: ";
+
+    public ReportCause {
+        records = List.copyOf(records);
+        if (records.size() > RECORDS_MAX) {
+            throw new IllegalArgumentException(
+                    "a cause can refer to at most %d records".formatted(RECORDS_MAX));
+        }
+        check(rule);
+        records.forEach(ReportCause::check);
+    }
+
+    /**
+     * Creates a cause, truncating long texts and dropping all but the first {@value #RECORDS_MAX}
+     * records.
+     */
+    public static ReportCause of(String rule, List<String> records) {
+        return new ReportCause(
+                truncate(rule),
+                records.stream().limit(RECORDS_MAX).map(ReportCause::truncate).toList());
+    }
+
+    public static ReportCause of(String rule) {
+        return of(rule, List.of());
+    }
+
+    /**
+     * Prefixes a rule's text with "as found". The prefix means that the report describes a state
+     * that already existed, for example at startup, rather than a change that has just happened.
+     */
+    public static String found(String rule) {
+        return FOUND_PREFIX + rule;
+    }
+
+    /**
+     * Returns whether this cause describes a state that already existed rather than a new change
+     * (see {@link #found}). The method name avoids the prefix {@code is}, so that it is not
+     * serialized as a property.
+     */
+    public boolean wasFound() {
+        return rule.startsWith(FOUND_PREFIX);
+    }
+
+    /**
+     * Truncates a text to {@value #TEXT_MAX} characters, ending it with an ellipsis if it was
+     * longer.
+     */
+    public static String truncate(String text) {
+        if (text.length() <= TEXT_MAX) {
+            return text;
+        }
+        int end = TEXT_MAX - 1;
+        return text.substring(0, Character.isHighSurrogate(text.charAt(end - 1)) ? end - 1 : end)
+                + "…";
+    }
+
+    private static void check(String text) {
+        if (text.length() > TEXT_MAX) {
+            throw new IllegalArgumentException(
+                    "the text of a cause must not exceed %d characters".formatted(TEXT_MAX));
+        }
+    }
+
+    @Override
+    public String toString() {
+        return records.isEmpty() ? rule : rule + " (" + String.join(", ", records) + ")";
+    }
+}

@@ -1,0 +1,479 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.paths.select;
+
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.Payload;
+import io.selvedge.paths.IkeEndpoint;
+import io.selvedge.paths.IkeSa;
+import io.selvedge.paths.IkeSas;
+import io.selvedge.paths.NatTraversalActions;
+import io.selvedge.paths.ObservedPaths;
+import io.selvedge.paths.PathAction;
+import io.selvedge.paths.PathDecision;
+import io.selvedge.paths.PeerPath;
+import io.selvedge.paths.PeerPath.PathType;
+import io.selvedge.paths.PeerSas;
+import io.selvedge.paths.StunResult;
+import io.selvedge.paths.liveness.ProbeLog;
+import io.selvedge.paths.liveness.ProbeSchedule;
+import io.selvedge.paths.liveness.StaleSaDetector;
+import io.selvedge.paths.nat.HolePuncher;
+import io.selvedge.paths.nat.IkeWorkerFallback;
+import io.selvedge.paths.nat.NatDiscovery;
+import io.selvedge.paths.nat.TcpFallback;
+import io.selvedge.paths.sa.SaReconciler;
+import io.selvedge.paths.select.PathStateMachine.State;
+import io.selvedge.plan.IpResource;
+import io.selvedge.plan.IpResource.PathRoute;
+import io.selvedge.plan.IpResource.ProbeRoute;
+import io.selvedge.plan.PeerPlan;
+import io.selvedge.plan.PeerPlan.Daemon;
+import io.selvedge.plan.Plan;
+import io.selvedge.plan.PlanReason;
+import io.selvedge.plan.PlannedResource;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Selects the path from one node to each of its peers and decides which IKE SAs to initiate or
+ * delete.
+ *
+ * <p>A direct path is used only after probes through it are answered, because only then is the
+ * tunnel known to be installed at both ends. The path is abandoned when it stops responding while
+ * the relay still responds. When the planned connection to a peer changes, traffic stays on the old
+ * SA until probes verify the new SA. If the two ends have different plans and no relay is
+ * available, the traffic common to both plans still passes, including the records that bring the
+ * plans into agreement.
+ *
+ * <p>Each step evaluates the full observed state, so a lost action is requested again. Not
+ * thread-safe. Times are milliseconds on a monotonic clock.
+ */
+public final class PathSelector {
+    /**
+     * The number of probe replies that a direct tunnel may miss before the paths are re-evaluated
+     * on every reply from the relay, which speeds up failover.
+     */
+    static final int TOLERATED_MISSES = 2;
+
+    private final ProbeLog probes;
+    private final StaleSaDetector staleSas = new StaleSaDetector();
+    private final ProbeSchedule probeSchedule = new ProbeSchedule();
+    private final RelaySelector relays = new RelaySelector();
+    private final EdgeRelayFallback edgeRelays;
+    private final NatDiscovery natDiscovery = new NatDiscovery();
+    private final HolePuncher holePuncher = new HolePuncher();
+    private final TcpFallback tcpFallback = new TcpFallback();
+    private final IkeWorkerFallback workerFallback = new IkeWorkerFallback();
+    private final SaReconciler tunnels = new SaReconciler(staleSas);
+    private final Map<String, PathStateMachine> machines = new HashMap<>();
+
+    /**
+     * For each peer, the id of the IKE SA that probes were using when the reply count was last
+     * reset.
+     */
+    private final Map<String, Long> probedSaIds = new HashMap<>();
+
+    private final SortedMap<String, PeerPath> paths = new TreeMap<>();
+
+    /** The path MTU to each peer that has a reduced MTU, by fabric address. */
+    private final Map<IpAddress, Integer> pathMtus = new HashMap<>();
+
+    public PathSelector(ProbeLog probes) {
+        this.probes = probes;
+        this.edgeRelays = new EdgeRelayFallback(probes);
+    }
+
+    /**
+     * Computes the routes and actions that are needed now, given the plan and the observed state.
+     */
+    public PathDecision step(Plan plan, ObservedPaths observed, long now) {
+        var actions = new ArrayList<PathAction>();
+        staleSas.step(plan, observed, now);
+        var unresponsive = staleSas.unresponsivePeers();
+        relays.step(plan, observed, unresponsive, now, actions);
+        var abandoned = new TreeMap<String, String>();
+        var healthyPeers = new HashSet<String>();
+        var routes = routes(plan, observed, now, abandoned, healthyPeers);
+        var probedPeers = probeSchedule.step(plan, observed, healthyPeers, now);
+        edgeRelays.step(plan, observed, healthyPeers, now, actions);
+        var edge =
+                relays.isIsolated()
+                        ? edgeRelays.takeOver(plan, observed, probedPeers, now, actions)
+                        : null;
+        var byEdge = relayByEdge(edge, plan, observed, routes);
+        var punches = holePuncher.step(plan, observed, isRelayUp(), now, actions);
+        actions.addAll(
+                tunnels.step(
+                        plan,
+                        observed,
+                        peer -> isReplaced(peer, observed, now),
+                        peer ->
+                                holePuncher.backingOff(peer, now)
+                                        || (edge != null && edgeRelays.backingOff(peer, now)),
+                        now));
+        updatePaths(plan, observed, healthyPeers, byEdge, now);
+
+        var workerBypassed = workerFallback.step(relays.connectors(), observed, unresponsive, now);
+        var udpBlocked = tcpFallback.step(relays.connectors(), observed, unresponsive, now);
+        udpBlocked.removeAll(workerFallback.reachableOverUdp());
+        var ikeProbeTargets = staleSas.ikeProbeTargets();
+        ikeProbeTargets.addAll(tcpFallback.targets());
+        ikeProbeTargets.addAll(workerFallback.targets());
+        var natTraversal =
+                new NatTraversalActions(
+                        punches,
+                        natDiscovery.step(plan, observed, unresponsive, now),
+                        NatDiscovery.stunClients(plan, observed),
+                        tcpFallback.tcpForwards(),
+                        tcpFallback.uplinks(),
+                        tcpPort(plan));
+        var localRecords =
+                Stream.<Payload>concat(
+                                Stream.ofNullable(relays.failover().activeConnectors()),
+                                Stream.ofNullable(natDiscovery.mapping()))
+                        .toList();
+        return new PathDecision(
+                routes,
+                abandoned,
+                actions,
+                ikeProbeTargets,
+                unresponsive,
+                probedPeers,
+                probeSchedule.unanswered(),
+                tunnels.isDriftSuspected(),
+                relays.failover().monitored(),
+                natTraversal,
+                localRecords,
+                udpBlocked,
+                workerBypassed,
+                relays.isSettled()
+                        && edgeRelays.isSettled()
+                        && natDiscovery.isSettled()
+                        && holePuncher.isSettled());
+    }
+
+    private SortedMap<String, PlannedResource<IpResource>> routes(
+            Plan plan,
+            ObservedPaths observed,
+            long now,
+            Map<String, String> abandoned,
+            Set<String> healthyPeers) {
+        var routes = new TreeMap<String, PlannedResource<IpResource>>();
+        var connector = relays.connector();
+        for (var peer : plan.peers().values()) {
+            var tunnels = PeerSas.with(peer, observed);
+            boolean established = tunnels.isEstablished();
+            var daemonRoutes =
+                    tunnels.routeToDaemon(routesTo(peer), peer.address(), plan.ownAddress());
+            if (peer.daemon() == Daemon.DIRECT) {
+                var directRoutes = directRoutes(plan, peer, observed, now, abandoned);
+                if (!directRoutes.isEmpty()
+                        && (directRoutes.size() == peer.routes().size() || !isRelayUp())) {
+                    healthyPeers.add(peer.name());
+                }
+                addRoutes(directRoutes, "the direct path responds to probes", peer, routes);
+            } else if (established && (connector == null || connector.peer().equals(peer.peer()))) {
+                addRoutes(daemonRoutes, "the tunnel to the peer is established", peer, routes);
+            } else if (peer.alternates().usesOtherConnector()) {
+                addRoutes(routesTo(peer), "the peer uses another connector", peer, routes);
+            }
+            if (established && !hasPendingOrphanSa(peer, observed)) {
+                probeRoutes(plan, peer, daemonRoutes)
+                        .forEach(route -> routes.put(route.key(), route(route)));
+            }
+        }
+        return routes;
+    }
+
+    private static void addRoutes(
+            List<PathRoute> toAdd,
+            String cause,
+            PeerPlan peer,
+            Map<String, PlannedResource<IpResource>> routes) {
+        var reason = new PlanReason(cause + "; " + peer.reason().rule(), List.of());
+        toAdd.forEach(route -> routes.put(route.key(), new PlannedResource<>(route, reason)));
+    }
+
+    /**
+     * Adds routes through the relay edge for peers that have no tunnel while no connector is
+     * reachable. Returns the relay edge for each such peer, by peer name.
+     */
+    private static Map<String, PeerPlan> relayByEdge(
+            @Nullable PeerPlan edge,
+            Plan plan,
+            ObservedPaths observed,
+            Map<String, PlannedResource<IpResource>> routes) {
+        var relayed = new HashMap<String, PeerPlan>();
+        for (var peer : plan.peers().values()) {
+            if (edge != null
+                    && !peer.alternates().edgeRelayRoutes().isEmpty()
+                    && !PeerSas.with(peer, observed).isEstablished()) {
+                addRoutes(
+                        peer.alternates().edgeRelayRoutes(),
+                        "no connector is reachable, so edge %s relays".formatted(edge.name()),
+                        peer,
+                        routes);
+                relayed.put(peer.name(), edge);
+            }
+        }
+        return relayed;
+    }
+
+    private static int tcpPort(Plan plan) {
+        return RelaySelector.isConnector(plan)
+                ? plan.peers().firstEntry().getValue().alternates().tcpPort()
+                : 0;
+    }
+
+    /**
+     * Returns whether an IKE SA that this node initiated under an earlier plan is still connecting
+     * while traffic to the peer uses the relay. The peer would install that SA first and send
+     * packets that this node cannot decrypt yet. The caller therefore omits the probe routes, so
+     * that the peer's probes fail and the peer stays on the relay.
+     */
+    private boolean hasPendingOrphanSa(PeerPlan peer, ObservedPaths observed) {
+        var planned = peer.connection();
+        return peer.daemon() == Daemon.DIRECT
+                && planned != null
+                && observed.with(peer).stream()
+                        .filter(IkeSas::isConnecting)
+                        .filter(IkeSa::initiator)
+                        .anyMatch(each -> !each.connection().equals(planned.name()))
+                && routesTo(peer).stream().noneMatch(route -> isInstalled(route, observed))
+                && isRelayUp();
+    }
+
+    /**
+     * Returns the route that sends probes through the tunnel's device before other traffic uses the
+     * tunnel.
+     */
+    private static List<ProbeRoute> probeRoutes(
+            Plan plan, PeerPlan peer, List<PathRoute> daemonRoutes) {
+        var own = plan.ownAddress();
+        return own == null
+                ? List.of()
+                : daemonRoutes.stream()
+                        .filter(route -> route.to().contains(peer.address()))
+                        .limit(1)
+                        .map(route -> new ProbeRoute(peer.address(), route.device(), own))
+                        .toList();
+    }
+
+    private static PlannedResource<IpResource> route(ProbeRoute route) {
+        return new PlannedResource<>(
+                route,
+                new PlanReason(
+                        "the tunnel to the peer is established and is being probed", List.of()));
+    }
+
+    /**
+     * Sets the path MTU to a peer, in bytes. A value of 0 means that the tunnel device's MTU
+     * applies.
+     */
+    public void setPathMtu(IpAddress peer, int mtu) {
+        if (mtu == 0) {
+            pathMtus.remove(peer);
+        } else {
+            pathMtus.put(peer, mtu);
+        }
+    }
+
+    private List<PathRoute> routesTo(PeerPlan peer) {
+        int mtu = pathMtus.getOrDefault(peer.address(), 0);
+        return peer.routes().stream().map(route -> route.withMtu(mtu)).toList();
+    }
+
+    /** Returns whether the route is installed, with any MTU. */
+    private static boolean isInstalled(PathRoute route, ObservedPaths observed) {
+        var routeKey = route.withMtu(0).key();
+        var first = observed.routes().tailSet(routeKey);
+        return !first.isEmpty()
+                && (first.getFirst().equals(routeKey)
+                        || first.getFirst().startsWith(routeKey + " mtu "));
+    }
+
+    /** Records that a peer's IKE daemon replied to an IKE probe. */
+    public void onIkeProbeReply(IkeEndpoint endpoint, long now) {
+        staleSas.answered(endpoint);
+        tcpFallback.recordReply(endpoint, now);
+        workerFallback.recordReply(endpoint, now);
+    }
+
+    /**
+     * Records a probe reply from one of the {@link PathDecision#monitoredConnectors}, and returns
+     * whether the next step should run immediately.
+     */
+    public boolean onConnectorReply(IpAddress connector, long now) {
+        return relays.failover().answered(connector, now);
+    }
+
+    /** Records a probe timeout for one of the {@link PathDecision#monitoredConnectors}. */
+    public void onConnectorTimeout(IpAddress connector, long now) {
+        relays.failover().missed(connector, now);
+    }
+
+    /** Records the result of a health probe to the pod network behind a connector. */
+    public void podsProbed(IpAddress connector, boolean replied, long now) {
+        relays.failover().podsProbed(connector, replied, now);
+    }
+
+    /**
+     * Records a response from one of the {@link NatTraversalActions#stunServers}, and returns
+     * whether the next step should run immediately.
+     */
+    public boolean onStunResult(StunResult result) {
+        return natDiscovery.onStunResult(result);
+    }
+
+    /**
+     * Returns whether a probe reply may change the path to a peer, in which case the caller should
+     * call {@link #step} immediately. This applies to a reply on a direct path that is not in use
+     * yet, and to a reply from the relay while a direct tunnel is missing replies.
+     */
+    public boolean mayChangePath(Plan plan, IpAddress answering, long now) {
+        var direct =
+                plan.peers().values().stream()
+                        .filter(peer -> peer.daemon() == Daemon.DIRECT)
+                        .toList();
+        return direct.stream().anyMatch(peer -> peer.address().equals(answering))
+                ? direct.stream()
+                        .filter(peer -> peer.address().equals(answering))
+                        .noneMatch(this::usesDirectPath)
+                : direct.stream()
+                        .filter(peer -> probedSaIds.containsKey(peer.name()))
+                        .anyMatch(peer ->
+                                probes.missed(peer.address(), answering, now) >= TOLERATED_MISSES);
+    }
+
+    /** Returns whether traffic to the peer used a direct or LAN path as of the last step. */
+    public boolean usesDirectPath(PeerPlan peer) {
+        var path = paths.get(peer.name());
+        return path != null && (path.type() == PathType.DIRECT || path.type() == PathType.LAN);
+    }
+
+    /** Returns the path to each peer as of the last step, by peer name. */
+    public SortedMap<String, PeerPath> paths() {
+        return new TreeMap<>(paths);
+    }
+
+    /** Returns the routes to a peer that should use its direct tunnels. */
+    private List<PathRoute> directRoutes(
+            Plan plan,
+            PeerPlan peer,
+            ObservedPaths observed,
+            long now,
+            Map<String, String> abandoned) {
+        var before = routesTo(peer).stream().filter(route -> isInstalled(route, observed)).toList();
+        var tunnels = PeerSas.with(peer, observed);
+        if (!tunnels.isEstablished()) {
+            probedSaIds.remove(peer.name());
+            probes.forget(peer.address());
+        } else if (!Objects.equals(
+                probedSaIds.put(peer.name(), tunnels.activeSaId()), tunnels.activeSaId())) {
+            probes.forget(peer.address());
+        }
+        boolean routed = !before.isEmpty();
+        var inputs =
+                new PathStateMachine.Inputs(
+                        tunnels.isEstablished(),
+                        routed,
+                        // isDownWhileRelayResponds starts counting missed replies on its first
+                        // call, so call it only once the direct path is in use.
+                        tunnels.isEstablished()
+                                && routed
+                                && isDownWhileRelayResponds(plan, peer, now),
+                        recentReplies(peer, now),
+                        tunnels.isPlannedInUse(),
+                        isRelayUp());
+        var machine = machines.computeIfAbsent(peer.name(), _ -> new PathStateMachine());
+        var state = machine.step(inputs, now);
+        if (routed && state == State.NO_TUNNEL) {
+            abandoned.put(peer.name(), "the direct tunnel is no longer established");
+        } else if (routed && state == State.HOLD_DOWN) {
+            abandoned.put(
+                    peer.name(), "the direct path does not respond to probes, but the relay does");
+            probes.forget(peer.address());
+        }
+        return switch (state) {
+            case NO_TUNNEL, PROBING, HOLD_DOWN -> List.of();
+            case DIRECT -> routesTo(peer);
+            case RETAINED -> before;
+            case PARTIAL ->
+                    routesTo(peer).stream()
+                            .filter(route ->
+                                    before.contains(route) || tunnels.onlyUnplannedCovers(route))
+                            .toList();
+        };
+    }
+
+    /**
+     * Returns whether the planned IKE SA with a peer has taken over, so that SAs from earlier plans
+     * are no longer needed.
+     */
+    private boolean isReplaced(PeerPlan peer, ObservedPaths observed, long now) {
+        var tunnels = PeerSas.with(peer, observed);
+        var connection = Objects.requireNonNull(peer.connection());
+        if (peer.daemon() == Daemon.DIRECT) {
+            return tunnels.isPlannedInUse()
+                    && recentReplies(peer, now) >= PathStateMachine.REQUIRED_REPLIES;
+        }
+        if (connection.transit() == null
+                && tunnels.unplanned().stream().anyMatch(each -> !each.transit().isEmpty())) {
+            return connection
+                    .initiator(); // Do not wait for packets on the new SA: the old CHILD_SA has
+            // narrower selectors and gets them all.
+        }
+        return tunnels.isPlannedInUse()
+                && tunnels.planned().stream().anyMatch(each -> IkeSas.hasTransit(each, connection));
+    }
+
+    private long recentReplies(PeerPlan peer, long now) {
+        return probes.answers(peer.address(), now) ? probes.count(peer.address()) : 0;
+    }
+
+    private boolean isDownWhileRelayResponds(Plan plan, PeerPlan direct, long now) {
+        return plan.peers().values().stream()
+                .filter(peer -> peer.daemon() == Daemon.RELAY)
+                .anyMatch(relay -> probes.isUnresponsive(direct.address(), relay.address(), now));
+    }
+
+    private void updatePaths(
+            Plan plan,
+            ObservedPaths observed,
+            Set<String> healthyPeers,
+            Map<String, PeerPlan> byEdge,
+            long now) {
+        var seen = new HashSet<String>();
+        for (var peer : plan.peers().values()) {
+            seen.add(peer.name());
+            var relay =
+                    byEdge.containsKey(peer.name()) ? byEdge.get(peer.name()) : relays.connector();
+            var next =
+                    PathClassifier.of(
+                            peer, observed, healthyPeers.contains(peer.name()), relay, now);
+            var known = paths.get(peer.name());
+            paths.put(
+                    peer.name(),
+                    known != null && known.isSamePath(next)
+                            ? next.withSince(known.sinceMillis())
+                            : next);
+        }
+        paths.keySet().retainAll(seen);
+        machines.keySet().retainAll(seen);
+        probedSaIds.keySet().retainAll(seen);
+    }
+
+    private boolean isRelayUp() {
+        return relays.connector() != null;
+    }
+}

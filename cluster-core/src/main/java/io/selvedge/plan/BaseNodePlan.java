@@ -1,0 +1,353 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.plan;
+
+import io.selvedge.model.Cidr;
+import io.selvedge.model.CloudNetwork.Cni;
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.Payload.FabricSettings;
+import io.selvedge.model.Payload.NodeGrant;
+import io.selvedge.replication.trust.View.Trusted;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The part of a node's plan that does not depend on its peers: fail-closed rules for all prefixes
+ * of the fabric, and the addresses, routes and CNI configuration that follow from the node's own
+ * grant.
+ */
+record BaseNodePlan(
+        SortedMap<String, PlannedResource<IpResource>> ip,
+        SortedMap<String, PlannedResource<FilterResource>> filter,
+        SortedMap<String, PlannedResource<Conflist>> cni) {
+
+    static BaseNodePlan of(
+            Trusted<FabricSettings> settings,
+            @Nullable Trusted<NodeGrant> own,
+            SortedSet<IpAddress> rateLimitExempt,
+            HostConfig hostConfig) {
+        var ip = new ArrayList<PlannedResource<IpResource>>();
+        var filter = new ArrayList<PlannedResource<FilterResource>>();
+        var cni = new ArrayList<PlannedResource<Conflist>>();
+        var cloud = settings.payload().cloud();
+        boolean otherCni =
+                own == null
+                        ? cloud.cni() != Cni.SELVEDGE && hostConfig.inCloud()
+                        : cloud.usesForeignCni(own.payload());
+        var config = otherCni && cloud.cni() == Cni.CALICO ? hostConfig.forCalico() : hostConfig;
+        boolean connector = own != null && own.payload().isConnector();
+        addFailClosedRules(
+                settings,
+                config,
+                connector,
+                otherCni ? new TreeSet<>() : prefixes(settings.payload()),
+                rateLimitExempt,
+                ip,
+                filter);
+        if (otherCni) {
+            addForOtherCni(settings, own, config, ip);
+        } else {
+            addPodAndServiceGuards(settings, config, ip, filter);
+        }
+        if (own != null) {
+            ip.add(
+                    new PlannedResource<>(
+                            new IpResource.Address(
+                                    own.payload().fabricAddress(), config.ownDevice()),
+                            grantReason(own)));
+            if (!otherCni) {
+                addGrantedResources(own, config, ip, filter);
+            }
+            if (own.payload().isConnector()) {
+                addConnectorAddresses(settings, own, config, ip);
+            }
+            if (connector && settings.payload().hasStandby()) {
+                addLoopPrevention(settings, otherCni, ip);
+            }
+            addPathRules(settings, own, config, ip);
+            if (!otherCni && !own.payload().podCidrs().isEmpty()) {
+                cni.add(
+                        new PlannedResource<>(
+                                new Conflist(
+                                        HostConfig.NETWORK,
+                                        config.bridge(),
+                                        settings.payload().mtu(),
+                                        own.payload().podCidrs()),
+                                grantReason(own)));
+            }
+        }
+        return new BaseNodePlan(Plan.byKey(ip), Plan.byKey(filter), Plan.byKey(cni));
+    }
+
+    private static SortedSet<Cidr> prefixes(FabricSettings payload) {
+        var all = new TreeSet<>(payload.clusterCidrs());
+        all.addAll(payload.serviceCidrs());
+        all.add(payload.fabricCidr());
+        return all;
+    }
+
+    /**
+     * Adds the basic forwarding and fail-closed resources. They come first and do not require a
+     * grant.
+     */
+    private static void addFailClosedRules(
+            Trusted<FabricSettings> settings,
+            HostConfig config,
+            boolean connector,
+            SortedSet<Cidr> protectedCidrs,
+            SortedSet<IpAddress> rateLimitExempt,
+            List<PlannedResource<IpResource>> ip,
+            List<PlannedResource<FilterResource>> filter) {
+        var reason = failClosedReason(settings);
+        var payload = settings.payload();
+        HostConfig.SYSCTLS.forEach(sysctl ->
+                ip.add(
+                        new PlannedResource<>(
+                                sysctl, new PlanReason("nodes must forward packets", List.of()))));
+        var forwards = new PlanReason("pod traffic must be forwarded", List.of());
+        var tunnels = config.tunnelDevices();
+        if (connector && payload.ports().workers()) {
+            tunnels.addAll(IkeWorker.DEVICES);
+        }
+        Stream.concat(config.forwardingDevices().stream(), tunnels.stream())
+                .forEach(device ->
+                        ip.add(new PlannedResource<>(new IpResource.Forwarder(device), forwards)));
+        if (payload.hasV6()) {
+            ip.add(new PlannedResource<>(HostConfig.FORWARDING_V6, forwards));
+        }
+        ip.add(new PlannedResource<>(new IpResource.Device(config.ownDevice()), reason));
+        filter.add(
+                new PlannedResource<>(
+                        new FilterResource.Skeleton(
+                                tunnels,
+                                config.localDevices(),
+                                config.controlPort(),
+                                config.gatewayPort(),
+                                config.clusterPort(),
+                                config.apiPort(),
+                                connector && payload.hasStandby(),
+                                protectedCidrs,
+                                rateLimitExempt),
+                        reason));
+
+        if (config.supports(payload.fabricCidr())) {
+            ip.add(new PlannedResource<>(new IpResource.Unreachable(payload.fabricCidr()), reason));
+            filter.add(
+                    new PlannedResource<>(new FilterResource.Fabric(payload.fabricCidr()), reason));
+        }
+    }
+
+    private static PlanReason failClosedReason(Trusted<FabricSettings> settings) {
+        return new PlanReason(
+                "fail closed: no traffic outside a tunnel", List.of(settings.record()));
+    }
+
+    /**
+     * Adds the resources for a node whose pods use another CNI plugin. With Flannel this includes
+     * the gateway address, because Flannel creates it only with the first pod and the host needs it
+     * earlier.
+     */
+    private static void addForOtherCni(
+            Trusted<FabricSettings> settings,
+            @Nullable Trusted<NodeGrant> own,
+            HostConfig config,
+            List<PlannedResource<IpResource>> ip) {
+        for (var cluster : settings.payload().clusterCidrs()) {
+            ip.add(
+                    new PlannedResource<>(
+                            new IpResource.RuleToTable(
+                                    cluster.isV6(),
+                                    HostConfig.EDGE_TABLE,
+                                    HostConfig.EDGE_PRIORITY),
+                            failClosedReason(settings)));
+            // Without an overlay network, traffic within the cloud may need the default route.
+            if (own == null
+                    || !own.payload().podCidrs().isEmpty()
+                    || settings.payload().cloud().pods().stream().noneMatch(cluster::overlaps)) {
+                ip.add(
+                        new PlannedResource<>(
+                                new IpResource.Unreachable(cluster), failClosedReason(settings)));
+            }
+        }
+        if (own != null && settings.payload().cloud().cni() == Cni.FLANNEL) {
+            for (var pods : own.payload().podCidrs()) {
+                ip.add(
+                        new PlannedResource<>(
+                                new IpResource.Address(pods.gateway(), config.ownDevice()),
+                                grantReason(own)));
+            }
+        }
+    }
+
+    /**
+     * Adds the fail-closed rules and routes for all pod and service CIDRs. Used on nodes where
+     * Selvedge is the CNI plugin and therefore handles all of this traffic.
+     */
+    private static void addPodAndServiceGuards(
+            Trusted<FabricSettings> settings,
+            HostConfig config,
+            List<PlannedResource<IpResource>> ip,
+            List<PlannedResource<FilterResource>> filter) {
+        var reason = failClosedReason(settings);
+        var payload = settings.payload();
+        for (var cidr : payload.clusterCidrs()) {
+            ip.add(new PlannedResource<>(new IpResource.Unreachable(cidr), reason));
+            filter.add(new PlannedResource<>(new FilterResource.Cluster(cidr), reason));
+        }
+        var tunnelled = new TreeSet<>(payload.clusterCidrs());
+        tunnelled.add(payload.fabricCidr());
+        for (var cidr : config.supported(tunnelled)) {
+            ip.add(new PlannedResource<>(new IpResource.Precedence(cidr), reason));
+            ip.add(
+                    new PlannedResource<>(
+                            new IpResource.RuleToMain(cidr, HostConfig.LAST_PRIORITY), reason));
+        }
+        for (var cidr : payload.serviceCidrs()) {
+            ip.add(
+                    new PlannedResource<>(
+                            new IpResource.DeviceRoute(cidr, config.ownDevice()), reason));
+            filter.add(new PlannedResource<>(new FilterResource.Services(cidr), reason));
+        }
+    }
+
+    private static PlanReason grantReason(Trusted<NodeGrant> own) {
+        return new PlanReason("granted to this node", List.of(own.record()));
+    }
+
+    private static void addGrantedResources(
+            Trusted<NodeGrant> own,
+            HostConfig config,
+            List<PlannedResource<IpResource>> ip,
+            List<PlannedResource<FilterResource>> filter) {
+        var reason = grantReason(own);
+        var device = config.ownDevice();
+
+        var podCidrs = own.payload().podCidrs();
+        if (!podCidrs.isEmpty()) {
+            ip.add(
+                    new PlannedResource<>(
+                            new IpResource.PodBridge(config.bridge(), podCidrs), reason));
+        }
+        for (var server : podCidrs.isEmpty() ? List.<IpAddress>of() : config.nameServers()) {
+            ip.add(
+                    new PlannedResource<>(
+                            new IpResource.Address(server, device),
+                            new PlanReason("DNS server address for pods", List.of())));
+        }
+        var probed =
+                podCidrs.stream()
+                        .filter(cidr -> cidr.probeAddress() != null)
+                        .collect(Collectors.toCollection(TreeSet::new));
+        if (!probed.isEmpty()) {
+            ip.add(new PlannedResource<>(new IpResource.ProbePod(config.bridge(), probed), reason));
+        }
+        for (var pods : podCidrs) {
+            ip.add(new PlannedResource<>(new IpResource.Address(pods.gateway(), device), reason));
+            ip.add(
+                    new PlannedResource<>(
+                            new IpResource.RuleToMain(pods, HostConfig.FIRST_PRIORITY), reason));
+            filter.add(new PlannedResource<>(new FilterResource.OwnPods(pods), reason));
+            for (var other : podCidrs) {
+                if (other.isV6() == pods.isV6()) {
+                    filter.add(new PlannedResource<>(new FilterResource.Pair(pods, other), reason));
+                }
+            }
+        }
+    }
+
+    /**
+     * Gives a connector an address in each cluster CIDR in which it has no pods. The connector's
+     * traffic selectors cover every cluster CIDR, and userspace ESP installs a tunnel only if each
+     * selector contains a local address. The first address of the CIDR is used because no pod has
+     * it.
+     */
+    private static void addConnectorAddresses(
+            Trusted<FabricSettings> settings,
+            Trusted<NodeGrant> own,
+            HostConfig config,
+            List<PlannedResource<IpResource>> ip) {
+        var reason =
+                new PlanReason(
+                        "a connector relays for all pods",
+                        List.of(settings.record(), own.record()));
+        for (var cluster : settings.payload().clusterCidrs()) {
+            if (own.payload().podCidrs().stream().noneMatch(cluster::contains)) {
+                var address = new IpResource.Address(cluster.base(), config.ownDevice());
+                ip.add(new PlannedResource<>(address, reason));
+            }
+        }
+    }
+
+    /**
+     * Adds routing rules that prevent loops between connectors. The IKE daemon installs a route for
+     * every traffic selector, and the selectors between connectors cover the whole fabric. A packet
+     * for an unreachable node would therefore be passed back and forth. The rules bypass the
+     * daemon's routes, so only routes that Selvedge installs lead into tunnels.
+     */
+    private static void addLoopPrevention(
+            Trusted<FabricSettings> settings,
+            boolean otherCni,
+            List<PlannedResource<IpResource>> ip) {
+        var reason =
+                new PlanReason(
+                        "prevents routing loops between connectors", List.of(settings.record()));
+        ip.add(
+                new PlannedResource<>(
+                        new IpResource.RuleToMain(
+                                settings.payload().fabricCidr(), HostConfig.DAEMON_BYPASS_PRIORITY),
+                        reason));
+        for (var cluster : settings.payload().clusterCidrs()) {
+            ip.add(
+                    new PlannedResource<>(
+                            new IpResource.RuleToMain(cluster, HostConfig.DAEMON_BYPASS_PRIORITY),
+                            reason));
+            if (otherCni) {
+                ip.add(
+                        new PlannedResource<>(
+                                new IpResource.RuleToTable(
+                                        cluster.isV6(),
+                                        HostConfig.EDGE_TABLE,
+                                        HostConfig.DAEMON_BYPASS_PRIORITY - 1),
+                                reason));
+            }
+        }
+    }
+
+    private static void addPathRules(
+            Trusted<FabricSettings> settings,
+            Trusted<NodeGrant> own,
+            HostConfig config,
+            List<PlannedResource<IpResource>> ip) {
+        var reason =
+                new PlanReason("routes select the direct or relayed path", List.of(own.record()));
+        ip.add(new PlannedResource<>(pathRule(false), reason));
+        if (settings.payload().hasV6()) {
+            ip.add(new PlannedResource<>(pathRule(true), reason));
+        }
+        var from = own.payload().fabricAddress();
+        List.of(
+                        new IpResource.ProbeRule(
+                                from, HostConfig.PROBE_TABLE, HostConfig.PROBE_PRIORITY),
+                        new IpResource.ProbeRejectRule(from, HostConfig.PROBE_PRIORITY + 1))
+                .forEach(rule -> ip.add(new PlannedResource<>(rule, reason)));
+        if (from.isV6()) {
+            var answers =
+                    new IpResource.ProbeReplyRule(
+                            from,
+                            config.directDevice(),
+                            HostConfig.PROBE_TABLE,
+                            HostConfig.PROBE_PRIORITY);
+            ip.add(new PlannedResource<>(answers, reason));
+        }
+    }
+
+    private static IpResource pathRule(boolean v6) {
+        return new IpResource.RuleToTable(v6, HostConfig.PATH_TABLE, HostConfig.PATH_PRIORITY);
+    }
+}

@@ -1,0 +1,12 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.plan;
+
+/**
+ * An item of host configuration that a driver manages, such as a route, a filter rule or an IKE
+ * connection. Its key is a human-readable description of all relevant properties, so two resources
+ * with equal keys are equivalent.
+ */
+public interface HostResource {
+    String key();
+}

@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.plan.service;
+
+import io.selvedge.model.Subject;
+import io.selvedge.plan.Plan;
+import io.selvedge.replication.service.TrustedServices;
+import io.selvedge.replication.trust.View;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An immutable snapshot of all inputs from which a node answers DNS queries for Services.
+ *
+ * @param plan the plan that is applied to the host
+ */
+public record ServiceDnsSnapshot(
+        TrustedServices services, View view, Plan plan, Map<Subject, PeerLink> links) {
+    public ServiceDnsSnapshot {
+        links = Map.copyOf(links);
+    }
+
+    /**
+     * Builds the frontend table for this snapshot, or returns null if the node has no grant. The
+     * cost grows with the size of the fabric.
+     */
+    public @Nullable FrontendTable frontendTable() {
+        var locality = EndpointLocality.forDns(view, plan, links);
+        return locality == null ? null : new FrontendTable(services, locality);
+    }
+
+    /**
+     * Returns whether both snapshots have the same inputs. The check mostly compares references, so
+     * it can return false for equal snapshots.
+     */
+    @SuppressWarnings("ReferenceEquality") // each input is replaced only when it changes
+    public boolean isSameAs(ServiceDnsSnapshot other) {
+        return services == other.services
+                && view == other.view
+                && plan == other.plan
+                && links.equals(other.links);
+    }
+}

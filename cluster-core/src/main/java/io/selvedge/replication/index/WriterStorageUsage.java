@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.replication.index;
+
+import io.selvedge.model.RecordKey;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.Map;
+
+/** Tracks the number and total size of the stored records per writer. Not thread-safe. */
+public final class WriterStorageUsage {
+    private final Map<RecordKey, Usage> usages = new HashMap<>();
+
+    /** The number and total size of one writer's stored records. */
+    public record Usage(RecordKey writer, int records, long bytes) {
+        private Usage plus(IndexEntry entry, int sign) {
+            return new Usage(writer, records + sign, bytes + sign * (long) entry.size());
+        }
+    }
+
+    Usage of(RecordKey writer) {
+        return usages.getOrDefault(writer, new Usage(writer, 0, 0));
+    }
+
+    /** Returns a read-only view of the usage of all writers. */
+    Collection<Usage> all() {
+        return Collections.unmodifiableCollection(usages.values());
+    }
+
+    /**
+     * Adds a record to its writer's usage. Returns the canonical instance of the writer's key,
+     * which all its index entries share.
+     */
+    RecordKey add(IndexEntry entry) {
+        var usage = of(entry.writer()).plus(entry, 1);
+        usages.put(usage.writer(), usage);
+        return usage.writer();
+    }
+
+    void remove(IndexEntry entry) {
+        var usage = of(entry.writer()).plus(entry, -1);
+        if (usage.records() == 0) {
+            usages.remove(usage.writer());
+        } else {
+            usages.put(usage.writer(), usage);
+        }
+    }
+
+    WriterStorageUsage copy() {
+        var copy = new WriterStorageUsage();
+        copy.usages.putAll(usages);
+        return copy;
+    }
+}

@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.replication.node;
+
+import io.selvedge.model.Bytes;
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.RecordVersion;
+import io.selvedge.model.Subject;
+import io.selvedge.replication.gossip.RejectionReason;
+import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.service.TrustedServices;
+import io.selvedge.replication.trust.View;
+import java.util.List;
+
+/** An action that the caller of a {@link RecordReplica} must perform. */
+public sealed interface ReplicaEffect {
+    /**
+     * Persists the highest record version that this node may use, so that no version is reused
+     * after a crash. This must complete before any later effect is executed.
+     */
+    record Reserve(RecordVersion upTo) implements ReplicaEffect {}
+
+    /** Persists newly accepted records. This must complete before anything is sent. */
+    record Store(List<SignedRecord> records) implements ReplicaEffect {}
+
+    /** Deletes records from storage. */
+    record Delete(List<SignedRecord> records) implements ReplicaEffect {}
+
+    /** Sends a datagram to a fabric address. */
+    record Send(IpAddress to, Bytes datagram) implements ReplicaEffect {}
+
+    /** Broadcasts this node's announcement on the LAN. */
+    record Announce(Bytes announcement) implements ReplicaEffect {}
+
+    /** Provides the new view after the stored records changed. */
+    record ViewUpdated(View view) implements ReplicaEffect {}
+
+    /** Provides the new set of trusted services. */
+    record ServicesUpdated(TrustedServices services) implements ReplicaEffect {}
+
+    /** Signals that a received datagram or record was rejected. */
+    record Rejected(String from, RejectionReason cause, String detail) implements ReplicaEffect {}
+
+    /**
+     * Signals that another running node uses this node's key, and that this node has stopped
+     * publishing records.
+     */
+    record DuplicateIdentity(RecordVersion seen) implements ReplicaEffect {}
+
+    /** Signals that a peer has stopped using its direct path to this node. */
+    record PeerLeftDirectPath(Subject peer) implements ReplicaEffect {}
+}

@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.replication.node;
+
+import io.selvedge.model.Bytes;
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.Payload;
+import io.selvedge.model.Subject;
+import io.selvedge.replication.gossip.GossipSettings;
+import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.trust.ObservedEndpoint;
+import java.util.Collection;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/** An event for a {@link RecordReplica} to process. */
+public sealed interface ReplicaInput {
+    /** Signals that one {@link GossipSettings#tick} interval has elapsed. */
+    record Tick() implements ReplicaInput {}
+
+    /** Delivers a datagram received from a fabric address. */
+    record Datagram(IpAddress from, Bytes bytes) implements ReplicaInput {}
+
+    /** Signals that datagrams were dropped unread because the receive queue was full. */
+    record QueueOverflowed(int datagrams) implements ReplicaInput {}
+
+    /** Delivers an unverified announcement received on the LAN. */
+    record AnnouncementReceived(Bytes announcement) implements ReplicaInput {}
+
+    /** Sets the peers that are currently reachable. */
+    record ReachablePeersChanged(SortedSet<Subject> peers) implements ReplicaInput {
+        public ReachablePeersChanged {
+            peers = new TreeSet<>(peers);
+        }
+    }
+
+    /** Provides the source addresses that a connector observes for its peers. */
+    record EndpointsObserved(SortedMap<Subject, ObservedEndpoint> peers) implements ReplicaInput {
+        public EndpointsObserved {
+            peers = new TreeMap<>(peers);
+        }
+    }
+
+    /** Sets the host's underlay addresses, which exclude the addresses that Selvedge manages. */
+    record UnderlayChanged(List<IpAddress> addresses) implements ReplicaInput {
+        public UnderlayChanged {
+            addresses = List.copyOf(addresses);
+        }
+    }
+
+    /**
+     * Provides a payload that this node should publish about itself, such as its {@link
+     * io.selvedge.model.LocalPods}.
+     */
+    record LocalRecordChanged(Payload payload) implements ReplicaInput {}
+
+    /**
+     * Delivers records from a trusted source: the node's enrollment or an authority in the same
+     * process.
+     */
+    record Published(Collection<SignedRecord> records) implements ReplicaInput {
+        public Published {
+            records = List.copyOf(records);
+        }
+    }
+
+    /**
+     * Signals that this node has stopped using its direct path to a peer, which must be notified.
+     */
+    record DirectPathLeft(Subject peer) implements ReplicaInput {}
+}

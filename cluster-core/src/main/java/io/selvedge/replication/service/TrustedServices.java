@@ -1,0 +1,310 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.replication.service;
+
+import io.selvedge.model.Bytes;
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.RecordType;
+import io.selvedge.model.RecordVersion;
+import io.selvedge.model.Scope;
+import io.selvedge.model.ServiceRecordSplitter;
+import io.selvedge.model.ServiceSpec;
+import io.selvedge.model.Subject;
+import io.selvedge.wire.MalformedRecord;
+import io.selvedge.wire.RecordCodec;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An immutable snapshot of all services that a node trusts. To save memory, each service is stored
+ * encoded and is decoded on access. An update copies only the affected shards, and comparing two
+ * snapshots examines only the shards that differ.
+ */
+public final class TrustedServices {
+    public static final TrustedServices NONE =
+            new TrustedServices(Collections.nCopies(Scope.OfService.SHARDS.size(), List.of()));
+
+    private static final long ANY_NODE = -1;
+
+    /**
+     * The maximum number of node identifiers to search for in an encoded service. With more nodes,
+     * searching costs as much as planning the service again, so the service is simply treated as a
+     * match.
+     */
+    private static final int MAX_SEARCHED_NODES = 16;
+
+    /** The service shards. Each is sorted by name, so that the parts of a service are adjacent. */
+    private final List<List<Part>> shards;
+
+    private TrustedServices(List<List<Part>> shards) {
+        this.shards = shards;
+    }
+
+    /**
+     * A trusted service with the pods from all its parts.
+     *
+     * @param version increases whenever the version of any part increases
+     */
+    public record TrustedService(ServiceSpec spec, RecordVersion version) {}
+
+    /**
+     * One encoded part of a service, with bit masks for fast searches.
+     *
+     * @param nodes one hashed bit for each node that runs one of its pods; many nodes share a bit
+     * @param addresses a Bloom filter of the addresses that its DNS names resolve to
+     */
+    private record Part(
+            String name, Bytes payload, long epoch, long sequence, long nodes, long addresses) {
+        ServiceSpec spec() {
+            try {
+                return (ServiceSpec)
+                        Objects.requireNonNull(
+                                RecordCodec.payload(RecordType.SERVICE_SPEC, payload));
+            } catch (MalformedRecord impossible) {
+                throw new IllegalStateException(
+                        "failed to decode a locally encoded service", impossible);
+            }
+        }
+
+        /**
+         * Searches the encoded payload for an address without decoding it. This is needed because a
+         * Bloom filter of many addresses matches almost any address.
+         */
+        boolean mentions(IpAddress address) {
+            return containsBytes(address.bytes().toArray());
+        }
+
+        boolean mayMention(Collection<Subject> candidates) {
+            return nodes == ANY_NODE
+                    || candidates.stream()
+                            .anyMatch(node ->
+                                    containsBytes(
+                                            node.toString().getBytes(StandardCharsets.UTF_8)));
+        }
+
+        private boolean containsBytes(byte[] bytes) {
+            return new String(payload.toArray(), StandardCharsets.ISO_8859_1)
+                    .contains(new String(bytes, StandardCharsets.ISO_8859_1));
+        }
+
+        boolean isFirst() {
+            return name.indexOf('#') < 0;
+        }
+    }
+
+    /** Builds an updated snapshot from changes to service parts. Not thread-safe. */
+    public final class Builder {
+        private final Map<Integer, List<Part>> changed = new HashMap<>();
+
+        private Builder() {}
+
+        /** Adds or replaces a service part. A null spec or a tombstone removes the part. */
+        public Builder put(String part, @Nullable ServiceSpec spec, RecordVersion version) {
+            var shard =
+                    changed.computeIfAbsent(
+                            Scope.OfService.shard(part),
+                            number -> new ArrayList<>(shards.get(number)));
+            int at = lowerBound(shard, part);
+            if (at < shard.size() && shard.get(at).name().equals(part)) {
+                shard.remove(at);
+            }
+            if (spec != null
+                    && !spec.equals(ServiceSpec.tombstone(spec.namespace(), spec.name()))) {
+                // A pod without a node may be on any node.
+                long nodes =
+                        spec.pods().stream().anyMatch(pod -> pod.node() == null)
+                                ? ANY_NODE
+                                : bits(
+                                        spec.pods().stream()
+                                                .map(ServiceSpec.Pod::node)
+                                                .filter(Objects::nonNull)
+                                                .toList());
+                shard.add(
+                        at,
+                        new Part(
+                                part,
+                                RecordCodec.payload(spec),
+                                version.epoch(),
+                                version.sequence(),
+                                nodes,
+                                addressBits(spec)));
+            }
+            return this;
+        }
+
+        public TrustedServices build() {
+            var next = new ArrayList<>(shards);
+            changed.forEach((number, shard) -> next.set(number, List.copyOf(shard)));
+            return new TrustedServices(List.copyOf(next));
+        }
+    }
+
+    public Builder toBuilder() {
+        return new Builder();
+    }
+
+    /**
+     * Returns the service with the given {@code namespace/name}, or null if it does not exist or
+     * its first part has not arrived yet.
+     */
+    public @Nullable TrustedService get(String service) {
+        var shard = shards.get(Scope.OfService.shard(service));
+        int at = lowerBound(shard, service);
+        if (at == shard.size()
+                || !shard.get(at).name().equals(service)
+                || !shard.get(at).isFirst()) {
+            return null;
+        }
+        var first = shard.get(at);
+        var spec = first.spec();
+        long sequence = first.sequence();
+        var others = new TreeSet<ServiceSpec.Pod>();
+        for (at++; at < shard.size() && shard.get(at).name().startsWith(service + "#"); at++) {
+            others.addAll(shard.get(at).spec().pods());
+            sequence += shard.get(at).sequence();
+        }
+        return new TrustedService(
+                others.isEmpty()
+                        ? spec
+                        : spec.withPods(
+                                Stream.concat(spec.pods().stream(), others.stream()).toList()),
+                new RecordVersion(first.epoch(), sequence & Long.MAX_VALUE));
+    }
+
+    /** Returns the {@code namespace/name} of every service, in a deterministic order. */
+    public Stream<String> names() {
+        return shards.stream().flatMap(List::stream).filter(Part::isFirst).map(Part::name);
+    }
+
+    public boolean isEmpty() {
+        return shards.stream().allMatch(List::isEmpty);
+    }
+
+    /**
+     * Returns the services that have a pod on one of the given nodes. May include false positives.
+     */
+    public Set<String> candidatesOn(Collection<Subject> nodes) {
+        long bits = bits(nodes);
+        var names = new HashSet<String>();
+        for (var shard : bits == 0 ? List.<List<Part>>of() : shards) {
+            for (var part : shard) {
+                if ((part.nodes() & bits) != 0
+                        && (nodes.size() > MAX_SEARCHED_NODES || part.mayMention(nodes))) {
+                    names.add(ServiceRecordSplitter.serviceOf(part.name()));
+                }
+            }
+        }
+        return names;
+    }
+
+    /**
+     * Returns the services that have this ClusterIP, or are headless and have a pod with this
+     * address. May include false positives.
+     */
+    public SortedSet<String> candidatesAt(IpAddress address) {
+        long bits = addressBits(address);
+        var names = new TreeSet<String>();
+        for (var shard : shards) {
+            for (var part : shard) {
+                if ((part.addresses() & bits) == bits && part.mentions(address)) {
+                    names.add(ServiceRecordSplitter.serviceOf(part.name()));
+                }
+            }
+        }
+        return names;
+    }
+
+    /** Returns whether the namespace contains at least one service. */
+    public boolean hasNamespace(String namespace) {
+        var prefix = namespace + "/";
+        for (var shard : shards) {
+            int at = lowerBound(shard, prefix);
+            if (at < shard.size() && shard.get(at).name().startsWith(prefix)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Returns the services that were added, removed or modified since an earlier snapshot. */
+    @SuppressWarnings("ReferenceEquality") // identical objects need no comparison
+    public Set<String> changedSince(TrustedServices before) {
+        var names = new HashSet<String>();
+        for (int number = 0; number < shards.size(); number++) {
+            var now = shards.get(number);
+            var then = before.shards.get(number);
+            for (int i = 0, j = 0; now != then && (i < now.size() || j < then.size()); ) {
+                int order =
+                        i == now.size()
+                                ? 1
+                                : j == then.size()
+                                        ? -1
+                                        : now.get(i) == then.get(j)
+                                                ? 0
+                                                : now.get(i).name().compareTo(then.get(j).name());
+                if (order != 0 || (now.get(i) != then.get(j) && !now.get(i).equals(then.get(j)))) {
+                    names.add(
+                            ServiceRecordSplitter.serviceOf(
+                                    (order > 0 ? then.get(j) : now.get(i)).name()));
+                }
+                i += order <= 0 ? 1 : 0;
+                j += order >= 0 ? 1 : 0;
+            }
+        }
+        return names;
+    }
+
+    /** Returns the index of the first part whose name is not less than the given name. */
+    private static int lowerBound(List<Part> shard, String name) {
+        int at =
+                Collections.binarySearch(
+                        shard,
+                        new Part(name, Bytes.EMPTY, 0, 0, 0, 0),
+                        Comparator.comparing(Part::name));
+        return at < 0 ? -at - 1 : at;
+    }
+
+    private static long bits(Collection<Subject> nodes) {
+        long bits = 0;
+        for (var node : nodes) {
+            bits |= 1L << (node.uid().hashCode() & (Long.SIZE - 1));
+        }
+        return bits;
+    }
+
+    private static long addressBits(ServiceSpec spec) {
+        var addresses =
+                spec.clusterIps().isEmpty()
+                        ? spec.pods().stream()
+                                .map(ServiceSpec.Pod::address)
+                                .filter(Objects::nonNull)
+                                .toList()
+                        : spec.clusterIps();
+        return addresses.stream()
+                .mapToLong(TrustedServices::addressBits)
+                .reduce(0, (some, more) -> some | more);
+    }
+
+    /** Returns the Bloom filter mask of an address, with up to four of 64 bits set. */
+    private static long addressBits(IpAddress address) {
+        long hash = 0;
+        for (byte each : address.bytes().toArray()) {
+            hash = (hash + each) * 0x9e3779b97f4a7c15L;
+            hash ^= hash >>> 32;
+        }
+        return 1L << hash | 1L << (hash >>> 6) | 1L << (hash >>> 12) | 1L << (hash >>> 18);
+    }
+}

@@ -1,0 +1,288 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.dns.zone;
+
+import io.selvedge.dns.message.DnsQuestion;
+import io.selvedge.dns.message.DnsSections;
+import io.selvedge.dns.message.DnsType;
+import io.selvedge.dns.message.DomainName;
+import io.selvedge.dns.message.Rcode;
+import io.selvedge.dns.message.ResourceRecord;
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.ServiceSpec.Port;
+import io.selvedge.plan.service.DnsEndpoint;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Answers DNS queries for the cluster domain according to the Kubernetes DNS-Based Service
+ * Discovery specification, schema version 1.1.0.
+ */
+record ClusterDnsZone(ZoneSettings settings, ServiceDirectory directory) {
+    private static final String SVC = "svc";
+    private static final String POD = "pod";
+    private static final String NO_SUCH_NAME =
+            "the name does not match any name pattern of the cluster domain";
+    private static final int WEIGHT = 100;
+
+    /** The target of an SRV record: a port, a host name and its addresses. */
+    private record SrvTarget(int port, DomainName name, List<IpAddress> addresses, int priority) {}
+
+    DnsZoneAnswer answer(DnsZoneQuestion query) {
+        var path = query.question().name().relativeTo(settings.domain()).reversed();
+        if (path.isEmpty()) {
+            return query.apex();
+        }
+        if (path.equals(List.of("dns-version"))) {
+            return query.records(
+                    "the schema version of the Kubernetes DNS specification",
+                    List.of(ResourceRecord.text(query.question().name(), settings.ttl(), "1.1.0")),
+                    List.of());
+        }
+        var rest = path.subList(1, path.size());
+        return switch (path.getFirst()) {
+            case SVC -> services(query, rest);
+            case POD -> pods(query, rest);
+            default -> query.nxDomain(NO_SUCH_NAME);
+        };
+    }
+
+    private static DnsZoneAnswer pods(DnsZoneQuestion query, List<String> path) {
+        if (path.size() < 2) {
+            return query.noData("this name is only a parent of pod names");
+        }
+        var label = path.getLast();
+        boolean v4 = label.matches("((0|[1-9][0-9]{0,2})-){3}(0|[1-9][0-9]{0,2})");
+        try {
+            return path.size() == 2 && (v4 || label.matches("[0-9a-f]*(-[0-9a-f]*){2,7}"))
+                    ? query.addresses(
+                            "a pod name resolves to the address that it contains,"
+                                    + " whether or not the pod exists",
+                            List.of(IpAddress.parse(label.replace('-', v4 ? '.' : ':'))))
+                    : query.nxDomain(NO_SUCH_NAME);
+        } catch (IllegalArgumentException noAddress) {
+            return query.nxDomain(NO_SUCH_NAME);
+        }
+    }
+
+    /**
+     * Answers a query under {@code svc}.
+     *
+     * @param path the labels from right to left: the namespace, the Service, and any further labels
+     */
+    private DnsZoneAnswer services(DnsZoneQuestion query, List<String> path) {
+        if (path.size() < 2) {
+            return path.isEmpty() || directory.hasNamespace(path.getFirst())
+                    ? query.noData("this name is only a parent of Service names")
+                    : query.nxDomain("there is no Service in this namespace");
+        }
+        var service = directory.find(path.get(0), path.get(1));
+        if (service == null) {
+            return query.nxDomain("this node has no record of this Service");
+        }
+        var external = service.spec().options().externalName();
+        if (!external.isEmpty()) {
+            return path.size() == 2
+                    ? alias(query, external)
+                    : query.nxDomain("an ExternalName Service has no subdomains");
+        }
+        if (path.size() == 2) {
+            return service(query, service);
+        }
+        if (path.size() == 3 && !path.getLast().startsWith("_")) {
+            var endpoints = service.endpoints(path.getLast());
+            return query.wants(DnsType.SRV)
+                    ? srvRecords(query, service, service.spec().ports(), endpoints)
+                    : query.endpoints(
+                            "the name resolves to the ready endpoints with this hostname",
+                            endpoints);
+        }
+        return ports(query, service, path.subList(2, path.size()));
+    }
+
+    private DnsZoneAnswer alias(DnsZoneQuestion query, String external) {
+        var target = DomainName.tryParse(external);
+        if (target == null) {
+            return query.nxDomain("the Service's externalName is not a valid domain name");
+        }
+        var alias =
+                ResourceRecord.withTarget(
+                        query.question().name(), DnsType.CNAME, settings.ttl(), target);
+        return new DnsZoneAnswer(
+                DnsSections.empty(Rcode.NOERROR).withAliases(List.of(alias)),
+                0,
+                "the ExternalName Service is an alias for " + target,
+                List.of(),
+                query.wants(DnsType.CNAME) ? null : target);
+    }
+
+    private DnsZoneAnswer service(DnsZoneQuestion query, ServiceDirectory.Entry service) {
+        if (query.wants(DnsType.SRV)) {
+            return srvRecords(query, service, service.spec().ports());
+        }
+        return service.isHeadless()
+                ? query.endpoints(
+                        "a headless Service resolves to its ready endpoints",
+                        service.endpoints(false))
+                : query.addresses(
+                        "a Service resolves to its ClusterIPs", service.spec().clusterIps());
+    }
+
+    /**
+     * Answers a query for a named port of a Service.
+     *
+     * @param path the protocol label and, optionally, the port label, such as {@code _tcp} and
+     *     {@code _http}
+     */
+    private DnsZoneAnswer ports(
+            DnsZoneQuestion query, ServiceDirectory.Entry service, List<String> path) {
+        var ports =
+                service.spec().ports().stream()
+                        .filter(port ->
+                                !port.name().isEmpty()
+                                        && path.getFirst().equalsIgnoreCase("_" + port.protocol()))
+                        .filter(port ->
+                                path.size() == 1
+                                        || path.getLast().equalsIgnoreCase("_" + port.name()))
+                        .toList();
+        if (ports.isEmpty() || path.size() > 2) {
+            return query.nxDomain("the Service has no port with this name and protocol");
+        }
+        return path.size() == 1
+                ? query.noData("this name is only a parent of port names")
+                : srvRecords(query, service, ports);
+    }
+
+    private DnsZoneAnswer srvRecords(
+            DnsZoneQuestion query, ServiceDirectory.Entry service, Collection<Port> ports) {
+        if (service.isHeadless()) {
+            return srvRecords(query, service, ports, service.endpoints(false));
+        }
+        var name = name(service, List.of());
+        return name == null
+                ? query.nxDomain(NO_SUCH_NAME)
+                : srvRecords(
+                        query,
+                        "a Service port is served at the Service's ClusterIPs",
+                        ports.stream()
+                                .map(port ->
+                                        new SrvTarget(
+                                                port.port(), name, service.spec().clusterIps(), 0))
+                                .toList());
+    }
+
+    /**
+     * Returns the SRV records for a Service's endpoints. Preferred endpoints get lower priority
+     * values, which SRV clients try first.
+     */
+    private DnsZoneAnswer srvRecords(
+            DnsZoneQuestion query,
+            ServiceDirectory.Entry service,
+            Collection<Port> ports,
+            List<DnsEndpoint> endpoints) {
+        var published = endpoints.stream().filter(DnsEndpoint::isPublished).toList();
+        if (published.isEmpty()) {
+            return query.nxDomain("the Service has no ready endpoint").withEndpoints(endpoints);
+        }
+        var targets = new ArrayList<SrvTarget>();
+        for (int i = 0, priority = 0; i < published.size(); i++) {
+            var endpoint = published.get(i).candidate();
+            var name = name(service, List.of(ServiceDirectory.hostname(published.get(i))));
+            priority +=
+                    i > 0 && DnsEndpoint.ORDER.compare(published.get(i - 1), published.get(i)) != 0
+                            ? 1
+                            : 0;
+            for (var port : ports) {
+                if (name != null && endpoint.pod().target(port) != 0) {
+                    targets.add(
+                            new SrvTarget(
+                                    endpoint.pod().target(port),
+                                    name,
+                                    List.of(endpoint.address()),
+                                    priority));
+                }
+            }
+        }
+        return srvRecords(
+                        query,
+                        "each ready endpoint has an SRV record with its own hostname",
+                        targets)
+                .withEndpoints(endpoints);
+    }
+
+    private DnsZoneAnswer srvRecords(DnsZoneQuestion query, String rule, List<SrvTarget> targets) {
+        var unique = new LinkedHashMap<List<Object>, SrvTarget>();
+        targets.forEach(each -> unique.putIfAbsent(List.of(each.port(), each.name()), each));
+        int weight = Math.max(1, WEIGHT / Math.max(1, unique.size()));
+        return query.records(
+                rule,
+                unique.values().stream()
+                        .map(each ->
+                                ResourceRecord.server(
+                                        query.question().name(),
+                                        settings.ttl(),
+                                        new ResourceRecord.Srv(
+                                                each.priority(), weight, each.port(), each.name())))
+                        .toList(),
+                targets.stream()
+                        .flatMap(each -> query.addressesOf(each.name(), each.addresses()).stream())
+                        .toList());
+    }
+
+    /**
+     * Answers a reverse (PTR) lookup. Returns null if the address belongs to no Service or endpoint
+     * and is outside the cluster's CIDRs; the caller then forwards the query upstream.
+     */
+    @Nullable DnsZoneAnswer reverse(DnsQuestion question, IpAddress address) {
+        var names = new ArrayList<@Nullable DomainName>();
+        for (var service : directory.candidatesAt(address)) {
+            if (service.spec().clusterIps().contains(address)) {
+                names.add(name(service, List.of()));
+            }
+            for (var each :
+                    service.isHeadless() ? service.endpoints(false) : List.<DnsEndpoint>of()) {
+                if (each.isPublished() && each.candidate().address().equals(address)) {
+                    names.add(name(service, List.of(ServiceDirectory.hostname(each))));
+                }
+            }
+        }
+        var records =
+                names.stream()
+                        .filter(Objects::nonNull)
+                        .map(name ->
+                                ResourceRecord.withTarget(
+                                        question.name(), DnsType.PTR, settings.ttl(), name))
+                        .toList();
+        var labels = question.name().labels();
+        var query =
+                new DnsZoneQuestion(
+                        question,
+                        new DomainName(labels.subList(labels.size() - 2, labels.size())),
+                        settings.ttl());
+        if (records.isEmpty()) {
+            return directory.isClusterAddress(address)
+                    ? query.nxDomain(
+                            "the address is in a cluster range but belongs to no"
+                                    + " Service and no ready endpoint of a headless Service")
+                    : null;
+        }
+        return query.records(
+                "the address is a ClusterIP or an endpoint of a headless Service",
+                records,
+                List.of());
+    }
+
+    /**
+     * Returns the Service's domain name with the given labels prepended, or null if it would be too
+     * long.
+     */
+    private @Nullable DomainName name(ServiceDirectory.Entry service, List<String> prefix) {
+        var labels = new ArrayList<>(prefix);
+        labels.addAll(List.of(service.spec().name(), service.spec().namespace(), SVC));
+        return settings.domain().prepend(labels);
+    }
+}

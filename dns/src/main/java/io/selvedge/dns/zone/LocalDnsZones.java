@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.dns.zone;
+
+import io.selvedge.dns.message.DnsQuestion;
+import io.selvedge.dns.message.DnsSections;
+import io.selvedge.dns.message.DomainName;
+import io.selvedge.dns.message.Rcode;
+import io.selvedge.plan.service.ServiceDnsSnapshot;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A snapshot of all DNS zones for which a node is authoritative: the cluster domain, {@code
+ * global}, and the reverse names of cluster addresses. Lookups never fail and never query another
+ * server. Not thread-safe.
+ */
+public final class LocalDnsZones {
+    private static final int ALIASES_MAX = 8;
+
+    private final ZoneSettings settings;
+    private final ClusterDnsZone cluster;
+    private final GlobalDnsZone global;
+
+    public LocalDnsZones(ZoneSettings settings, ServiceDnsSnapshot facts) {
+        var directory = new ServiceDirectory(facts);
+        this.settings = settings;
+        this.cluster = new ClusterDnsZone(settings, directory);
+        this.global = new GlobalDnsZone(directory);
+    }
+
+    /**
+     * Answers a question, or returns null if the name is outside the local zones. CNAME records are
+     * followed until they leave the local zones, form a loop, or exceed the chain length limit.
+     */
+    public @Nullable DnsZoneAnswer answer(DnsQuestion question) {
+        var first = answerOnce(question);
+        if (first == null || first.alias() == null) {
+            return first;
+        }
+        var seen = new HashSet<>(Set.of(question.name()));
+        var last = first;
+        var sections = first.sections();
+        while (last.alias() != null && seen.add(last.alias()) && seen.size() <= ALIASES_MAX) {
+            var next = answerOnce(new DnsQuestion(last.alias(), question.type()));
+            if (next == null) {
+                return new DnsZoneAnswer(sections, 0, first.rule(), List.of(), last.alias());
+            }
+            sections = next.sections().withAliases(sections.answers());
+            last = next;
+        }
+        return new DnsZoneAnswer(
+                sections,
+                0,
+                first.rule()
+                        + "; "
+                        + (last.alias() == null
+                                ? last.rule()
+                                : "the CNAME chain loops or is too long"),
+                last.endpoints(),
+                null);
+    }
+
+    /**
+     * Returns NXDOMAIN for a cluster name with a search domain appended, such as {@code
+     * till.shop.svc.cluster.local.lan}, and null for any other name. A pod's resolver tries such
+     * names before the real name. They are answered locally because forwarding fails while the
+     * upstream servers are unreachable, and some resolvers then never try the real name.
+     */
+    public @Nullable DnsZoneAnswer answerSearchPathName(DomainName name) {
+        for (var zone : List.of(settings.domain(), ZoneSettings.GLOBAL)) {
+            for (var kind : List.of("svc", "pod")) {
+                if (Collections.indexOfSubList(
+                                name.labels(),
+                                Objects.requireNonNull(zone.prepend(List.of(kind))).labels())
+                        > 1) {
+                    return new DnsZoneAnswer(
+                            DnsSections.empty(Rcode.NXDOMAIN),
+                            0,
+                            "the name is a cluster name with a search domain appended",
+                            List.of(),
+                            null);
+                }
+            }
+        }
+        return null;
+    }
+
+    private @Nullable DnsZoneAnswer answerOnce(DnsQuestion question) {
+        var name = question.name();
+        var zone = name.isIn(settings.domain()) ? settings.domain() : ZoneSettings.GLOBAL;
+        if (!name.isIn(zone)) {
+            var address = name.toAddress();
+            return address == null ? null : cluster.reverse(question, address);
+        }
+        var query = new DnsZoneQuestion(question, zone, settings.ttl());
+        var labels = name.relativeTo(zone);
+        if (labels.equals(DnsZoneQuestion.SERVER)) {
+            return query.addresses("the name refers to this DNS server", settings.addresses());
+        }
+        if (labels.equals(List.of(DnsZoneQuestion.SERVER.getLast()))) {
+            return query.noData("this name is only a parent of the DNS server's name");
+        }
+        return zone.equals(ZoneSettings.GLOBAL) ? global.answer(query) : cluster.answer(query);
+    }
+}

@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.bench;
+
+import io.selvedge.lab.ProgressPrinter;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/**
+ * Implements {@code selvedge bench probes}, which measures the traffic of tunnel health probes and
+ * how quickly they detect a failure.
+ */
+@Command(
+        name = "probes",
+        description =
+                "Measure the probe traffic on idle tunnels and the time to detect a failed tunnel.",
+        footer = "  selvedge bench probes --rounds 1 --times 100")
+final class ProbeBenchCommand extends AbstractBenchCommand {
+    @Option(
+            names = "--times",
+            paramLabel = "N",
+            description = "Number of times to cut a path (default: ${DEFAULT-VALUE}).")
+    private int times = 10;
+
+    @Override
+    Benchmark benchmark(GitCheckout current, ProgressPrinter progress) {
+        return new ProbeBenchmark(current.file("examples/demo"), Math.max(1, times), progress);
+    }
+}

@@ -1,0 +1,334 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.sim.world;
+
+import io.selvedge.model.Bytes;
+import io.selvedge.model.RecordKey;
+import io.selvedge.paths.IkeEndpoint;
+import io.selvedge.plan.HostConfig;
+import io.selvedge.replication.gossip.SignedDatagram;
+import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.record.Verifier;
+import io.selvedge.sim.ike.IkePacket;
+import io.selvedge.sim.ike.OverlayPacket;
+import io.selvedge.sim.net.LinkFaults;
+import io.selvedge.sim.net.SimUnderlay;
+import io.selvedge.sim.net.UdpEndpoint;
+import io.selvedge.sim.net.VirtualTimeScheduler;
+import io.selvedge.sim.scenario.Scenario;
+import io.selvedge.wire.GossipMessage;
+import io.selvedge.wire.MalformedRecord;
+import java.util.ArrayList;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Objects;
+import java.util.SplittableRandom;
+import java.util.function.Supplier;
+
+/**
+ * A complete simulated fabric that runs on one thread: the nodes, the underlay network, the
+ * authority and the shared virtual clock. All randomness derives from the scenario's seed.
+ */
+public final class SimulatedFabric {
+    static final HostConfig DEFAULTS =
+            new HostConfig(
+                    "ipsec0",
+                    "ipsec1",
+                    "selvedge0",
+                    "cni0",
+                    7946,
+                    7948,
+                    2551,
+                    0,
+                    true,
+                    false,
+                    List.of());
+
+    /** The UDP port for LAN announcements. */
+    private static final int LAN_PORT = 7947;
+
+    /**
+     * The maximum number of times that a packet and its duplicates are relayed. Connectors with
+     * inconsistent records could otherwise pass a packet back and forth forever.
+     */
+    private static final int TTL = 8;
+
+    private static final int MAX_TRACKED_PACKETS = 10_000;
+
+    private final IdentityHashMap<OverlayPacket, Integer> relayed = new IdentityHashMap<>();
+    private final Scenario scenario;
+    private final CodeUnderTest code;
+    private final VirtualTimeScheduler timeline = new VirtualTimeScheduler();
+    private final SimUnderlay underlay;
+    private final FakeSigner signatures = new FakeSigner();
+    private final SimTrustRoot trustRoot;
+    private final List<SimNode> nodes = new ArrayList<>();
+    private final SimAuthority simAuthority;
+    private final PacketTracer packetTracer;
+    private final SimWorkloads workloads = new SimWorkloads(this);
+    private final EventTrace trace;
+    private final SplittableRandom random;
+    private LinkFaults links = LinkFaults.NONE;
+    private InvariantObserver observer = InvariantObserver.NONE;
+
+    public SimulatedFabric(Scenario scenario, CodeUnderTest code, EventTrace trace) {
+        this.scenario = scenario;
+        this.code = code;
+        this.trace = trace;
+        this.random = new SplittableRandom(scenario.seed() ^ 0x5DEECE66DL);
+        int size = scenario.members().size();
+        underlay = new SimUnderlay(timeline, scenario.seed(), size);
+        for (int site = 0; site < scenario.sites().size(); site++) {
+            var siteSpec = scenario.sites().get(site);
+            if (siteSpec.hasNat()) {
+                underlay.nat(
+                        site, siteSpec.natTimeoutMillis(), siteSpec.strict(), siteSpec.symmetric());
+            }
+        }
+        for (int node = 0; node < size; node++) {
+            underlay.attach(node, scenario.members().get(node).site());
+        }
+        underlay.receiver(this::arrive);
+        trustRoot = SimTrustRoot.create(signatures);
+        simAuthority = new SimAuthority(scenario, underlay, signatures, trustRoot);
+        for (int node = 0; node < size; node++) {
+            nodes.add(new SimNode(this, node, signatures.signer(node)));
+        }
+        packetTracer = new PacketTracer(nodes.stream().map(SimNode::host).toList());
+        links(scenario.links());
+        simAuthority.reconcile();
+    }
+
+    /** Sets the observer that checks the invariants of this simulation. */
+    public void observer(InvariantObserver newObserver) {
+        observer = newObserver;
+    }
+
+    InvariantObserver observer() {
+        return observer;
+    }
+
+    public Scenario scenario() {
+        return scenario;
+    }
+
+    public VirtualTimeScheduler timeline() {
+        return timeline;
+    }
+
+    public SimUnderlay underlay() {
+        return underlay;
+    }
+
+    public FakeSigner signatures() {
+        return signatures;
+    }
+
+    public RecordKey root() {
+        return trustRoot.root();
+    }
+
+    /** Returns the public key of the fabric's only authority. */
+    public RecordKey authority() {
+        return trustRoot.authority().key();
+    }
+
+    CodeUnderTest code() {
+        return code;
+    }
+
+    Verifier verifier() {
+        return code.trustsAnySignature() ? (_, _, _) -> true : signatures;
+    }
+
+    public SimAuthority simAuthority() {
+        return simAuthority;
+    }
+
+    public SimWorkloads workloads() {
+        return workloads;
+    }
+
+    public PacketTracer packetTracer() {
+        return packetTracer;
+    }
+
+    /** Returns the simulated nodes, indexed by node number. */
+    public List<SimNode> nodes() {
+        return nodes;
+    }
+
+    /** Returns the simulated nodes that have not been removed from the desired state. */
+    public List<SimNode> declaredNodes() {
+        return nodes.stream().filter(node -> simAuthority.isDesired(node.number())).toList();
+    }
+
+    /**
+     * Returns whether the pods of two nodes are allowed to communicate, which is the case if either
+     * node is a connector or both share a Community.
+     */
+    public boolean mayConnect(int a, int b) {
+        return scenario.isConnector(a)
+                || scenario.isConnector(b)
+                || simAuthority.shareCommunity(a, b);
+    }
+
+    public void links(LinkFaults newLinks) {
+        links = newLinks;
+        underlay.faults(newLinks);
+    }
+
+    double loss() {
+        return links.loss();
+    }
+
+    long roundTripMillis() {
+        return 2L * links.delayMillis() + 2;
+    }
+
+    /** Adds a line to the event trace. The text is computed only if tracing is enabled. */
+    public void trace(int node, Supplier<String> text) {
+        trace.add(timeline.now(), node, text);
+    }
+
+    /**
+     * Runs the next event if it is due at or before {@code limit}, and notifies the observer.
+     * Returns false if no event was due.
+     */
+    public boolean step(long limit) {
+        boolean ran = timeline.step(limit);
+        if (ran) {
+            observer.afterEvent();
+        }
+        return ran;
+    }
+
+    /** Routes and sends a packet that a node has created or is relaying. */
+    void forward(int node, OverlayPacket packet) {
+        var host = nodes.get(node).host();
+        if (!host.isOn()) {
+            return;
+        }
+        switch (packetTracer.egress(host, packet)) {
+            case PacketTracer.Tunneled(var daemon, var sa) -> daemon.send(sa, packet);
+            case PacketTracer.Blocked(var reason) ->
+                    trace(
+                            node,
+                            () -> "dropped a packet to " + packet.destination() + ": " + reason);
+            case PacketTracer.Unencrypted _ ->
+                    throw new InvariantViolation(
+                            "fail closed",
+                            "node %d sent a packet to %s unencrypted"
+                                    .formatted(node, packet.destination()));
+        }
+    }
+
+    /**
+     * Makes the authority process the changed desired state, if the node that hosts the authority
+     * is running.
+     */
+    void intentChanged() {
+        var connector = nodes.getFirst();
+        if (connector.isRunning()) {
+            connector.publish(reconcileAuthority());
+        }
+    }
+
+    List<SignedRecord> reconcileAuthority() {
+        var published = simAuthority.reconcile();
+        observer.onAuthorityUpdated();
+        return published;
+    }
+
+    void announce(int node, Bytes announcement) {
+        underlay.multicast(node, LAN_PORT, announcement.size() + 28, announcement);
+    }
+
+    private void arrive(int number, int port, UdpEndpoint from, Object payload, boolean corrupt) {
+        var node = nodes.get(number);
+        if (!node.host().isOn()) {
+            return;
+        }
+        switch (payload) {
+            case Bytes announcement when port == LAN_PORT ->
+                    node.onLanAnnouncement(corrupt ? flipRandomBit(announcement) : announcement);
+            case SimNatTraversal.Binding binding -> node.receive(from, binding);
+            case IkePacket.Esp esp -> receive(node, port, from, esp, corrupt);
+            case IkePacket.Probe(var isReply) when isReply ->
+                    node.onIkeProbeReply(new IkeEndpoint(from.address(), from.port()));
+            case IkePacket packet -> {
+                var daemon = node.host().daemon(port);
+                if (daemon != null && !corrupt) {
+                    daemon.receive(from, packet);
+                }
+            }
+            default -> {}
+        }
+    }
+
+    /**
+     * Decrypts an incoming ESP packet and delivers or relays its content. If {@code corrupt} is
+     * true, one bit of a delivered gossip datagram is flipped after decryption, which simulates a
+     * memory error on the host.
+     */
+    private void receive(
+            SimNode node, int port, UdpEndpoint from, IkePacket.Esp esp, boolean corrupt) {
+        var daemon = node.host().daemon(port);
+        var packet = daemon == null ? null : daemon.receive(from, esp);
+        if (packet == null) {
+            return;
+        }
+        var tables = node.host().tables();
+        if (!tables.isLocal(packet.destination())) {
+            if (relayed.size() > MAX_TRACKED_PACKETS) {
+                relayed.clear();
+            }
+            if (relayed.merge(packet, 1, Integer::sum) <= TTL) {
+                forward(node.number(), packet);
+            }
+        } else if (tables.accepts(packet) && packet.content() instanceof Bytes datagram) {
+            int sender = senderOf(packet);
+            trace.message(sender, node.number(), () -> describe(datagram));
+            node.receive(sender, packet.source(), corrupt ? flipRandomBit(datagram) : datagram);
+        }
+    }
+
+    /** Returns a readable description of a gossip datagram for the event trace. */
+    private static String describe(Bytes datagram) {
+        try {
+            var message = SignedDatagram.parse(datagram).message((_, _, _) -> true);
+            return message instanceof GossipMessage.Push(var records)
+                    ? "Push " + names(records)
+                    : Objects.requireNonNull(message).getClass().getSimpleName();
+        } catch (MalformedRecord unreadable) {
+            return "unreadable";
+        }
+    }
+
+    private static String names(List<Bytes> records) throws MalformedRecord {
+        var names = new ArrayList<String>();
+        for (var bytes : records) {
+            var header = SignedRecord.parse(bytes).header();
+            names.add(header.type() + " " + header.subject() + "@" + header.version());
+        }
+        return String.join(", ", names);
+    }
+
+    private int senderOf(OverlayPacket packet) {
+        for (var node : nodes) {
+            var tables = node.host().isOn() ? node.host().tables() : null;
+            if (tables != null && tables.addresses().contains(packet.source())) {
+                return node.number();
+            }
+        }
+        return -1;
+    }
+
+    private Bytes flipRandomBit(Bytes bytes) {
+        var array = bytes.toArray();
+        if (array.length > 0) {
+            array[random.nextInt(array.length)] ^= (byte) (1 << random.nextInt(8));
+        }
+        return Bytes.of(array);
+    }
+}

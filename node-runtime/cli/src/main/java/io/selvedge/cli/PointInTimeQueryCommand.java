@@ -1,0 +1,124 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.cli;
+
+import io.selvedge.cli.node.FastCliArguments;
+import io.selvedge.cli.support.CommandException;
+import io.selvedge.cli.support.ExitCode;
+import io.selvedge.cli.support.FabricApi;
+import io.selvedge.cli.support.JsonView;
+import io.selvedge.cli.support.OutputOption;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/**
+ * Base class for commands that show the state of the fabric, either now or at a past time given
+ * with {@code --at}.
+ */
+abstract class PointInTimeQueryCommand implements Callable<Integer> {
+    /** The longest time to wait for an authority that has just started. */
+    private static final int STARTUP_WAIT_SECONDS = 5;
+
+    private final String path;
+    private final String requiredField;
+
+    @SuppressWarnings("NullAway.Init") // creating a default instance would initialize picocli
+    @Spec
+    private CommandSpec spec;
+
+    @Mixin private AuthorityClient authority = new AuthorityClient();
+
+    @Option(
+            names = "--at",
+            paramLabel = "TIME",
+            description =
+                    "Show the state at this time instead of now. Formats:"
+                            + " 2026-11-22T14:00:00Z, 2026-11-22 14:00, 14:00, yesterday"
+                            + " 14:00, 10m (ago).")
+    private @Nullable String at;
+
+    @Mixin private OutputOption output = new OutputOption();
+
+    /**
+     * Creates a command that queries the given API path.
+     *
+     * @param requiredField the response field that is non-empty for every fabric; while it is
+     *     empty, the authority is still starting
+     */
+    PointInTimeQueryCommand(String path, String requiredField) {
+        this.path = path;
+        this.requiredField = requiredField;
+    }
+
+    /**
+     * Returns the API for querying live node health, or empty if the output is JSON or describes a
+     * past time.
+     */
+    final Optional<FabricApi> liveApi() {
+        return at == null && !output.isJson() ? Optional.of(authority) : Optional.empty();
+    }
+
+    /** Formats the response as human-readable text in which every line ends with a newline. */
+    abstract String text(JsonView answer);
+
+    String page(JsonView answer) {
+        return "as of %s%n%n%s".formatted(answer.time("at"), text(answer));
+    }
+
+    private boolean isStillLoading(JsonView answer) {
+        return at == null
+                && answer.objects(requiredField).isEmpty()
+                && answer.texts("problems").isEmpty();
+    }
+
+    /**
+     * Queries the authority, retrying for a few seconds if it has just started and has no data yet.
+     */
+    private JsonView answer() throws IOException {
+        Map<String, String> query =
+                at == null ? Map.of() : Map.of("at", TimeParser.fromNow().parse(at).toString());
+        var answer = new JsonView(authority.get(path, query));
+        for (int i = 0; i < STARTUP_WAIT_SECONDS * 2 && isStillLoading(answer); i++) {
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(500));
+            answer = new JsonView(authority.get(path, query));
+        }
+        if (isStillLoading(answer)) {
+            throw new CommandException(
+                    ExitCode.UNREACHABLE,
+                    "the authority has not loaded its journal yet; try again"
+                            + " shortly, or query the nodes directly with 'selvedge doctor'");
+        }
+        return answer;
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        return print(spec.commandLine().getOut()).code();
+    }
+
+    /**
+     * Configures this command from arguments that were parsed without picocli to save startup time,
+     * and returns the action that runs the command.
+     */
+    FastCliArguments.Action answer(FastCliArguments question) {
+        authority = new AuthorityClient(question);
+        output = OutputOption.of(question.json());
+        return this::print;
+    }
+
+    ExitCode print(PrintWriter out) throws IOException {
+        var answer = answer();
+        output.print(out, () -> page(answer), answer::fields);
+        return ExitCode.DONE;
+    }
+}

@@ -1,0 +1,172 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.cli;
+
+import io.selvedge.authority.files.RecordKeyFile;
+import io.selvedge.authority.recovery.AuthorityLocation;
+import io.selvedge.authority.recovery.AuthorityRebuilder;
+import io.selvedge.cli.support.CommandException;
+import io.selvedge.cli.support.CommandSummary;
+import io.selvedge.cli.support.ExitCode;
+import io.selvedge.model.RecordKey;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/**
+ * Implements {@code selvedge authority rebuild}, which rebuilds a lost journal from the signed
+ * records that nodes store.
+ */
+@Command(
+        name = "rebuild",
+        description =
+                "Rebuild the authority's lost journal (its event database) from the"
+                        + " signed records stored on nodes. The target journal must be empty.",
+        footer = {
+            "  selvedge authority rebuild --config /etc/selvedge/node.conf --from /var/lib/selvedge/node",
+            "If the authority's key is also lost:",
+            "  selvedge authority rebuild --config /etc/selvedge/node.conf --from /var/lib/selvedge/node \\",
+            "    --new-key --root-key /media/usb/root/root.key"
+        })
+final class RebuildJournalCommand implements Callable<Integer> {
+    @Mixin private AuthorityOptions options = new AuthorityOptions();
+
+    @Option(
+            names = "--from",
+            required = true,
+            paramLabel = "DATA_DIR",
+            description =
+                    "Data directory (data-dir) of a node to read records from."
+                            + " Prefer a connector, because an edge stores only some of the"
+                            + " records. Can be repeated.")
+    private List<Path> from = List.of();
+
+    @Option(
+            names = "--whole",
+            description =
+                    "Rebuild even if the records in the --from directories appear"
+                            + " to come from a single edge, and so may not cover all nodes.")
+    private boolean confirmedComplete;
+
+    @Option(
+            names = "--authority",
+            paramLabel = "HEX",
+            description =
+                    "Public key of the lost authority. Required if the root key has"
+                            + " authorized several authorities.")
+    private @Nullable String authority;
+
+    @Option(
+            names = "--new-key",
+            description =
+                    "Generate a new authority key because the private key is also lost."
+                            + " Requires --root-key.")
+    private boolean newKey;
+
+    @Option(
+            names = "--root-key",
+            paramLabel = "FILE",
+            description =
+                    "File with the offline root's private key, used to authorize the new"
+                            + " authority key.")
+    private @Nullable Path rootKey;
+
+    @Spec private CommandSpec spec = CommandSpec.create();
+
+    @Override
+    public Integer call() throws IOException {
+        var location = options.location();
+        checkKeys(location);
+        var rebuilder = AuthorityRebuilder.read(location, from);
+        if (!newKey) {
+            rebuilder.requireTrustedKey();
+        }
+        var successor =
+                rootKey == null || !newKey
+                        ? null
+                        : rebuilder.createSuccessor(RecordKeyFile.read(rootKey));
+        var rebuilt = rebuilder.rebuild(authority == null ? null : RecordKey.ofHex(authority));
+        if (rebuilt.narrow() != null && !confirmedComplete && !from.contains(location.dataDir())) {
+            throw new CommandException(
+                    ExitCode.USAGE,
+                    ("the records may be incomplete: all of them are within the"
+                                    + " scope of edge %s, so other nodes may be missing. Add --from"
+                                    + " with the data-dir of a connector, or confirm with --whole")
+                            .formatted(rebuilt.narrow()));
+        }
+        long events = rebuilder.fill(rebuilt);
+        var updated = successor == null ? rebuilder : rebuilder.install(successor);
+        CommandSummary.print(
+                out(),
+                ("wrote %,d events to journal %s: %d nodes, %d Communities and"
+                                + " services, epoch %d")
+                        .formatted(
+                                events,
+                                location.journal(),
+                                rebuilt.nodes().size(),
+                                rebuilt.named().size(),
+                                rebuilt.epoch()),
+                AuthorityCommand.restoreDirectory(location, updated));
+        if (successor == null) {
+            CommandSummary.printNextSteps(
+                    out(), "start the cloud nodes, then verify the rebuilt state: selvedge status");
+        } else {
+            printNewKeySteps(location, successor.key());
+        }
+        return 0;
+    }
+
+    private void checkKeys(AuthorityLocation location) throws IOException {
+        boolean keyExists = Files.exists(location.key());
+        if (newKey && rootKey == null) {
+            throw new CommandException(
+                    ExitCode.USAGE,
+                    "--new-key requires --root-key FILE, because the root key must"
+                            + " authorize the new key");
+        }
+        if (newKey && keyExists) {
+            throw new CommandException(
+                    ExitCode.USAGE,
+                    ("%s already exists; omit --new-key, or move the file away if it"
+                                    + " is not the authority's key")
+                            .formatted(location.key()));
+        }
+        if (!newKey && !keyExists) {
+            throw new CommandException(
+                    ExitCode.USAGE,
+                    ("%s is missing; restore the authority's key to that path or, if"
+                                    + " the key is permanently lost, add --new-key and --root-key"
+                                    + " FILE")
+                            .formatted(location.key()));
+        }
+    }
+
+    private void printNewKeySteps(AuthorityLocation location, RecordKey key) {
+        CommandSummary.print(
+                out(),
+                ("created authority %s with private key %s%nwrote the trust bundle"
+                                + " that authorizes it to %s")
+                        .formatted(key, location.key(), location.recordsFile()),
+                "copy the private key to any other cloud nodes before you start them",
+                "every record will be signed again and sent to all nodes in its scope",
+                "changes to nodes that already have a grant may not take effect"
+                        + " until the lost key is retired",
+                "until the lost key is retired, nodes still trust any record that"
+                        + " is signed with it",
+                "when `selvedge status` shows that the nodes have settled, run:"
+                        + " selvedge authority retire");
+    }
+
+    private PrintWriter out() {
+        return spec.commandLine().getOut();
+    }
+}

@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.cli;
+
+import io.selvedge.authority.files.RecordKeyFile;
+import io.selvedge.authority.recovery.AuthorityLocation;
+import io.selvedge.authority.recovery.AuthorityRebuilder;
+import io.selvedge.authority.recovery.AuthorityRebuilder.Retirement;
+import io.selvedge.cli.support.CommandException;
+import io.selvedge.cli.support.CommandSummary;
+import io.selvedge.cli.support.ExitCode;
+import io.selvedge.model.RecordKey;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/**
+ * Implements {@code selvedge authority retire}, which uses the root key to revoke the key of a
+ * replaced authority.
+ */
+@Command(
+        name = "retire",
+        description =
+                "Revoke the old key of the authority after it was replaced, using"
+                        + " the root key. Takes effect when this node restarts.",
+        footer = {
+            "  selvedge authority retire --config /etc/selvedge/node.conf \\",
+            "    --root-key /media/usb/root/root.key"
+        })
+final class RetireAuthorityCommand implements Callable<Integer> {
+    private static final int MAX_LISTED_NODES = 10;
+
+    @Mixin private AuthorityOptions options = new AuthorityOptions();
+
+    @Option(
+            names = "--authority",
+            paramLabel = "HEX",
+            description =
+                    "Public key of the authority to retire (default: the key that this"
+                            + " node's authority key replaced).")
+    private @Nullable String authority;
+
+    @Option(
+            names = "--root-key",
+            required = true,
+            paramLabel = "FILE",
+            description = "File with the offline root's private key.")
+    private Path rootKey = Path.of("");
+
+    @Option(
+            names = "--force",
+            description =
+                    "Retire the key even if some nodes were admitted only by this key."
+                            + " Those nodes will lose their tunnels.")
+    private boolean force;
+
+    @Spec private CommandSpec spec = CommandSpec.create();
+
+    @Override
+    public Integer call() throws IOException {
+        var location = options.location();
+        var rebuilder = AuthorityRebuilder.read(location);
+        var key = authority == null ? rebuilder.replacedAuthority() : RecordKey.ofHex(authority);
+        var retirement = rebuilder.retire(RecordKeyFile.read(rootKey), key);
+        requireSafeToRetire(location, retirement);
+        rebuilder.saveRetirement(retirement);
+        CommandSummary.print(
+                spec.commandLine().getOut(),
+                "updated %s with the revocation of authority %s"
+                        .formatted(location.recordsFile(), key),
+                "restart this node to distribute the revocation to the other nodes");
+        return 0;
+    }
+
+    private void requireSafeToRetire(AuthorityLocation location, Retirement retirement) {
+        var orphaned = retirement.orphanedNodes();
+        if (orphaned.contains(location.node())) {
+            throw new CommandException(
+                    ExitCode.USAGE,
+                    ("cannot retire this authority: it issued the only grant of %s,"
+                                    + " so that node could not start again and the fabric could no"
+                                    + " longer be managed. First replace the key with 'selvedge"
+                                    + " authority rebuild --new-key' and start the node. Retire the"
+                                    + " old key after the new authority has published its records")
+                            .formatted(location.node()));
+        }
+        if ((retirement.isLast() || !orphaned.isEmpty()) && !force) {
+            throw new CommandException(
+                    ExitCode.USAGE,
+                    ("cannot retire this authority: %s. Wait until the new authority"
+                                    + " has published its records, or add --force")
+                            .formatted(
+                                    orphaned.isEmpty()
+                                            ? "no authority would be left to admit or revoke nodes"
+                                            : ("%d nodes have no grant from another authority and"
+                                                            + " would lose their tunnels (%s)")
+                                                    .formatted(
+                                                            orphaned.size(),
+                                                            String.join(
+                                                                    ", ",
+                                                                    orphaned.stream()
+                                                                            .limit(MAX_LISTED_NODES)
+                                                                            .toList()))));
+        }
+    }
+}

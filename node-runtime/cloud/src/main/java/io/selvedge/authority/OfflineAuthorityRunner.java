@@ -1,0 +1,145 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.authority;
+
+import io.selvedge.actors.authority.EntityFactory;
+import io.selvedge.actors.behavior.IntentReconciler;
+import io.selvedge.actors.behavior.IntentReconciler.DesiredState;
+import io.selvedge.actors.behavior.LocalEntityClient;
+import io.selvedge.actors.persistence.Journal;
+import io.selvedge.actors.persistence.JournalException;
+import io.selvedge.actors.persistence.JournalModeCheck;
+import io.selvedge.actors.persistence.JournalSettings;
+import io.selvedge.authority.files.AuthorityDirectories;
+import io.selvedge.authority.files.RecordKeyFile;
+import io.selvedge.authority.files.RegistrationStore;
+import io.selvedge.intent.IntentResult;
+import io.selvedge.intent.ManifestError;
+import io.selvedge.intent.ReservedCidrs;
+import io.selvedge.intent.directory.ManifestDirectory;
+import io.selvedge.intent.manifest.LastGoodFile;
+import io.selvedge.model.Cidr;
+import io.selvedge.model.Payload.FabricSettings;
+import io.selvedge.model.Payload.NodeGrant;
+import io.selvedge.model.Payload.TrustBundle;
+import io.selvedge.model.Role;
+import io.selvedge.model.Subject;
+import io.selvedge.replication.record.DecodedRecord;
+import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.record.SignedRecords;
+import java.io.IOException;
+import java.security.SecureRandom;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.SortedSet;
+import java.util.TreeSet;
+
+/**
+ * Runs the authority once, without a running node, to issue the signed records that nodes need for
+ * their first start. The results are stored in the journal, so an authority that starts later does
+ * not issue them again.
+ */
+public final class OfflineAuthorityRunner {
+    /** The name under which offline enrollment registers as a user of the journal. */
+    private static final String JOURNAL_USER = "enrolment";
+
+    private OfflineAuthorityRunner() {}
+
+    /** The result of an offline enrollment run. */
+    public sealed interface Result {
+        /** A successful run, with all records published in this run or earlier. */
+        record Enrolled(List<SignedRecord> published, List<String> problems) implements Result {
+            public Enrolled {
+                published = List.copyOf(published);
+                problems = List.copyOf(problems);
+            }
+
+            /** Returns the node grants among the published records. */
+            public List<NodeGrant> grants() {
+                return SignedRecords.payloads(published, NodeGrant.class);
+            }
+        }
+
+        record Rejected(List<ManifestError> errors) implements Result {}
+
+        record Unreadable(String reason) implements Result {}
+    }
+
+    /**
+     * Reconciles the journal with the manifests and node registrations once.
+     *
+     * @param journal the journal of the cloud node; no other process may be using it
+     * @param localRoutes the prefixes already in use, which the fabric CIDR must not overlap
+     */
+    public static Result run(
+            AuthorityDirectories directories, JournalSettings journal, SortedSet<Cidr> localRoutes)
+            throws IOException {
+        var registrations = new RegistrationStore(directories.registrations()).read();
+        return switch (new ManifestDirectory(directories.intent()).read()) {
+            case IntentResult.Rejected(var errors) -> new Result.Rejected(errors);
+            case IntentResult.Unreadable(var reason) -> new Result.Unreadable(reason);
+            case IntentResult.Loaded(var intent, _, var good) -> {
+                var result =
+                        run(
+                                directories,
+                                journal,
+                                new DesiredState(
+                                        registrations.withoutRevoked(intent),
+                                        registrations.byNode(),
+                                        new ReservedCidrs(good).withRoutes(localRoutes)),
+                                registrations.problems());
+                new LastGoodFile(directories.lastGood()).write(good);
+                yield result;
+            }
+        };
+    }
+
+    private static Result run(
+            AuthorityDirectories directories,
+            JournalSettings settings,
+            DesiredState desired,
+            List<String> problems)
+            throws IOException {
+        var cluster = desired.intent().fabric().cluster();
+        var cores = new EntityFactory(cluster, RecordKeyFile.read(directories.key()));
+        var modeCheck =
+                new JournalModeCheck(cluster, JOURNAL_USER, new TreeSet<>(List.of(JOURNAL_USER)));
+        try (var journal = Journal.open(settings, modeCheck);
+                var entities = new LocalEntityClient(journal, cores)) {
+            var reconciler = new IntentReconciler(entities, cluster, new SecureRandom());
+            var all = new ArrayList<>(problems);
+            all.addAll(reconciler.reconcile(desired));
+            return new Result.Enrolled(reconciler.published(), all);
+        } catch (JournalException | IntentReconciler.NoReplyException failure) {
+            throw new IOException(failure.getMessage(), failure);
+        } catch (InterruptedException stopped) {
+            Thread.currentThread().interrupt();
+            throw new IOException("enrollment was interrupted; run the command again", stopped);
+        }
+    }
+
+    /**
+     * Selects the records that a node needs for its first start: the trust bundle, the fabric
+     * settings, its own grant, and the grants of connectors and cloud nodes.
+     */
+    public static List<SignedRecord> recordsFor(String node, Collection<SignedRecord> published) {
+        var connectors = new TreeSet<Subject>();
+        for (var settings : SignedRecords.payloads(published, FabricSettings.class)) {
+            connectors.addAll(settings.connectors().keySet());
+        }
+        return published.stream().filter(record -> isNeededBy(record, node, connectors)).toList();
+    }
+
+    private static boolean isNeededBy(
+            SignedRecord record, String node, SortedSet<Subject> connectors) {
+        return switch (record.decode().map(DecodedRecord::payload).orElse(null)) {
+            case TrustBundle _, FabricSettings _ -> true;
+            case NodeGrant grant ->
+                    grant.name().equals(node)
+                            || grant.roles().contains(Role.CLOUD)
+                            || connectors.contains(record.header().subject());
+            case null, default -> false;
+        };
+    }
+}

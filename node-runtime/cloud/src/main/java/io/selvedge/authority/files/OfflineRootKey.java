@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.authority.files;
+
+import io.selvedge.model.Payload.TrustBundle;
+import io.selvedge.model.RecordVersion;
+import io.selvedge.model.Scope;
+import io.selvedge.model.Subject;
+import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.record.Signer;
+import java.util.List;
+
+/**
+ * The offline root key, which signs the trust bundle that lists the fabric's authorities. No
+ * running node has this key.
+ *
+ * @param signer signs with the root's private key
+ */
+public record OfflineRootKey(Signer signer, String cluster) {
+    /**
+     * Signs a trust bundle with the given sequence number. The first bundle of a fabric has number
+     * 1, and a higher number supersedes a lower one.
+     */
+    public SignedRecord trust(long number, List<TrustBundle.Authority> authorities) {
+        return signer.sign(
+                new Subject(cluster, "trust"),
+                new Scope.Fabric(),
+                new RecordVersion(1, number),
+                new TrustBundle(authorities));
+    }
+}

@@ -1,0 +1,230 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.intent;
+
+import io.selvedge.intent.DeclaredObject.OfFabric;
+import io.selvedge.intent.DeclaredObject.OfLab;
+import io.selvedge.intent.LastGoodObjects.AcceptedObject;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tracks which version of each manifest object is in effect while an intent is assembled: the
+ * declared version, or the last valid version if the declared version is rejected.
+ */
+final class EffectiveManifestObjects {
+    static final String FABRIC = DeclaredObject.key("Fabric", "");
+
+    private final LastGoodObjects last;
+    private final TreeMap<String, AcceptedObject> effective = new TreeMap<>();
+    private final SortedSet<ManifestError> errors = new TreeSet<>();
+    private final Set<String> rejected = new HashSet<>();
+    private int rejectionCount;
+
+    /**
+     * Whether some declared objects may be missing, because a file failed to parse or an object was
+     * declared twice. If so, references to unknown objects are not reported, because they may point
+     * to a missing object.
+     */
+    private boolean incomplete;
+
+    EffectiveManifestObjects(
+            String source, DeclaredObjects.Snapshot declared, LastGoodObjects last) {
+        this.last = last;
+        addAll(declared);
+        if (!effective.containsKey(FABRIC)) {
+            restoreFabric(source);
+        }
+    }
+
+    private void addAll(DeclaredObjects.Snapshot declared) {
+        var unparsedFiles = new HashSet<String>();
+        var cluster = cluster(declared);
+        for (var rejection : declared.rejections()) {
+            errors.add(rejection.error().withClusterName(cluster));
+            if (rejection.key().isEmpty()) {
+                unparsedFiles.add(rejection.error().file());
+            } else {
+                rejected.add(rejection.key());
+            }
+        }
+        incomplete = !unparsedFiles.isEmpty();
+        declared.declarations().stream()
+                .filter(declaration -> !(declaration instanceof OfLab))
+                .forEach(this::add);
+        last.objects()
+                .forEach((key, object) -> {
+                    if (rejected.contains(key) || unparsedFiles.contains(object.file())) {
+                        effective.putIfAbsent(key, object);
+                    }
+                });
+    }
+
+    private String cluster(DeclaredObjects.Snapshot declared) {
+        return Stream.concat(
+                        declared.declarations().stream(),
+                        last.objects().values().stream().map(AcceptedObject::declaration))
+                .filter(OfFabric.class::isInstance)
+                .map(fabric -> ((OfFabric) fabric).cluster())
+                .findFirst()
+                .orElse(ManifestError.CLUSTER);
+    }
+
+    private void add(DeclaredObject declaration) {
+        var key = declaration.key();
+        var now = new AcceptedObject(declaration.location().file(), declaration);
+        var before = effective.putIfAbsent(key, now);
+        if (before == null) {
+            return;
+        }
+        boolean isOld = isUnchanged(declaration) && !isUnchanged(before.declaration());
+        if (isOld) {
+            effective.put(key, now);
+        }
+        var extra = isOld ? before.declaration() : declaration;
+        var first = isOld ? declaration : before.declaration();
+        incomplete = true;
+        errors.add(ConflictErrors.declaredTwice(extra, first));
+    }
+
+    /**
+     * Falls back to the last valid Fabric if none is declared, because a fabric cannot run without
+     * its Fabric object.
+     */
+    private void restoreFabric(String source) {
+        var before = last.objects().get(FABRIC);
+        if (before != null) {
+            effective.put(FABRIC, before);
+        }
+        if (!incomplete && !rejected.contains(FABRIC)) {
+            errors.add(ConflictErrors.noFabric(source));
+        }
+    }
+
+    /** Returns the effective declaration with the given key, or null if there is none. */
+    @Nullable DeclaredObject get(String key) {
+        var object = effective.get(key);
+        return object == null ? null : object.declaration();
+    }
+
+    /**
+     * Returns the declarations of one kind that are in effect, with the unchanged ones first.
+     * Conflict checks reject the later of two declarations, so this order makes them reject the one
+     * that changed.
+     */
+    <T extends DeclaredObject> List<T> all(Class<T> kind) {
+        var all =
+                effective.values().stream()
+                        .map(AcceptedObject::declaration)
+                        .filter(kind::isInstance)
+                        .map(kind::cast)
+                        .toList();
+        return Stream.concat(
+                        all.stream().filter(this::isUnchanged),
+                        all.stream().filter(each -> !isUnchanged(each)))
+                .toList();
+    }
+
+    /**
+     * Rejects a declaration and falls back to the object's last valid version. If there is no
+     * different earlier version, the object is dropped.
+     */
+    void reject(DeclaredObject declaration, ManifestError error) {
+        var key = declaration.key();
+        errors.add(error);
+        rejectionCount++;
+        rejected.add(key);
+        var before = last.objects().get(key);
+        if (before == null || isUnchanged(declaration)) {
+            effective.remove(key);
+        } else {
+            effective.put(key, before);
+        }
+    }
+
+    /**
+     * Rejects one of two conflicting declarations: the second if only the second has changed,
+     * otherwise the first.
+     */
+    void rejectEither(
+            DeclaredObject one,
+            ManifestError oneError,
+            DeclaredObject other,
+            ManifestError otherError) {
+        if (isUnchanged(one) && !isUnchanged(other)) {
+            reject(other, otherError);
+        } else {
+            reject(one, oneError);
+        }
+    }
+
+    /**
+     * Restores the last valid version of a deleted object, unless the object has already been
+     * rejected. Returns whether the object was restored.
+     */
+    boolean restoreDeleted(String key, ManifestError error) {
+        var before = last.objects().get(key);
+        if (before == null || effective.containsKey(key) || !rejected.add(key)) {
+            return false;
+        }
+        effective.put(key, before);
+        rejectionCount++;
+        errors.add(error);
+        return true;
+    }
+
+    /** Returns the number of rejections so far. */
+    int rejectionCount() {
+        return rejectionCount;
+    }
+
+    /** Returns whether a declaration has the same content as the object's last valid version. */
+    boolean isUnchanged(DeclaredObject declaration) {
+        return last.containsSame(declaration);
+    }
+
+    /**
+     * Returns whether the object has a last valid version that differs from this declaration and
+     * can replace it.
+     */
+    boolean canFallBack(DeclaredObject declaration) {
+        return last.objects().containsKey(declaration.key()) && !isUnchanged(declaration);
+    }
+
+    /**
+     * Returns whether a declaration is still in effect, which means that it has not been rejected.
+     */
+    boolean isEffective(DeclaredObject declaration) {
+        return declaration.equals(get(declaration.key()));
+    }
+
+    void report(ManifestError error) {
+        errors.add(error);
+    }
+
+    /**
+     * Reports an unresolved reference, unless the referenced object may be missing because of an
+     * error that is already reported.
+     */
+    void reportUnresolved(String missing, ManifestError error) {
+        if (!incomplete && !rejected.contains(missing)) {
+            errors.add(error);
+        }
+    }
+
+    /** Returns all errors, sorted by source location. */
+    List<ManifestError> errors() {
+        return List.copyOf(errors);
+    }
+
+    /** Returns the effective objects, for use as the last valid versions in the next assembly. */
+    LastGoodObjects toLastGood() {
+        return new LastGoodObjects(effective, last.hosts());
+    }
+}

@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.kube.model;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.selvedge.model.Cidr;
+import io.selvedge.model.CloudNetwork.Cni;
+import io.selvedge.model.Intent;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The inputs from which the operator computes the desired Kubernetes objects.
+ *
+ * @param uid the UID of the Fabric object
+ * @param workloads the pod settings of the Fabric; null if the operator manages no pods
+ * @param clusters the pod and service CIDRs of other clusters, by cluster name
+ * @param nodes the Nodes that exist in Kubernetes and are accepted in the intent
+ */
+public record OperatorInputs(
+        Intent.FabricIntent fabric,
+        String uid,
+        @Nullable Workloads workloads,
+        SortedMap<String, List<Cidr>> clusters,
+        SortedMap<String, NodeFacts> nodes) {
+
+    /**
+     * The pod settings of a Fabric.
+     *
+     * @param spec the Fabric's {@code spec.workloads}, as defined by its CRD
+     * @param generation the {@code metadata.generation} of the Fabric
+     */
+    public record Workloads(JsonNode spec, long generation) {
+        String image() {
+            return spec.path("image").asText();
+        }
+
+        String strongswanImage() {
+            return spec.path("strongswanImage")
+                    .asText(image().replace("selvedge-edge", "selvedge-strongswan"));
+        }
+
+        /** Returns whether edges run bare pods instead of a DaemonSet. */
+        boolean usesBarePods() {
+            return spec.path("edges").asText().equals("Pods");
+        }
+
+        /** Returns the agent arguments that apply to all edges. */
+        SortedMap<String, String> arguments() {
+            var arguments = new TreeMap<String, String>();
+            spec.path("arguments")
+                    .properties()
+                    .forEach(each -> arguments.put(each.getKey(), each.getValue().asText()));
+            return arguments;
+        }
+    }
+
+    /**
+     * The properties of a Kubernetes Node that the operator needs.
+     *
+     * @param edge whether the node is a Selvedge edge; false for an edge that FabEdge still manages
+     * @param kubeletReachable whether the kubelet is reporting to the API server
+     * @param arguments the values of the {@code argument.fabedge.io/} annotations, by name without
+     *     that prefix
+     * @param allocatedCidrs the pod CIDRs that were allocated to the node from a pool and are not
+     *     yet recorded on the Node
+     */
+    public record NodeFacts(
+            String name,
+            String uid,
+            boolean edge,
+            boolean kubeletReachable,
+            SortedMap<String, String> arguments,
+            List<Cidr> allocatedCidrs) {}
+
+    Cni cni() {
+        return fabric.cloud() == null ? Cni.SELVEDGE : fabric.cloud().cni();
+    }
+
+    /**
+     * Returns the kinds that the operator must list. The operator needs no permissions for other
+     * kinds.
+     */
+    public Set<ManagedResourceKind> kinds() {
+        var kinds =
+                workloads == null
+                        ? EnumSet.noneOf(ManagedResourceKind.class)
+                        : EnumSet.complementOf(EnumSet.of(ManagedResourceKind.IP_POOL));
+        if (cni() == Cni.CALICO) {
+            kinds.add(ManagedResourceKind.IP_POOL);
+        }
+        return kinds;
+    }
+
+    /** Returns the edges for which the operator creates bare pods. */
+    public List<NodeFacts> bareEdges() {
+        return workloads != null && workloads.usesBarePods()
+                ? nodes.values().stream().filter(NodeFacts::edge).toList()
+                : List.of();
+    }
+
+    /**
+     * Makes the Fabric the owner of the object, so that Kubernetes deletes the object together with
+     * the Fabric.
+     */
+    ObjectNode ownedByFabric(ObjectNode object) {
+        return PodTemplates.ownedBy(
+                object, "selvedge.io/v1alpha1", "Fabric", fabric.cluster(), uid);
+    }
+}

@@ -1,0 +1,186 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.driver.ipsec;
+
+import io.selvedge.jvici.ViciMessage;
+import io.selvedge.model.Cidr;
+import io.selvedge.model.IpAddress;
+import io.selvedge.plan.IpsecResource.Connection;
+import io.selvedge.plan.IpsecResource.Selectors;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.zip.CRC32;
+
+/** Builds the VICI {@code load-conn} request for a planned IPsec connection. */
+final class ViciLoadConnRequest {
+    private static final String IKE_PROPOSAL = "aes256gcm16-prfsha256-ecp256";
+    private static final String ESP_PROPOSAL = "aes128gcm16-ecp256";
+    private static final int REKEY_SECONDS = 4 * 3600;
+
+    /**
+     * The high bits of the IPsec request id (reqid) of a CHILD_SA for this node's own traffic, with
+     * userspace ESP. The rest of a reqid consists of a checksum of the traffic selectors and 16
+     * bits that identify the peer.
+     */
+    private static final int REQID_OWN = 0x8000_0000;
+
+    private static final int REQID_RELAYED = 0xc000_0000;
+    private static final int REQID_CHECKSUM_MASK = 0x3fff_0000;
+
+    private ViciLoadConnRequest() {}
+
+    /**
+     * Returns the {@code load-conn} request for a connection.
+     *
+     * @param esp the ESP backend of the running daemon
+     * @param loaded the number of connections that the daemon has already loaded
+     */
+    static ViciMessage of(
+            Connection connection, CharonSettings daemon, EspBackend esp, int loaded) {
+        return ViciMessage.builder()
+                .section(
+                        connection.name(),
+                        settings(
+                                connection,
+                                daemon.natPort(),
+                                IkeWildcardAddresses.forNextConnection(loaded),
+                                children(connection, daemon, esp)))
+                .build();
+    }
+
+    private static ViciMessage settings(
+            Connection connection,
+            int natPort,
+            IkeWildcardAddresses wildcard,
+            ViciMessage children) {
+        boolean anyRemote = connection.remoteAddresses().isEmpty();
+        var remote =
+                anyRemote
+                        ? wildcard.remote()
+                        : connection.remoteAddresses().stream().map(IpAddress::toString).toList();
+        var settings =
+                ViciMessage.builder()
+                        .put("version", "2")
+                        .list("remote_addrs", remote)
+                        .list("proposals", List.of(IKE_PROPOSAL))
+                        .put("encap", "yes")
+                        .put("mobike", "no")
+                        .put("dpd_delay", "4s")
+                        .put("keyingtries", "0")
+                        .put("unique", "never")
+                        .put("rekey_time", Integer.toString(rekeySeconds(connection.name())))
+                        .section("local", auth(connection.localId(), connection.localKey()))
+                        .section("remote", auth(connection.remoteId(), connection.remoteKey()))
+                        .section("children", children);
+        if (connection.localAddress() != null) {
+            settings.list("local_addrs", List.of(connection.localAddress().toString()));
+        } else if (anyRemote) {
+            settings.list("local_addrs", wildcard.local());
+        } else if (connection.remoteAddresses().getFirst().toInetAddress().isLoopbackAddress()) {
+            settings.list(
+                    "local_addrs", List.of("127.0.0.1")); // Charon cannot select a source address
+            // for loopback.
+        }
+        if (!anyRemote) {
+            settings.put("remote_port", Integer.toString(connection.remotePort()));
+            if (connection.remotePort() != Connection.IKE_PORT && natPort != 0) {
+                // When sending from port 500, charon omits the non-ESP marker that any other port
+                // expects (RFC 3948, 2.2).
+                settings.put("local_port", Integer.toString(natPort));
+            }
+        }
+        return settings.build();
+    }
+
+    /**
+     * Returns the IKE rekey interval in seconds: four hours plus up to 30 minutes derived from the
+     * connection name.
+     *
+     * <p>The offset gives connections different IKE settings, which stops charon from sharing one
+     * IKE SA between them. Otherwise a replacement connection that changes only the traffic
+     * selectors would reuse the old connection's IKE SA. Its CHILD_SA would then be lost when that
+     * IKE SA is deleted.
+     */
+    static int rekeySeconds(String name) {
+        return REKEY_SECONDS + Math.floorMod(name.hashCode(), 1800);
+    }
+
+    private static ViciMessage auth(String id, io.selvedge.model.IkeKey key) {
+        return ViciMessage.builder()
+                .put("auth", "pubkey")
+                .put("id", id)
+                .listBytes("pubkeys", List.of(key.spki().toArray()))
+                .build();
+    }
+
+    /**
+     * Builds the CHILD_SA configurations of a connection: the main CHILD_SA and, optionally, a
+     * second CHILD_SA for relayed traffic. The daemon is not allowed to restart the second CHILD_SA
+     * by itself. When several CHILD_SAs cover the same traffic, the newest receives all of it, so
+     * an automatic restart would move the traffic to a different relay.
+     */
+    private static ViciMessage children(
+            Connection connection, CharonSettings daemon, EspBackend esp) {
+        var all = new TreeMap<String, Selectors>();
+        all.put(
+                connection.child(),
+                new Selectors(connection.localSelectors(), connection.remoteSelectors()));
+        if (connection.transit() != null) {
+            all.put(connection.transitChild(), connection.transit());
+        }
+        var children = ViciMessage.builder();
+        all.forEach((name, selectors) -> {
+            var child = child(selectors, connection.initiator() && name.equals(connection.child()));
+            if (esp == EspBackend.KERNEL) {
+                XfrmChildConfig.add(child, connection, selectors.remote(), daemon.interfaceId());
+            } else {
+                child.put("reqid", Integer.toUnsignedString(reqid(selectors)));
+            }
+            children.section(name, child.build());
+        });
+        return children.build();
+    }
+
+    /**
+     * Computes the reqid, which links an IPsec policy to its SA.
+     *
+     * <p>Before version 5.9.12, strongSwan can assign the same reqid to different CHILD_SAs
+     * (strongSwan issue 1855), so Selvedge assigns all reqids. Equal traffic selectors get equal
+     * reqids. The peer's address is included because a checksum alone would collide among thousands
+     * of peers.
+     */
+    private static int reqid(Selectors selectors) {
+        var sum = new CRC32();
+        sum.update(
+                (selectors(selectors.local()) + " " + selectors(selectors.remote()))
+                        .getBytes(StandardCharsets.UTF_8));
+        int kind =
+                selectors.local().stream().anyMatch(XfrmChildConfig::isSingleAddress)
+                        ? REQID_OWN
+                        : REQID_RELAYED;
+        int peer =
+                selectors.remote().stream()
+                        .filter(XfrmChildConfig::isSingleAddress)
+                        .findFirst()
+                        .map(XfrmChildConfig::low16Bits)
+                        .orElse(0);
+        return kind | ((int) sum.getValue() & REQID_CHECKSUM_MASK) | peer;
+    }
+
+    private static ViciMessage.Builder child(Selectors selectors, boolean restarts) {
+        return ViciMessage.builder()
+                .list("local_ts", selectors(selectors.local()))
+                .list("remote_ts", selectors(selectors.remote()))
+                .list("esp_proposals", List.of(ESP_PROPOSAL))
+                .put("rekey_time", "1h")
+                .put("start_action", "none")
+                .put("close_action", "none")
+                .put("dpd_action", restarts ? "restart" : "clear");
+    }
+
+    private static List<String> selectors(SortedSet<Cidr> cidrs) {
+        return cidrs.stream().map(Cidr::toString).toList();
+    }
+}

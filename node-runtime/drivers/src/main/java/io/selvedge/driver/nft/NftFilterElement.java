@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.driver.nft;
+
+import io.selvedge.model.Cidr;
+import io.selvedge.plan.FilterResource;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * An element of one of the packet filter's nftables sets, either planned or read from the kernel.
+ */
+record NftFilterElement(FilterSet set, CidrTuple tuple) implements Comparable<NftFilterElement> {
+    private static final Comparator<NftFilterElement> ORDER =
+            Comparator.comparing(NftFilterElement::set).thenComparing(NftFilterElement::tuple);
+
+    /**
+     * Returns the set element for a filter resource. Returns nothing for the skeleton (the chains
+     * and rules), which is not in any set.
+     */
+    static Stream<NftFilterElement> of(FilterResource resource) {
+        return switch (resource) {
+            case FilterResource.Skeleton _ -> Stream.of();
+            case FilterResource.Pair(var source, var destination) ->
+                    Stream.of(
+                            new NftFilterElement(
+                                    FilterSet.PAIRS, CidrTuple.of(source, destination)));
+            case FilterResource.OwnPods(var cidr) -> single(FilterSet.OWN, cidr);
+            case FilterResource.Cluster(var cidr) -> single(FilterSet.CLUSTER, cidr);
+            case FilterResource.Fabric(var cidr) -> single(FilterSet.FABRIC, cidr);
+            case FilterResource.Underlay(var cidr) -> single(FilterSet.UNDERLAY, cidr);
+            case FilterResource.CloudPods(var cidr) -> single(FilterSet.CLOUD, cidr);
+            case FilterResource.OpenEdge(var cidr) -> single(FilterSet.OPEN, cidr);
+            case FilterResource.Lan(var cidr) -> single(FilterSet.LAN, cidr);
+            case FilterResource.Services(var cidr) -> single(FilterSet.SERVICES, cidr);
+        };
+    }
+
+    /**
+     * Returns the set element for a resource key. Returns nothing for the key of the skeleton (the
+     * chains and rules).
+     */
+    static Stream<NftFilterElement> parse(String key) {
+        if (key.startsWith("skeleton ")) {
+            return Stream.of();
+        }
+        var fields = List.of(key.split(" ", -1));
+        var sides = fields.subList(1, fields.size()).stream().map(Cidr::parse).toList();
+        for (var set : FilterSet.values()) {
+            if (sides.size() == set.sides && set.resource(sides).key().equals(key)) {
+                return Stream.of(new NftFilterElement(set, new CidrTuple(sides)));
+            }
+        }
+        throw new IllegalArgumentException("invalid filter resource key: " + key);
+    }
+
+    String key() {
+        return set.resource(tuple.sides()).key();
+    }
+
+    boolean isV6() {
+        return tuple.isV6();
+    }
+
+    private static Stream<NftFilterElement> single(FilterSet set, Cidr cidr) {
+        return Stream.of(new NftFilterElement(set, CidrTuple.of(cidr)));
+    }
+
+    @Override
+    public int compareTo(NftFilterElement other) {
+        return ORDER.compare(this, other);
+    }
+}

@@ -1,0 +1,200 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.diagnostics;
+
+import static io.selvedge.node.diagnostics.DiagnosticsService.grant;
+import static io.selvedge.node.diagnostics.DiagnosticsService.isCloud;
+import static io.selvedge.node.diagnostics.DiagnosticsService.name;
+
+import io.selvedge.explain.ConnectivityExplainer;
+import io.selvedge.explain.ConnectivityExplanation.CheckResult;
+import io.selvedge.explain.ConnectivitySnapshot;
+import io.selvedge.explain.DeniedTrafficExplainer;
+import io.selvedge.model.Subject;
+import io.selvedge.node.diagnostics.DiagnosticsService.QueryException;
+import io.selvedge.node.status.MonotonicClock;
+import io.selvedge.node.status.StatusRegistry;
+import io.selvedge.node.status.StatusRegistry.ViewAndPlan;
+import io.selvedge.plan.ConnectorSelection;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Explains the path between two nodes by combining the reports of both nodes, the records and a
+ * live echo test. Thread-safe.
+ */
+record NodePairDiagnostics(
+        StatusRegistry statusRegistry,
+        RemoteNodeClient remoteNodes,
+        PingService pings,
+        NodeNameResolver nodeResolver) {
+    /**
+     * The ping timeout that is used when no reply is expected, because the tunnel is missing or the
+     * sending node is unresponsive.
+     */
+    private static final Duration SHORT_ECHO_TIMEOUT = Duration.ofMillis(100);
+
+    /**
+     * Explains both directions of the path between two nodes, in the format of {@code
+     * explain.schema.json}.
+     */
+    Map<String, @Nullable Object> explain(
+            ViewAndPlan state, String from, String to, QueryDeadline deadline) {
+        var one = nodeResolver.node(state, from);
+        var other = nodeResolver.node(state, to);
+        if (one.equals(other)) {
+            throw new QueryException(
+                    400,
+                    "%s and %s are on the same node, so their traffic needs no tunnel"
+                            .formatted(from, to));
+        }
+        var forward = queryDirection(state, one, other);
+        var reverse = queryDirection(state, other, one);
+        var echoResult = pings.check(state, one, other);
+        var reported =
+                List.of(
+                        awaitExplanation(state, one, other, forward, deadline),
+                        awaitExplanation(state, other, one, reverse, deadline));
+        var self = state.plan().self();
+        // Wait only briefly for the echo if there is no tunnel or if the node that would send it is
+        // unresponsive.
+        if (reported.stream().anyMatch(PathExplanation::lacksTunnel)
+                || (reported.getFirst().problem() != null
+                        && !other.equals(self)
+                        && deadline.pending().isEmpty())) {
+            echoResult
+                    .completeOnTimeout(
+                            Optional.empty(),
+                            Math.min(SHORT_ECHO_TIMEOUT.toNanos(), deadline.nanosLeft()),
+                            TimeUnit.NANOSECONDS)
+                    .join();
+        }
+        var isolation =
+                isCloud(state, self)
+                        ? DeniedTrafficExplainer.of(state.view(), one, other)
+                        : Optional.<CheckResult>empty();
+        var known = PathExplanation.withIsolation(reported, isolation);
+        var echo = deadline.await("the echo reply", echoResult);
+        var directions =
+                echo.map(passes -> PathExplanation.withEchoResult(known, passes))
+                        .orElseGet(() -> known.stream().map(PathExplanation::unconfirmed).toList());
+        if (echo.flatMap(passes -> passes).orElse(false)) {
+            directions =
+                    List.of(
+                            checkPod(state, directions.getFirst(), one, to, deadline),
+                            checkPod(state, directions.getLast(), other, from, deadline));
+        }
+        var body = new LinkedHashMap<String, @Nullable Object>();
+        body.put("from", name(state, one));
+        body.put("to", name(state, other));
+        body.put("subjects", List.of(one.toString(), other.toString()));
+        body.put("broken", PathExplanation.broken(directions));
+        body.put("paths", directions.stream().map(PathExplanation::fields).toList());
+        body.put("pending", deadline.pending());
+        return body;
+    }
+
+    /**
+     * Waits for the source node's explanation of its path to the destination. If the source node
+     * does not respond and this is a cloud node, the explanation is derived from the records
+     * instead.
+     */
+    private static PathExplanation awaitExplanation(
+            ViewAndPlan state,
+            Subject from,
+            Subject to,
+            CompletionStage<PathExplanation> pending,
+            QueryDeadline deadline) {
+        var name = name(state, from);
+        var reported =
+                deadline.await(name, pending)
+                        .orElseGet(() ->
+                                new PathExplanation(
+                                        name,
+                                        name(state, to),
+                                        List.of(),
+                                        name + " has not responded yet"));
+        return reported.problem() != null && isCloud(state, state.plan().self())
+                ? new PathExplanation(
+                        name,
+                        reported.to(),
+                        ConnectivityExplainer.checkRecords(state.view(), from, to),
+                        reported.problem())
+                : reported;
+    }
+
+    /**
+     * Also pings the destination pod if the user named one, because that pod may be unresponsive
+     * although its node's probe pod responds.
+     */
+    private PathExplanation checkPod(
+            ViewAndPlan state,
+            PathExplanation direction,
+            Subject from,
+            String named,
+            QueryDeadline deadline) {
+        var pod = ConnectivityExplainer.address(named);
+        if (pod == null || state.view().nodeAt(pod) != null) {
+            return direction;
+        }
+        return deadline.await(named, pings.check(state, from, pod))
+                .map(answers ->
+                        answers.orElse(true) ? direction : direction.withUnresponsivePod(pod))
+                .orElseGet(direction::unconfirmed);
+    }
+
+    private CompletionStage<PathExplanation> queryDirection(
+            ViewAndPlan state, Subject from, Subject to) {
+        var self = state.plan().self();
+        if (from.equals(self)) {
+            return CompletableFuture.completedStage(explainLocally(state, to.toString()));
+        }
+        var fromName = name(state, from);
+        var toName = name(state, to);
+        var destination = grant(state, to);
+        // An edge node knows the other cloud nodes only as destinations behind its connector, so
+        // query the path to the connector.
+        var target =
+                grant(state, from).isEdge()
+                                && !destination.isEdge()
+                                && !destination.isConnector()
+                                && isCloud(state, self)
+                        ? ConnectorSelection.forReaching(from, state.view()).stream()
+                                .findFirst()
+                                .orElse(to)
+                        : to;
+        Function<String, PathExplanation> noResponse =
+                reason -> new PathExplanation(fromName, toName, List.of(), fromName + " " + reason);
+        return !to.equals(self) && !isCloud(state, self)
+                ? CompletableFuture.completedStage(
+                        noResponse.apply(
+                                "only accepts this query from cloud nodes: run the command"
+                                        + " on a cloud node"))
+                : remoteNodes.query(
+                        state,
+                        from,
+                        new PeerRequest.Path(target.toString()),
+                        reported -> PathExplanation.of(fromName, toName, reported),
+                        noResponse);
+    }
+
+    PathExplanation explainLocally(ViewAndPlan state, String to) {
+        var now =
+                new ConnectivitySnapshot(
+                        state.view(),
+                        state.plan(),
+                        statusRegistry.paths().peers(),
+                        statusRegistry.tunnels().health(),
+                        statusRegistry.faults().active(),
+                        MonotonicClock.nowMillis());
+        return PathExplanation.of(ConnectivityExplainer.explain(now, to));
+    }
+}

@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.install;
+
+import io.selvedge.disk.AtomicFile;
+import io.selvedge.file.BoundedFile;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+/**
+ * Checks the format version of the files in a node's data directory. Without this check, an older
+ * release would treat newer files as corrupt after a rollback, and overwrite them.
+ */
+public final class DataFormatVersionCheck {
+    /**
+     * The format version of this release, which is also assumed for a directory without a version
+     * file.
+     */
+    static final int CURRENT = 1;
+
+    private DataFormatVersionCheck() {}
+
+    /**
+     * Checks the directory's format version and writes the current version. A failed write, for
+     * example on a full disk, does not prevent the node from starting.
+     *
+     * @throws IllegalArgumentException if the directory has a newer format
+     */
+    public static void requireSupported(Path directory) throws IOException {
+        var file = directory.resolve("format");
+        var stored = Files.exists(file) ? BoundedFile.head(file, 16).strip() : "";
+        if (stored.matches("[0-9]{1,9}") && Integer.parseInt(stored) > CURRENT) {
+            throw new IllegalArgumentException(
+                    ("%s has data format %s, but this release only supports format"
+                                    + " %d: run the release that wrote the directory")
+                            .formatted(directory, stored, CURRENT));
+        }
+        try {
+            if (!stored.equals(Integer.toString(CURRENT))) {
+                AtomicFile.write(file, CURRENT + "\n");
+            }
+        } catch (IOException full) {
+            // A directory without the version file is assumed to have the current format.
+        }
+    }
+}

@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.settings;
+
+import io.selvedge.file.BoundedFile;
+import io.selvedge.file.SecretFile;
+import io.selvedge.model.Payload.NodeGrant;
+import io.selvedge.model.RecordKey;
+import io.selvedge.model.Subject;
+import io.selvedge.node.store.RecordBundleFile;
+import io.selvedge.pki.IkeKeys;
+import io.selvedge.pki.RecordKeys;
+import io.selvedge.replication.record.RecordSigner;
+import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.trust.View;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.PrivateKey;
+import java.util.List;
+
+/**
+ * A node's identity, loaded from its enrollment directory.
+ *
+ * @param root the fabric's root key, which determines the trusted authorities
+ * @param ikeKeyFile the file with the private key for the IKE daemon
+ * @param records the initial signed records: the fabric's settings, the node's own grant, the
+ *     connectors' grants and the root's list of trusted authorities
+ */
+public record NodeIdentity(
+        Subject subject,
+        NodeGrant grant,
+        RecordKey root,
+        RecordSigner signer,
+        Path ikeKeyFile,
+        List<SignedRecord> records) {
+    public NodeIdentity {
+        records = List.copyOf(records);
+    }
+
+    /**
+     * Loads the identity from an enrollment directory.
+     *
+     * @throws IllegalArgumentException if a file or the node's grant is missing
+     */
+    public static NodeIdentity load(Path enrollment) throws IOException {
+        var root =
+                RecordKey.ofHex(
+                        BoundedFile.text(
+                                        requireFile(enrollment, "root.pub"),
+                                        SecretFile.MAX_KEY_BYTES)
+                                .strip());
+        var keys = RecordKeys.fromPem(SecretFile.text(requireFile(enrollment, "record.key")));
+        var records = RecordBundleFile.read(enrollment.resolve("records"));
+        var decoded = records.stream().flatMap(record -> record.decode().stream()).toList();
+        var view = View.of(decoded, root);
+        var self = view.writerOf(keys.recordKey());
+        var grant = self == null ? null : view.grant(self);
+        if (self == null || grant == null) {
+            throw new IllegalArgumentException(
+                    enrollment
+                            + " contains no grant for this node's record key that is trusted"
+                            + " under root.pub; enroll the node again");
+        }
+        return new NodeIdentity(
+                self,
+                grant.payload(),
+                root,
+                new RecordSigner(keys.privateKey(), keys.recordKey()),
+                enrollment.resolve("ike.key"),
+                records);
+    }
+
+    /** Reads the node's private IKE key. */
+    public PrivateKey ikeKey() throws IOException {
+        return IkeKeys.parsePrivateKey(SecretFile.text(ikeKeyFile));
+    }
+
+    private static Path requireFile(Path enrollment, String name) {
+        var file = enrollment.resolve(name);
+        if (!Files.isRegularFile(file)) {
+            throw new IllegalArgumentException(file + " is missing; enroll the node again");
+        }
+        return file;
+    }
+}
