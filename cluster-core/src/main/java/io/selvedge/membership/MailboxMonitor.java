@@ -44,13 +44,14 @@ public final class MailboxMonitor extends Setup {
      * by default.
      */
     public ActorSystemSetup setup(Config settings) {
-        var type = CountedMailbox.class.getName();
+        var type = MonitoredMailbox.class.getName();
         var overrides =
                 ConfigFactory.parseMap(
                         Map.of(
                                 "akka.actor.default-mailbox.mailbox-type",
                                 type,
-                                // Used by Akka's internal actors, including the cluster daemon.
+                                // Akka's internal actors, including the cluster daemon, use the
+                                // following mailbox.
                                 "akka.actor.mailbox.unbounded-queue-based.mailbox-type",
                                 type,
                                 "akka.actor.typed.default-mailbox.mailbox-type",

@@ -89,7 +89,7 @@ class ClusterConfigTest {
             var host = config.getString("akka.remote.artery.canonical.hostname");
             var address = new Address("akka", AkkaClusterManager.SYSTEM, host, 2551);
             assertThat(AddressFromURIString.parse(address.toString())).isEqualTo(address);
-            assertThat(AkkaHost.parse(host)).isEqualTo(node);
+            assertThat(AkkaAddressConverter.parse(host)).isEqualTo(node);
         }
     }
 
@@ -104,7 +104,7 @@ class ClusterConfigTest {
             assertThat(edge.dataCenter()).isEqualTo("plant-a");
             assertThat(edge.isCloud()).isFalse();
             assertThatThrownBy(() -> ClusterSettings.of(grant(Role.EDGE, "cloud"), 2551, stores))
-                    .hasMessageContaining("name the site otherwise");
+                    .hasMessageContaining("choose a different site name");
         }
     }
 

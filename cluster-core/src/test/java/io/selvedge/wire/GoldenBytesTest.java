@@ -6,12 +6,12 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.Bytes;
-import io.selvedge.model.Header;
 import io.selvedge.model.Payload;
+import io.selvedge.model.RecordHeader;
+import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Report;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
-import io.selvedge.model.Version;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.RecordSigner;
 import io.selvedge.replication.record.RecordVerifier;
@@ -21,6 +21,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -32,6 +33,13 @@ import org.junit.jupiter.params.provider.MethodSource;
  * files.
  */
 class GoldenBytesTest {
+    /** The names of the golden files that are not named after their payload class. */
+    private static final Map<String, String> FILE_NAMES =
+            Map.of(
+                    "ActiveConnectors", "HeldConnectors",
+                    "NatMapping", "Mapping",
+                    "PeerLatencies", "Links");
+
     private static final RecordSigner SIGNER = TestKeys.signer(1);
 
     static List<Payload> payloads() {
@@ -54,11 +62,12 @@ class GoldenBytesTest {
     @MethodSource("payloads")
     void recordsMatchGoldenBytes(Payload payload) throws IOException, MalformedRecord {
         var scope = new Scope.OfNode(WireExamples.EDGE1);
-        var version = new Version(1, 42);
+        var version = new RecordVersion(1, 42);
 
         var record = SIGNER.sign(WireExamples.EDGE1, scope, version, payload);
 
-        var golden = golden(payload.getClass().getSimpleName(), record.bytes());
+        var type = payload.getClass().getSimpleName();
+        var golden = golden(FILE_NAMES.getOrDefault(type, type), record.bytes());
         assertThat(record.bytes()).isEqualTo(golden);
         var read = SignedRecord.parse(golden);
         assertThat(new RecordVerifier().test(read)).isTrue();
@@ -70,12 +79,12 @@ class GoldenBytesTest {
         var payload = WireExamples.grant(List.of(Subject.parse("beijing/far")));
         var scope = new Scope.OfNode(WireExamples.EDGE1);
         var header =
-                new Header(
+                new RecordHeader(
                         payload.type(),
                         WireExamples.EDGE1,
                         SIGNER.key(),
                         scope,
-                        new Version(1, 42),
+                        new RecordVersion(1, 42),
                         7);
 
         var record = SIGNER.sign(header, payload);
@@ -93,7 +102,7 @@ class GoldenBytesTest {
                 SIGNER.sign(
                         WireExamples.EDGE1,
                         new Scope.OfNode(WireExamples.EDGE1),
-                        new Version(1, 42),
+                        new RecordVersion(1, 42),
                         payload);
 
         var golden = golden("NodeGrantOfPossession", record.bytes());

@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.command;
 
-import io.selvedge.actors.allocation.AllocationClaim;
 import io.selvedge.actors.allocation.NodeAllocation;
+import io.selvedge.actors.allocation.NodeAllocationRequest;
 import io.selvedge.actors.entity.EntityCommand;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.entity.IntentVersion;
@@ -34,19 +34,20 @@ public sealed interface NodeCommand extends EntityCommand {
     record Remove(IntentVersion mandate, @Nullable RemovalReason why) implements NodeCommand {}
 
     /**
-     * The Fabric entity's acceptance of a node's allocation claim, with the allocated addresses.
+     * The Fabric entity's acceptance of a node's request for addresses and keys, with the allocated
+     * addresses.
      */
-    record Grant(AllocationClaim claim, NodeAllocation allocation) implements NodeCommand {}
+    record Grant(NodeAllocationRequest claim, NodeAllocation allocation) implements NodeCommand {}
 
     /**
-     * The Fabric entity's rejection of a node's allocation claim. The node's previous allocation
-     * remains valid.
+     * The Fabric entity's rejection of a node's request for addresses and keys. The node's previous
+     * allocation remains valid.
      */
-    record Refuse(AllocationClaim claim, String problem) implements NodeCommand {}
+    record Refuse(NodeAllocationRequest claim, String problem) implements NodeCommand {}
 
     /**
-     * Delivers the Node entity's own records that were found in the fabric, so that it can recover
-     * any that its journal lost.
+     * Delivers records that the Node entity published earlier and that nodes still store, so that
+     * the entity can recover any that its journal has lost.
      */
     record Found(List<SignedRecord> records) implements NodeCommand {
         public Found {
@@ -54,7 +55,10 @@ public sealed interface NodeCommand extends EntityCommand {
         }
     }
 
-    /** A node's request for a new epoch in which to number its reports. */
+    /**
+     * A node's request to start a new numbering sequence (epoch) for the reports that it sends to
+     * the authority.
+     */
     record Open(Hello hello, Instant receivedAt) implements NodeCommand {}
 
     /** Delivers a batch of a node's reports. Batches may arrive out of order and more than once. */
@@ -64,5 +68,5 @@ public sealed interface NodeCommand extends EntityCommand {
      * Acknowledges that the Tunnel entity for a peer has journaled this node's reports up to the
      * given report.
      */
-    record Told(Subject peer, ReportId upTo) implements NodeCommand {}
+    record AckTunnelReports(Subject peer, ReportId upTo) implements NodeCommand {}
 }

@@ -7,6 +7,8 @@ import java.util.Comparator;
 /**
  * Identifies a report among all reports of one node. Ids increase and are never reused.
  *
+ * @param epoch the number of the numbering sequence, which increases each time the node restarts
+ *     its report numbers at 1
  * @param number the report's sequence number within the epoch, or the first number if the report
  *     covers a range
  */

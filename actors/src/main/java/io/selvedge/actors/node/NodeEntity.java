@@ -17,17 +17,17 @@ import io.selvedge.actors.publication.RecordRecovery;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.Signer;
-import io.selvedge.report.Receipt;
+import io.selvedge.report.ReportAck;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The event-sourced entity that manages one node, identified by the node's subject. When the node
- * is declared, the entity claims its addresses and keys from the Fabric entity, and then publishes
- * a grant until the node is removed. The entity also journals each of the node's reports exactly
- * once and forwards tunnel reports to the Tunnel entities.
+ * The event-sourced entity that manages one node. When the node is declared, the entity requests
+ * its addresses and keys from the Fabric entity. It then publishes the node's grant (its signed
+ * membership record) until the node is removed. The entity also journals each of the node's reports
+ * exactly once and forwards tunnel reports to the Tunnel entities.
  */
 public final class NodeEntity implements Entity<NodeCommand, NodeEvent, NodeState> {
     private final Subject node;
@@ -58,12 +58,14 @@ public final class NodeEntity implements Entity<NodeCommand, NodeEvent, NodeStat
                 }
             }
             case NodeCommand.Grant(var claim, var allocation) -> {
-                if (claim.equals(NodeClaims.claim(state)) && NodeClaims.isPending(state)) {
+                if (claim.equals(NodeEntityRequests.claim(state))
+                        && NodeEntityRequests.isPending(state)) {
                     builder.emit(new NodeEvent.Granted(claim, allocation));
                 }
             }
             case NodeCommand.Refuse(var claim, var problem) -> {
-                if (claim.equals(NodeClaims.claim(state)) && NodeClaims.isUnanswered(state)) {
+                if (claim.equals(NodeEntityRequests.claim(state))
+                        && NodeEntityRequests.isUnanswered(state)) {
                     builder.emit(new NodeEvent.Refused(claim, problem));
                 }
                 builder.warn(problem);
@@ -75,7 +77,7 @@ public final class NodeEntity implements Entity<NodeCommand, NodeEvent, NodeStat
                     NodeReports.open(builder, hello, receivedAt);
             case NodeCommand.Take(var batch, var receivedAt) ->
                     NodeReports.accept(builder, batch, receivedAt);
-            case NodeCommand.Told(var peer, var upTo) -> {
+            case NodeCommand.AckTunnelReports(var peer, var upTo) -> {
                 if (NodeReports.isUnacked(state.past(), peer, upTo)) {
                     builder.emit(new NodeEvent.Told(peer, upTo));
                 }
@@ -90,10 +92,12 @@ public final class NodeEntity implements Entity<NodeCommand, NodeEvent, NodeStat
     }
 
     /**
-     * Journals a node's new desired state. A node that was added again must have been removed in
-     * between, so its old keys are revoked even if the removal command never arrived. This is
-     * skipped if records were recovered since the last declaration, because their keys may belong
-     * to the node's newer membership, which the journal lost.
+     * Journals a node's new desired state.
+     *
+     * <p>If the desired state shows that the node was removed and added again, but the removal
+     * command never arrived, this method first journals the removal, which revokes the node's old
+     * keys. That step is skipped if records were recovered after a journal restore. The recovered
+     * grant may already contain the node's new keys, which must not be revoked.
      */
     private void declare(
             DecisionBuilder<NodeEvent, NodeState> builder, IntentVersion version, NodeSpec spec) {
@@ -135,20 +139,21 @@ public final class NodeEntity implements Entity<NodeCommand, NodeEvent, NodeStat
     }
 
     /**
-     * Returns the commands to resend: an allocation claim until it is granted, tunnel reports until
-     * they are journaled, and a notification of lost records until a higher epoch starts.
+     * Returns the unanswered commands to resend: the node's request for addresses until it is
+     * granted, tunnel reports until they are journaled, and the notification that the journal lost
+     * records until the Fabric entity has reacted to it.
      */
     @Override
     public List<CommandEnvelope> outstanding(NodeState state) {
         var outgoing = new ArrayList<CommandEnvelope>();
-        NodeClaims.request(node, state).ifPresent(outgoing::add);
-        NodeClaims.recoveryCommand(node, state).ifPresent(outgoing::add);
+        NodeEntityRequests.request(node, state).ifPresent(outgoing::add);
+        NodeEntityRequests.recoveryCommand(node, state).ifPresent(outgoing::add);
         outgoing.addAll(NodeReports.outgoing(node, state));
         return outgoing;
     }
 
     @Override
-    public @Nullable Receipt receipt(NodeState state, NodeCommand command) {
+    public @Nullable ReportAck receipt(NodeState state, NodeCommand command) {
         return switch (command) {
             case NodeCommand.Open(var hello, _) -> state.past().inbox().receipt(hello);
             case NodeCommand.Take(var batch, _) -> state.past().inbox().receipt(batch);

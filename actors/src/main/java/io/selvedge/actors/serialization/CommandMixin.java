@@ -10,9 +10,10 @@ import io.selvedge.actors.command.TunnelCommand;
 import io.selvedge.actors.resource.ResourceCommand;
 
 /**
- * Defines the JSON type names of entity commands. A name must never be reused with a different
- * meaning. For example, older releases still interpret {@code cluster.intend} as a complete intent
- * with all of its nodes.
+ * Defines the JSON type names of entity commands. When the meaning of a command changes, it must
+ * get a new name, because older releases would still apply the old meaning. For example, {@code
+ * cluster.intend} listed all nodes, so the command that lists only changes is named {@code
+ * cluster.intend-changes}.
  */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "command")
 @JsonSubTypes({
@@ -27,8 +28,8 @@ import io.selvedge.actors.resource.ResourceCommand;
     @JsonSubTypes.Type(name = "node.found", value = NodeCommand.Found.class),
     @JsonSubTypes.Type(name = "node.open", value = NodeCommand.Open.class),
     @JsonSubTypes.Type(name = "node.take", value = NodeCommand.Take.class),
-    @JsonSubTypes.Type(name = "node.told", value = NodeCommand.Told.class),
-    @JsonSubTypes.Type(name = "tunnel.hear", value = TunnelCommand.Hear.class),
+    @JsonSubTypes.Type(name = "node.told", value = NodeCommand.AckTunnelReports.class),
+    @JsonSubTypes.Type(name = "tunnel.hear", value = TunnelCommand.DeliverReports.class),
     @JsonSubTypes.Type(name = "named.declare", value = ResourceCommand.Declare.class),
     @JsonSubTypes.Type(name = "named.remove", value = ResourceCommand.Remove.class),
     @JsonSubTypes.Type(name = "named.found", value = ResourceCommand.Found.class)

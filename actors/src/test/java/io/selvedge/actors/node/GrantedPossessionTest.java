@@ -51,8 +51,7 @@ class GrantedPossessionTest {
         assertThat(grant.possession()).isEqualTo(Bytes.EMPTY);
         assertThat(problems)
                 .contains(
-                        "node node1 proves possession of its keys to another authority, so it is"
-                                + " granted without; register it again");
+                        "node node1 has a proof of key possession for a different authority, so its grant omits the proof; register its keys again");
     }
 
     private static NodeKeys keys(RecordKey authorityKey) {
@@ -73,7 +72,7 @@ class GrantedPossessionTest {
                         entity,
                         entity.empty(),
                         new NodeCommand.Declare(new IntentVersion(1, 1), spec));
-        var claim = Objects.requireNonNull(NodeClaims.claim(state));
+        var claim = Objects.requireNonNull(NodeEntityRequests.claim(state));
         var allocation = new NodeAllocation(IpAddress.parse("100.64.0.10"), intent.podCidrs());
         state = handle(entity, state, new NodeCommand.Grant(claim, allocation));
         return entity.currentRecords(state).stream()

@@ -24,12 +24,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The trusted node grants, among which no two share a fabric address or key or have overlapping pod
- * CIDRs. Claims are accepted in priority order unless they conflict with an accepted claim, so the
- * result does not depend on the order of arrival. Not modified after it is shared.
+ * CIDRs. Published grants (claims) are accepted in priority order, skipping any that conflict with
+ * an accepted grant. The result therefore does not depend on the order of arrival. Not modified
+ * after it is shared.
  */
 final class GrantIndex {
-    private final Map<Subject, AuthorityClaim<NodeGrant>> claims;
-    private final Map<Subject, AuthorityClaim<NodeGrant>> rejected;
+    private final Map<Subject, AuthorityRecord<NodeGrant>> claims;
+    private final Map<Subject, AuthorityRecord<NodeGrant>> rejected;
     private final TreeMap<Subject, Trusted<NodeGrant>> trusted;
     private final Map<IpAddress, Subject> addresses;
     private final Map<RecordKey, Subject> recordKeys;
@@ -61,8 +62,11 @@ final class GrantIndex {
         podCidrs = new TreeMap<>(other.podCidrs);
     }
 
-    /** Resolves conflicts among the given claims, of which there must be at most one per node. */
-    static GrantIndex of(Collection<AuthorityClaim<NodeGrant>> claims) {
+    /**
+     * Builds the index from published grants, at most one per node. If two grants conflict, only
+     * the one with the higher priority is trusted.
+     */
+    static GrantIndex of(Collection<AuthorityRecord<NodeGrant>> claims) {
         var grants = new GrantIndex();
         claims.stream()
                 .sorted()
@@ -78,10 +82,10 @@ final class GrantIndex {
     }
 
     /**
-     * Returns the grants after the claims of some nodes changed. Claims without conflicts, the
-     * usual case, are replaced in a copy. Otherwise all claims are resolved again.
+     * Returns a new index after the published grants of some nodes changed. Usually there are no
+     * conflicts, and only those entries are replaced. Otherwise the whole index is rebuilt.
      */
-    GrantIndex with(Map<Subject, Optional<AuthorityClaim<NodeGrant>>> changes) {
+    GrantIndex with(Map<Subject, Optional<AuthorityRecord<NodeGrant>>> changes) {
         var next = new GrantIndex(this);
         for (var change : changes.entrySet()) {
             var claim = change.getValue().orElse(null);
@@ -101,7 +105,7 @@ final class GrantIndex {
         return SortedMapDiff.differing(before.trusted, trusted);
     }
 
-    @Nullable AuthorityClaim<NodeGrant> claim(Subject node) {
+    @Nullable AuthorityRecord<NodeGrant> claim(Subject node) {
         return claims.get(node);
     }
 
@@ -149,10 +153,10 @@ final class GrantIndex {
     }
 
     /**
-     * Replaces the claim for a node. Returns false if this may affect other claims, which must then
-     * all be resolved again.
+     * Replaces the published grant of a node. Returns false if the old or new grant conflicts with
+     * another node's grant, in which case the whole index must be rebuilt.
      */
-    private boolean tryReplace(Subject subject, @Nullable AuthorityClaim<NodeGrant> now) {
+    private boolean tryReplace(Subject subject, @Nullable AuthorityRecord<NodeGrant> now) {
         var before = claims.get(subject);
         if (Objects.equals(before, now)) {
             return true;
@@ -171,10 +175,10 @@ final class GrantIndex {
     }
 
     /**
-     * Removes a claim. Returns false if it was accepted and conflicts with a rejected claim, which
-     * may now be acceptable.
+     * Removes a published grant. Returns false if it had displaced a conflicting grant, which may
+     * now be acceptable, so that the whole index must be rebuilt.
      */
-    private boolean tryRemove(AuthorityClaim<NodeGrant> claim) {
+    private boolean tryRemove(AuthorityRecord<NodeGrant> claim) {
         var subject = claim.subject();
         claims.remove(subject);
         if (rejected.remove(subject) != null) {
@@ -189,7 +193,7 @@ final class GrantIndex {
         return !conflictsWithRejected(claim);
     }
 
-    private void accept(AuthorityClaim<NodeGrant> claim) {
+    private void accept(AuthorityRecord<NodeGrant> claim) {
         var subject = claim.subject();
         var grant = claim.payload();
         trusted.put(subject, claim.toTrusted());
@@ -199,7 +203,7 @@ final class GrantIndex {
         outermostCidrs(grant).forEach(cidr -> podCidrs.put(cidr, subject));
     }
 
-    private boolean conflictsWithAccepted(AuthorityClaim<NodeGrant> claim) {
+    private boolean conflictsWithAccepted(AuthorityRecord<NodeGrant> claim) {
         var grant = claim.payload();
         return addresses.containsKey(grant.fabricAddress())
                 || recordKeys.containsKey(grant.recordKey())
@@ -213,7 +217,7 @@ final class GrantIndex {
         return (before != null && before.overlaps(cidr)) || (after != null && after.overlaps(cidr));
     }
 
-    private boolean conflictsWithRejected(AuthorityClaim<NodeGrant> claim) {
+    private boolean conflictsWithRejected(AuthorityRecord<NodeGrant> claim) {
         return rejected.values().stream()
                 .anyMatch(other -> conflict(claim.payload(), other.payload()));
     }

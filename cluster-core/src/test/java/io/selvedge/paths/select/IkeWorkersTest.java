@@ -42,7 +42,7 @@ class IkeWorkersTest {
     private final Plan connector = plan(0, true);
     private final Plan edge = plan(1, true);
     private final IkeWorker worker = IkeWorker.of(Objects.requireNonNull(edge.ownAddress()));
-    private final PathLogic logic = new PathLogic(new ProbeLog());
+    private final PathSelector logic = new PathSelector(new ProbeLog());
     private Plan currentPlan = edge;
     private long now;
 
@@ -150,7 +150,7 @@ class IkeWorkersTest {
         var decision = logic.step(edge, observe(sa), second * 1_000L);
         decision.ikeProbeTargets().forEach(probe -> logic.onIkeProbeReply(probe, second * 1_000L));
         return decision.actions().stream()
-                .anyMatch(each -> each.cause().contains("its peer's daemon answers"));
+                .anyMatch(each -> each.cause().contains("the peer's IKE daemon responds"));
     }
 
     /**

@@ -78,8 +78,11 @@ final class DnsSockets implements AutoCloseable {
         return loop;
     }
 
-    /** Opens a UDP listener. Like the methods below, it must be called on the event loop thread. */
-    Listener listenUdp(DnsServer.ListenEndpoint endpoint, ClientAdmission admission)
+    /**
+     * Opens a UDP listener for DNS queries. Must be called on the event loop thread, as must all
+     * methods of this class that create sockets.
+     */
+    Listener listenUdp(DnsServer.ListenEndpoint endpoint, DnsClientAccessControl admission)
             throws IOException {
         var at = endpoint.address();
         // Share the port with a dnsmasq on the host that listens on all addresses. Do this only for

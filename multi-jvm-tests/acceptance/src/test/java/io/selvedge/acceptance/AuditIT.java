@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.jr.ob.JSON;
 import io.selvedge.lab.Await;
-import io.selvedge.lab.NetworkCut;
+import io.selvedge.lab.NetworkPartition;
 import io.selvedge.lab.NodeStatusReply;
 import io.selvedge.testkit.ResetAfterFailure;
 import java.io.IOException;
@@ -112,7 +112,7 @@ class AuditIT {
         fabric.lab().process("cloud1").kill();
         var stoppedAt = Instant.now();
         long before = createdReports("edge1");
-        fabric.lab().cut(NetworkCut.of("edge1", "edge4"));
+        fabric.lab().cut(NetworkPartition.of("edge1", "edge4"));
         assertThat(Await.until(TIMEOUT, () -> fabric.path("edge1", "edge4").equals("relay")))
                 .isTrue();
         assertThat(Await.until(TIMEOUT, () -> createdReports("edge1") > before)).isTrue();
@@ -158,7 +158,7 @@ class AuditIT {
     @Order(3)
     void restoresBackupInNewEpochWithoutChangingTunnels() throws Exception {
         Files.delete(directory.resolve("backup.jsonl.gz"));
-        assertThat(backup("export")).contains("read again and whole");
+        assertThat(backup("export")).contains("created and verified backup");
         var before = fabric.operations();
         restore();
         fabric.awaitStable();
@@ -185,7 +185,7 @@ class AuditIT {
                 .as("%s", nodesWithoutTiming(change))
                 .isTrue();
         var body = body("convergence " + change);
-        assertThat(String.valueOf(body.get("change"))).contains("nodes=5, carrying=5");
+        assertThat(String.valueOf(body.get("change"))).contains("nodes=5, healthy=5");
         fabric.logMeasurement("convergence of a change, per site: " + body.get("sites"));
     }
 
@@ -250,7 +250,7 @@ class AuditIT {
     @Order(7)
     void doesNotReportRelayToIsolatedEdge() {
         var cut = Instant.now();
-        fabric.lab().cut(NetworkCut.of("edge3", null));
+        fabric.lab().cut(NetworkPartition.of("edge3", null));
 
         assertThat(
                         Await.until(
@@ -282,7 +282,7 @@ class AuditIT {
 
         assertThat(doctor.process().waitFor(60, TimeUnit.SECONDS)).isTrue();
         assertThat(doctor.readOutput())
-                .contains("! wrong.yaml:1:", "not all that is wanted counts");
+                .contains("! wrong.yaml:1:", "part of the desired state was not accepted");
     }
 
     @Test
@@ -332,7 +332,8 @@ class AuditIT {
 
     private void restore() throws IOException, InterruptedException {
         deleteJournal();
-        assertThat(backup("import")).contains("the authority goes on above what the fabric holds");
+        assertThat(backup("import"))
+                .contains("the authority republishes its records with higher version numbers");
         fabric.lab().process("cloud1").start();
     }
 
@@ -361,7 +362,7 @@ class AuditIT {
     }
 
     private static String desiredIntentId() {
-        return String.valueOf(body("GET /v1/status").get("wanted"));
+        return String.valueOf(body("GET /v1/status").get("desired"));
     }
 
     private static Map<?, ?> body(String request) {

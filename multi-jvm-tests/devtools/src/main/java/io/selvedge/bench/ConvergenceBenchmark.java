@@ -4,9 +4,9 @@ package io.selvedge.bench;
 
 import io.selvedge.bench.Measurement.Unit;
 import io.selvedge.lab.Await;
-import io.selvedge.lab.Exec;
 import io.selvedge.lab.Lab;
 import io.selvedge.lab.LabException;
+import io.selvedge.lab.ProcessRunner;
 import io.selvedge.lab.ProgressPrinter;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -20,8 +20,8 @@ import java.util.TreeMap;
 
 /**
  * Measures the time from the start of the first edge process until all pairs of pods in a Community
- * have answered each other's pings. The same external pings are used for every build, and the
- * status that the build reports is ignored.
+ * have answered each other's pings. The benchmark sends the pings itself instead of reading the
+ * nodes' status, so that all builds are measured in the same way.
  *
  * @param busy the number of busy-loop processes that generate background CPU load
  */
@@ -60,8 +60,9 @@ record ConvergenceBenchmark(int edges, int busy, ProgressPrinter progress) imple
                             try {
                                 build.lab("up", "-f", manifests.toString());
                             } catch (LabException timedOut) {
-                                // The lab continues to run after 'lab up' times out, and only the
-                                // pings matter here.
+                                // 'lab up' may time out on a large lab, but leaves the lab running.
+                                // The benchmark continues, because it detects convergence with its
+                                // own pings.
                             }
                         });
         if (!Await.until(TIMEOUT, () -> !run("ip", "netns", "pids", netns("edge1")).isBlank())) {
@@ -148,6 +149,6 @@ record ConvergenceBenchmark(int edges, int busy, ProgressPrinter progress) imple
     }
 
     private static String run(String... command) {
-        return Exec.run(List.of(command), "").out();
+        return ProcessRunner.run(List.of(command), "").out();
     }
 }

@@ -12,8 +12,8 @@ import io.fabric8.kubernetes.client.KubernetesClientBuilder;
 import io.selvedge.intent.IntentKind;
 import io.selvedge.intent.kubernetes.ClusterVersionFile;
 import io.selvedge.intent.kubernetes.KubernetesIntentSource;
-import io.selvedge.kube.client.ApiAccess;
-import io.selvedge.kube.model.ApiWrite;
+import io.selvedge.kube.client.KubeApiConnectionConfig;
+import io.selvedge.kube.model.KubeWriteRequest;
 import io.selvedge.kube.operator.ClusterObjects;
 import io.selvedge.kube.operator.Operator;
 import io.selvedge.kube.resource.ResourceApi;
@@ -49,7 +49,7 @@ class OperatorIT {
     private final ControlPlane kubernetes = KUBERNETES.get();
     private final KubernetesClient admin =
             new KubernetesClientBuilder()
-                    .withConfig(new ApiAccess(kubernetes.kubeconfig()).config())
+                    .withConfig(new KubeApiConnectionConfig(kubernetes.kubeconfig()).config())
                     .build();
     private final FakeNodes nodes = new FakeNodes(admin);
     private final ClusterObjects objects = new ClusterObjects();
@@ -57,7 +57,7 @@ class OperatorIT {
     /** The nodes that have had a running pod. */
     private final Set<String> startedNodes = new HashSet<>();
 
-    private ApiAccess access = new ApiAccess(null);
+    private KubeApiConnectionConfig access = new KubeApiConnectionConfig(null);
     private int operatorRestarts;
 
     @TempDir private Path directory = Path.of("");
@@ -137,11 +137,14 @@ class OperatorIT {
                         .get()
                         .getData()
                         .toString()
-                        .contains("4 pods wait"));
+                        .contains("rolling update paused: 4 agent pods"));
         nodes.unreachable().clear();
         settle(() -> images().equals("{cloud1=one, cloud2=broken, edge1=one, edge2=one}"));
         assertThat(get("configmap/operator", "{.data.state}"))
-                .contains("cloud2", "no other until", "it starts");
+                .contains(
+                        "cloud2",
+                        "waiting for that node to become healthy",
+                        "the new pod is starting");
         nodes.unreachable().add("edge1");
         release("two");
         settle(() -> images().equals("{cloud1=two, cloud2=two, edge1=one, edge2=two}"));
@@ -154,7 +157,7 @@ class OperatorIT {
         for (var subresource : List.of("", "status")) {
             assertThatThrownBy(
                             () -> annotateAsKubelet(subresource, "argument.fabedge.io/log-level"))
-                    .hasMessageContaining("no kubelet changes");
+                    .hasMessageContaining("kubelets must not change");
             annotateAsKubelet(subresource, "example.org/own" + subresource);
         }
         kubernetes.kubectl(
@@ -168,7 +171,7 @@ class OperatorIT {
         before.entrySet().removeAll(pods(pod -> pod.getMetadata().getUid()).entrySet());
         assertThat(before).containsOnlyKeys("edge2");
         assertThat(get("configmap/operator", "{.data.notes}"))
-                .contains("proxy-mode of edge2 has no effect");
+                .contains("proxy-mode on edge2 is ignored");
     }
 
     private void checkSwitchBetweenDaemonSetAndBarePods() throws IOException {
@@ -247,7 +250,7 @@ class OperatorIT {
         var facts = operator.facts();
         var writes =
                 facts == null
-                        ? List.<ApiWrite>of()
+                        ? List.<KubeWriteRequest>of()
                         : operator.reconcile(facts, api.list(facts.kinds())).writes();
         if (!writes.isEmpty()) {
             api.write(writes.getFirst());
@@ -311,7 +314,7 @@ spec: { template: { metadata: { annotations: { selvedge.io/hash: %1$s } }, spec:
             var before = images();
             settle(() ->
                     get("configmap/operator", "{.data.state}")
-                            .contains("another image than the chart"));
+                            .contains("differs from the image in the chart"));
             assertThat(images())
                     .as("no pod is updated while the release is half applied")
                     .isEqualTo(before);

@@ -116,7 +116,8 @@ public final class ScenarioShrinker {
     }
 
     /**
-     * Cuts off the fault phase after the violation, then halves it for as long as the scenario
+     * Shortens the period in which the failing scenario injects faults. The period is first
+     * truncated just after the invariant violation, and then halved repeatedly while the scenario
      * still fails.
      */
     private void shortenFaultPhase() {

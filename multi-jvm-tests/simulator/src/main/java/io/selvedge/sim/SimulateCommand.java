@@ -5,8 +5,8 @@ package io.selvedge.sim;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.OutputOption;
 import io.selvedge.sim.scale.ProgressMeter;
-import io.selvedge.sim.scale.ScaleRun;
 import io.selvedge.sim.scale.ScaleSettings;
+import io.selvedge.sim.scale.ScaleSimulation;
 import java.io.Console;
 import java.time.Duration;
 import java.util.Locale;
@@ -40,30 +40,40 @@ import picocli.CommandLine.TypeConversionException;
 public final class SimulateCommand implements Callable<Integer> {
     @Spec private CommandSpec spec = CommandSpec.create();
 
-    @Option(names = "--nodes", description = "Total number of nodes (default: ${DEFAULT-VALUE}).")
+    @Option(
+            names = "--nodes",
+            paramLabel = "N",
+            description = "Total number of nodes (default: ${DEFAULT-VALUE}).")
     private int nodes = 1_000;
 
-    @Option(names = "--sites", description = "Number of edge sites (default: ${DEFAULT-VALUE}).")
+    @Option(
+            names = "--sites",
+            paramLabel = "N",
+            description = "Number of edge sites (default: ${DEFAULT-VALUE}).")
     private int sites = 100;
 
     @Option(
             names = "--community",
+            paramLabel = "N",
             description = "Number of members per Community (default: ${DEFAULT-VALUE}).")
     private int community = 100;
 
     @Option(
             names = "--loss",
+            paramLabel = "RATE",
             converter = RateConverter.class,
             description = "Datagram loss rate, such as 0.01 or 1%% (default: ${DEFAULT-VALUE}).")
     private double loss = 0.01;
 
     @Option(
             names = "--seed",
+            paramLabel = "N",
             description = "Seed for all random choices (default: ${DEFAULT-VALUE}).")
     private long seed = 1;
 
     @Option(
             names = "--duration",
+            paramLabel = "TIME",
             converter = DurationConverter.class,
             description =
                     "Virtual time for which idle traffic is measured, such as 90s or 5m"
@@ -72,6 +82,7 @@ public final class SimulateCommand implements Callable<Integer> {
 
     @Option(
             names = "--partition-hours",
+            paramLabel = "HOURS",
             description =
                     "Also partition the fabric into two halves for this many hours"
                             + " (default: ${DEFAULT-VALUE}).")
@@ -88,7 +99,8 @@ public final class SimulateCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         var line = spec.commandLine();
-        var report = ScaleRun.measure(settings(), new ProgressMeter(line.getErr(), isTerminal()));
+        var report =
+                ScaleSimulation.measure(settings(), new ProgressMeter(line.getErr(), isTerminal()));
         output.print(line.getOut(), report::table, report::document);
         return (report.isComplete() ? ExitCode.DONE : ExitCode.FAILED).code();
     }

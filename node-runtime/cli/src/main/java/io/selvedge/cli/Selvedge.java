@@ -6,8 +6,8 @@ import io.selvedge.cli.node.ConvergenceCommand;
 import io.selvedge.cli.node.DnsLogCommand;
 import io.selvedge.cli.node.DoctorCommand;
 import io.selvedge.cli.node.ExplainCommand;
-import io.selvedge.cli.node.FastPathArgs;
-import io.selvedge.cli.node.NamedCommands;
+import io.selvedge.cli.node.FastCliArguments;
+import io.selvedge.cli.node.LazySubcommands;
 import io.selvedge.cli.node.NodeMain;
 import io.selvedge.cli.node.PingCommand;
 import io.selvedge.cli.node.ResolveCommand;
@@ -67,8 +67,11 @@ public final class Selvedge {
         NodeMain.run(args, Selvedge::commandLine, Selvedge::answer);
     }
 
-    /** Returns the fast-path handler for the arguments, or null if picocli must parse them. */
-    public static FastPathArgs.@Nullable Action answer(FastPathArgs question) {
+    /**
+     * Returns an action that runs the command without starting picocli, which saves startup time.
+     * Returns null if picocli must parse the arguments.
+     */
+    public static FastCliArguments.@Nullable Action answer(FastCliArguments question) {
         var lab = question.targetOptions().get("--lab");
         if (lab != null && !extension.labSelector(lab).isGiven()) {
             return null;
@@ -78,11 +81,14 @@ public final class Selvedge {
                 : NodeMain.answer(question, new AuthorityClient(question));
     }
 
-    /** Returns the root command. If {@code args} name a subcommand, it has only that subcommand. */
+    /**
+     * Builds the picocli command tree. If {@code args} start with a subcommand's name, only that
+     * subcommand is created, which saves startup time.
+     */
     public static CommandLine commandLine(String... args) {
         var names = new ArrayList<>(COMMAND_NAMES);
         names.addAll(extension.commands().names());
-        var line = NodeMain.commandLine(new NamedCommands(names, Selvedge::createCommand), args);
+        var line = NodeMain.commandLine(new LazySubcommands(names, Selvedge::createCommand), args);
         line.getCommandSpec()
                 .usageMessage()
                 .footer("  selvedge status", "  selvedge doctor", "  selvedge help apply");

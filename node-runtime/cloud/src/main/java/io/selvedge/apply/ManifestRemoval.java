@@ -4,7 +4,7 @@ package io.selvedge.apply;
 
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
-import io.selvedge.intent.Declaration;
+import io.selvedge.intent.DeclaredObject;
 import io.selvedge.intent.IntentKind;
 import io.selvedge.intent.directory.DirectorySnapshot;
 import io.selvedge.intent.directory.ManifestChange;
@@ -42,7 +42,7 @@ final class ManifestRemoval {
         int slash = target.indexOf('/');
         var kind = slash < 0 ? null : kind(target.substring(0, slash));
         if (kind != null) {
-            return ofObjects(Set.of(Declaration.key(kind, target.substring(slash + 1))), whole);
+            return ofObjects(Set.of(DeclaredObject.key(kind, target.substring(slash + 1))), whole);
         }
         var file = String.valueOf(Path.of(target).getFileName());
         if (!whole.files().containsKey(file) && !whole.tooLong().contains(file)) {
@@ -64,8 +64,9 @@ final class ManifestRemoval {
         for (var file : named.files().keySet()) {
             var text = ManifestText.of(named, file);
             for (var rejection : text.read().rejections()) {
-                // Other API groups use the same kind names: a Knative Service must not delete a
-                // Kubernetes Service.
+                // Abort on an unsupported apiVersion, because other API groups reuse kind names.
+                // Otherwise, listing a Knative Service would delete the Kubernetes Service of the
+                // same name.
                 if (rejection.key().isEmpty() || rejection.error().field().endsWith("apiVersion")) {
                     throw new CommandException(
                             ExitCode.REFUSED, "nothing was deleted: " + rejection.error());

@@ -7,7 +7,7 @@ import io.selvedge.actors.behavior.EntityClient;
 import io.selvedge.actors.behavior.IntentReconciler;
 import io.selvedge.authority.files.AuthorityDirectories;
 import io.selvedge.authority.files.RegistrationStore;
-import io.selvedge.intent.Declaration;
+import io.selvedge.intent.DeclaredObject;
 import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.ImmutableFields;
 import io.selvedge.intent.IntentResult;
@@ -57,14 +57,15 @@ final class IntentController implements AutoCloseable {
     private static final Duration RESYNC_INTERVAL = Duration.ofMinutes(1);
 
     /**
-     * The longest time that other work is deferred while the first grants are issued. An overloaded
-     * host can take minutes.
+     * The longest time after startup for which node reports and audit projections are deferred, so
+     * that the first grants are issued sooner. Issuing the grants can take minutes on an overloaded
+     * host.
      */
     private static final Duration STARTUP_GRACE_PERIOD = Duration.ofMinutes(3);
 
     /**
-     * The delay before a retry. It is short, because a failed attempt has already waited for a
-     * timeout and other work depends on this controller.
+     * The delay before a failed reconciliation is retried. It is short, because the failed attempt
+     * has already waited for a timeout, and other work is waiting for the reconciliation.
      */
     private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
 
@@ -244,7 +245,8 @@ final class IntentController implements AutoCloseable {
         }
         return declared instanceof DeclaredObjects.Snapshot whole
                         && whole.declarations().stream()
-                                .anyMatch(each -> each.key().equals(Declaration.key("Node", node)))
+                                .anyMatch(
+                                        each -> each.key().equals(DeclaredObject.key("Node", node)))
                 ? Optional.of(
                         ("%s is declared in the manifests, but no host has joined"
                                         + " under that name yet; run 'selvedge invite %1$s'")
@@ -321,7 +323,7 @@ final class IntentController implements AutoCloseable {
         }
         problems.addAll(registered.problems());
         pendingId = changeIds.idFor(acceptedHash, registered.byNode());
-        // Report before contacting the entities, because they may be slow to respond.
+        // Report the progress before contacting the entities, because they may be slow to respond.
         reportProgress(problems, unfulfilled);
         lossCheck.run();
         unfulfilled =
@@ -330,7 +332,7 @@ final class IntentController implements AutoCloseable {
                                 registered.withoutRevoked(desired),
                                 registered.byNode(),
                                 registered.revoked(),
-                                reservedCidrs.withRoutes(LocalRoutes.read())));
+                                reservedCidrs.withRoutes(UsedHostPrefixes.read())));
         deliveredHash = acceptedHash;
         deliveredId = pendingId;
         if (status != null) {
@@ -380,8 +382,9 @@ final class IntentController implements AutoCloseable {
     }
 
     /**
-     * Handles an unreadable source by keeping the last valid intent, also after a restart, so that
-     * nodes can still join and be revoked.
+     * Handles manifests that cannot be read, and returns the problem to report. The last valid
+     * desired state stays in effect, and is loaded from disk after a restart, so that nodes can
+     * still join and be revoked.
      */
     private SortedSet<String> onUnreadable(String reason) {
         if (intent == null

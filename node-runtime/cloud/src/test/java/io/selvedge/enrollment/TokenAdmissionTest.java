@@ -30,13 +30,13 @@ class TokenAdmissionTest {
         var intent = ((IntentResult.Loaded) new ManifestDirectory(directory).read()).intent();
         var admission =
                 new TokenAdmission(
-                        uid -> new BoundToken("id", Instant.EPOCH, "node1", uid),
+                        uid -> new BoundServiceAccountToken("id", Instant.EPOCH, "node1", uid),
                         _ -> "present",
                         () -> intent);
         assertThat(admission.verify(request("present")).node()).isEqualTo("node1");
         assertThatThrownBy(() -> admission.verify(request("previous")))
                 .isInstanceOf(JoinRejectedException.class)
-                .hasMessageContaining("made anew needs a new token");
+                .hasMessageContaining("a recreated Node needs a new token");
     }
 
     private static JoinRequest request(String token) {

@@ -27,7 +27,7 @@ class UsedTokensTest {
                 .as("repeating a request with the same token")
                 .isEqualTo(full);
         assertThatThrownBy(() -> full.with(token(9), key, Instant.EPOCH))
-                .hasMessageContaining("within a day");
+                .hasMessageContaining("token joins per day");
         assertThat(full.with(token(9), key, Instant.EPOCH.plus(Duration.ofDays(1))).uses())
                 .hasSize(UsedTokens.MAX_JOINS_PER_DAY + 1);
     }
@@ -36,10 +36,10 @@ class UsedTokensTest {
     void rejectsTokenIssuedBeforePolicyCutoff() {
         var policy = new TokenPolicy(Instant.EPOCH.plusSeconds(1), Set.of());
         assertThatThrownBy(() -> policy.after(token(0), Set.of(), Set.of()))
-                .hasMessageContaining("take a later one");
+                .hasMessageContaining("use a newer token");
     }
 
-    private static BoundToken token(int number) {
-        return new BoundToken("JTI=" + number, Instant.EPOCH, "edge1", "uid");
+    private static BoundServiceAccountToken token(int number) {
+        return new BoundServiceAccountToken("JTI=" + number, Instant.EPOCH, "edge1", "uid");
     }
 }

@@ -7,9 +7,9 @@ import io.selvedge.membership.ClusterSettings;
 import io.selvedge.model.IpAddress;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
 import io.selvedge.node.report.ReportSink;
-import io.selvedge.node.settings.Identity;
+import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.settings.NodeSettings;
-import io.selvedge.node.status.Faults;
+import io.selvedge.node.status.ActiveFaults;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.View;
 import java.io.IOException;
@@ -40,8 +40,9 @@ public interface NodeAuthority extends AutoCloseable {
     String answer(String line);
 
     /**
-     * Returns the reason why a name that the authority knows is not currently a node. Returns empty
-     * for any other name.
+     * Returns the reason why the named node is not currently part of the fabric, for use in a "not
+     * found" error. Returns empty if the node is part of the fabric or the authority does not know
+     * the name.
      */
     Optional<String> absenceReason(String name);
 
@@ -72,8 +73,8 @@ public interface NodeAuthority extends AutoCloseable {
     @FunctionalInterface
     interface IntentListener {
         /**
-         * Called before a desired state is sent to the entities, and whenever one of the two IDs
-         * changes.
+         * Called before a new desired state is sent to the authority's entity actors, and whenever
+         * {@code pendingId} or {@code deliveredId} changes.
          *
          * @param pendingId the ID of the desired state that is being sent to the entities, or null
          *     if none has been sent yet
@@ -84,19 +85,20 @@ public interface NodeAuthority extends AutoCloseable {
     }
 
     /**
-     * What an authority needs of its node.
+     * The services that a node provides to the authority that runs on it.
      *
-     * @param view of the records that the node holds now; on many threads
-     * @param lastSeen when nodes last answered this one, by name; on many threads
+     * @param view returns the node's current view; called from many threads
+     * @param lastSeen returns the time of the last reply from each node, by name; called from many
+     *     threads
      * @param diagnostics answers a diagnostic request with JSON; may block while nodes are queried
-     * @param intentListener told of what is wanted, where manifests are read
-     * @param records what the node's fabric plane holds of the authority's
-     * @param publish told what the entities here publish; does not wait
+     * @param intentListener receives the desired state, on the node that reads the manifests
+     * @param records looks up the authority's records that the node agent stores
+     * @param publish receives the records that the local entities publish; does not block
      */
     record Host(
-            Identity identity,
+            NodeIdentity identity,
             Supplier<View> view,
-            Faults faults,
+            ActiveFaults faults,
             RenewalSender renewalSender,
             Supplier<Map<String, Instant>> lastSeen,
             Function<DiagnosticsRequest, String> diagnostics,

@@ -8,9 +8,9 @@ import io.selvedge.actors.authority.RebuiltJournal;
 import io.selvedge.actors.backup.BackupRow;
 import io.selvedge.actors.backup.BackupRowSource;
 import io.selvedge.actors.serialization.EventRowCodec;
-import io.selvedge.authority.Enrollment;
+import io.selvedge.authority.OfflineAuthorityRunner;
 import io.selvedge.authority.files.AuthorityDirectories;
-import io.selvedge.authority.files.OfflineRoot;
+import io.selvedge.authority.files.OfflineRootKey;
 import io.selvedge.authority.files.RecordKeyFile;
 import io.selvedge.model.AuthorityConstraints;
 import io.selvedge.model.Bytes;
@@ -20,11 +20,11 @@ import io.selvedge.model.Payload.TrustBundle;
 import io.selvedge.model.Payload.TrustBundle.Authority;
 import io.selvedge.model.RecordKey;
 import io.selvedge.model.RecordType;
+import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
-import io.selvedge.model.Version;
+import io.selvedge.node.store.FileRecordStore;
 import io.selvedge.node.store.RecordBundleFile;
-import io.selvedge.node.store.RecordFile;
 import io.selvedge.pki.RecordKeys;
 import io.selvedge.replication.record.RecordSigner;
 import io.selvedge.replication.record.RecordVerifier;
@@ -70,7 +70,7 @@ public record AuthorityRebuilder(AuthorityLocation location, List<SignedRecord> 
         var verifier = new RecordVerifier();
         var storedRecords = new ArrayList<>(location.enrollmentRecords());
         for (var dataDir : dataDirs) {
-            storedRecords.addAll(RecordFile.peek(dataDir.resolve(RECORDS_DIR), verifier));
+            storedRecords.addAll(FileRecordStore.peek(dataDir.resolve(RECORDS_DIR), verifier));
         }
         storedRecords.removeIf(record -> !verifier.test(record));
         return new AuthorityRebuilder(location, storedRecords);
@@ -115,7 +115,10 @@ public record AuthorityRebuilder(AuthorityLocation location, List<SignedRecord> 
         }
     }
 
-    /** Returns the keys in the current grants, by node name. */
+    /**
+     * Returns the public keys of each node, by node name, as listed in the node's currently trusted
+     * grant.
+     */
     public SortedMap<String, NodeKeys> registered() throws IOException {
         var authority = RecordKeyFile.read(location.key()).key();
         var view = view();
@@ -124,8 +127,8 @@ public record AuthorityRebuilder(AuthorityLocation location, List<SignedRecord> 
             var trusted = view.grant(decoded.header().subject());
             if (trusted != null && trusted.payload().equals(decoded.payload())) {
                 var grant = trusted.payload();
-                // A proof of possession is bound to one authority, so a proof for another authority
-                // is useless here.
+                // A node's proof that it owns its keys is valid for one authority only. Drop the
+                // proof if another authority issued the grant.
                 boolean sameAuthority = decoded.header().writer().equals(authority);
                 var proof = sameAuthority ? grant.possession() : Bytes.EMPTY;
                 registered.put(
@@ -184,7 +187,7 @@ public record AuthorityRebuilder(AuthorityLocation location, List<SignedRecord> 
     /**
      * A new authority key that replaces a lost key.
      *
-     * @param revocation the root-signed trust bundle that lists both the lost key and the new key
+     * @param trustBundle the root-signed trust bundle that lists both the lost key and the new key
      */
     public record Successor(RecordKeys keys, SignedRecord trustBundle) {
         public RecordKey key() {
@@ -203,7 +206,7 @@ public record AuthorityRebuilder(AuthorityLocation location, List<SignedRecord> 
         authorities.add(new Authority(keys.recordKey(), new AuthorityConstraints.Everything()));
         long number = trust().version().sequence() + 1;
         return new Successor(
-                keys, new OfflineRoot(root, location.cluster()).trust(number, authorities));
+                keys, new OfflineRootKey(root, location.cluster()).trust(number, authorities));
     }
 
     /**
@@ -226,12 +229,12 @@ public record AuthorityRebuilder(AuthorityLocation location, List<SignedRecord> 
     }
 
     /**
-     * The revocation of an authority's key, with its consequences.
+     * The revocation of an authority's key, with its effect on the fabric.
      *
      * @param revocation the root-signed revocation; revocations that the retired authority issued
      *     stay in effect
      * @param orphanedNodes the names of the nodes that have no grant from another authority
-     * @param isLast whether no authority would be left to grant or revoke
+     * @param isLast whether the fabric would have no authority left to issue grants and revocations
      */
     public record Retirement(
             SignedRecord revocation, SortedSet<String> orphanedNodes, boolean isLast) {
@@ -241,8 +244,8 @@ public record AuthorityRebuilder(AuthorityLocation location, List<SignedRecord> 
     }
 
     /**
-     * Returns the key of the authority that the local private key replaced. Fails unless the root
-     * lists exactly one other authority.
+     * Returns the public key of the previous authority: the only active authority in the trust
+     * bundle other than this node's own. Fails if there is no such authority, or more than one.
      */
     public RecordKey replacedAuthority() throws IOException {
         var own = RecordKeyFile.read(location.key()).key();
@@ -250,8 +253,8 @@ public record AuthorityRebuilder(AuthorityLocation location, List<SignedRecord> 
         if (others.size() != 1) {
             throw new IOException(
                     ("cannot determine the authority to retire: apart from the key"
-                                    + " in %s, the root lists %d authorities %s; select one with"
-                                    + " --authority")
+                                    + " in %s, the trust bundle lists %d authorities %s; select one"
+                                    + " with --authority")
                             .formatted(location.key(), others.size(), others));
         }
         return others.getFirst();
@@ -270,7 +273,7 @@ public record AuthorityRebuilder(AuthorityLocation location, List<SignedRecord> 
                 root.sign(
                         new Subject(location.cluster(), "key:" + authority.hex()),
                         new Scope.Fabric(),
-                        new Version(1, 1),
+                        new RecordVersion(1, 1),
                         new Revocation(authority, "this authority is replaced by another"));
         var after = before.with(revocation);
         var orphanedNodes = new TreeSet<String>();
@@ -284,9 +287,10 @@ public record AuthorityRebuilder(AuthorityLocation location, List<SignedRecord> 
     }
 
     /**
-     * Adds the revocation to this node's enrollment records, from where the node distributes it.
-     * Also replaces the retired authority's records with those of the remaining authorities,
-     * because the node could not start without a valid grant.
+     * Saves the revocation of an authority in this node's enrollment records, from where the node
+     * distributes it. The revocation also invalidates the grant that the retired authority issued
+     * to this node, and the node cannot start without a grant. The retired authority's records are
+     * therefore replaced with those of the remaining authorities.
      */
     public void saveRetirement(Retirement retirement) throws IOException {
         var after = view().with(retirement.revocation());
@@ -296,7 +300,7 @@ public record AuthorityRebuilder(AuthorityLocation location, List<SignedRecord> 
             return !after.isAuthority(writer) || after.isRevoked(writer);
         });
         var newest = SignedRecords.newest(trusted);
-        var records = new ArrayList<>(Enrollment.recordsFor(location.node(), newest));
+        var records = new ArrayList<>(OfflineAuthorityRunner.recordsFor(location.node(), newest));
         newest.stream()
                 .filter(record -> record.header().type().equals(RecordType.REVOCATION))
                 .filter(record -> record.header().writer().equals(location.root()))
@@ -307,8 +311,9 @@ public record AuthorityRebuilder(AuthorityLocation location, List<SignedRecord> 
     }
 
     /**
-     * Infers the public key of the lost authority: the local key if it has published the fabric
-     * settings, otherwise the only candidate.
+     * Infers the public key of the lost authority. Uses the local key if it has signed the fabric
+     * settings. Otherwise the trust bundle must list exactly one active authority, or exactly one
+     * that has signed the fabric settings.
      */
     private RecordKey authority() throws IOException {
         var activeAuthorities = activeAuthorities(view());
@@ -327,7 +332,7 @@ public record AuthorityRebuilder(AuthorityLocation location, List<SignedRecord> 
         var candidates = known.isEmpty() ? activeAuthorities : known;
         if (candidates.size() != 1) {
             throw new IOException(
-                    ("cannot determine the lost authority: the root lists %d"
+                    ("cannot determine the lost authority: the trust bundle lists %d"
                                     + " candidates %s; select one with --authority")
                             .formatted(candidates.size(), candidates));
         }
@@ -335,8 +340,8 @@ public record AuthorityRebuilder(AuthorityLocation location, List<SignedRecord> 
     }
 
     /**
-     * Returns the keys of the unconstrained authorities that the root lists and that are not
-     * revoked.
+     * Returns the keys of the authorities in the root-signed trust bundle that have unrestricted
+     * permissions and are not revoked.
      */
     private List<RecordKey> activeAuthorities(View view) throws IOException {
         return listedAuthorities().stream()

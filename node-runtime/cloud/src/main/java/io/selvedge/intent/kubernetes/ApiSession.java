@@ -8,8 +8,8 @@ import io.fabric8.kubernetes.client.Watcher;
 import io.fabric8.kubernetes.client.WatcherException;
 import io.selvedge.intent.IntentKind;
 import io.selvedge.intent.manifest.ManifestReader;
-import io.selvedge.kube.client.ApiAccess;
-import io.selvedge.kube.client.ClusterClient;
+import io.selvedge.kube.client.KubeApiClient;
+import io.selvedge.kube.client.KubeApiConnectionConfig;
 import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.time.Duration;
@@ -28,8 +28,9 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One session with the Kubernetes API server, consisting of the watches and a heartbeat. All
- * connections are closed together, because a broken watch cannot be distinguished from an idle one.
+ * One session with the Kubernetes API server, consisting of the watches and a periodic heartbeat
+ * request. A broken watch cannot be distinguished from an idle one. All watches are therefore
+ * closed together when the heartbeat fails.
  */
 final class ApiSession implements AutoCloseable {
     private static final long PAGE_SIZE = 250;
@@ -40,7 +41,7 @@ final class ApiSession implements AutoCloseable {
      */
     private static final int RECHECK_HEARTBEATS = 10;
 
-    private final ClusterClient client;
+    private final KubeApiClient client;
     private final ObjectListener listener;
     private final BlockingQueue<SessionEvent> events = new LinkedBlockingQueue<>();
     private final EnumSet<IntentKind> missing = EnumSet.noneOf(IntentKind.class);
@@ -59,9 +60,9 @@ final class ApiSession implements AutoCloseable {
         record Heartbeat(long version) implements SessionEvent {}
     }
 
-    ApiSession(ApiAccess access, ObjectListener listener) throws IOException {
+    ApiSession(KubeApiConnectionConfig access, ObjectListener listener) throws IOException {
         this.listener = listener;
-        client = new ClusterClient(access);
+        client = new KubeApiClient(access);
     }
 
     BlockingQueue<SessionEvent> events() {
@@ -138,7 +139,8 @@ final class ApiSession implements AutoCloseable {
                 }
             }
         } catch (RuntimeException failed) {
-            // The intent source closes the session when the next heartbeats are missing.
+            // Only record the failure and stop sending heartbeats. The session then times out, and
+            // its owner closes it.
             heartbeatFailure = withCrdHint(IntentKind.FABRIC, failed);
         } catch (InterruptedException interrupted) {
             // The session is closed, so no more heartbeats are needed.
@@ -179,8 +181,8 @@ final class ApiSession implements AutoCloseable {
     private CachedObject toCached(IntentKind kind, GenericKubernetesResource object) {
         var name = name(kind, object);
         var annotations = orEmpty(object.getMetadata().getAnnotations());
-        // Omit the UID: the fabric identifies nodes by name and key, and may have known them before
-        // it read from Kubernetes.
+        // Omit the UID, because the fabric identifies nodes by name and key. A node may have joined
+        // from manifest files before Kubernetes assigned it a UID.
         var metadata = new TreeMap<String, Object>();
         metadata.put("name", object.getMetadata().getName());
         metadata.put("labels", orEmpty(object.getMetadata().getLabels()));

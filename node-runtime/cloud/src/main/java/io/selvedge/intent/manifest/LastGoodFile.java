@@ -6,7 +6,7 @@ import io.selvedge.disk.AtomicFile;
 import io.selvedge.file.SecretFile;
 import io.selvedge.intent.LastGoodObjects;
 import io.selvedge.intent.LastGoodObjects.AcceptedObject;
-import io.selvedge.intent.LocatedValue;
+import io.selvedge.intent.ValueWithLocation;
 import io.selvedge.model.IpAddress;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -61,7 +61,8 @@ public record LastGoodFile(Path path) {
         var addresses = new ArrayList<IpAddress>();
         for (var item : document.get("addresses", "addresses: []").items()) {
             addresses.add(
-                    ManifestLiterals.address(new LocatedValue<>(item.text(), item.location())));
+                    ManifestLiterals.address(
+                            new ValueWithLocation<>(item.text(), item.location())));
         }
         return addresses;
     }
@@ -75,8 +76,8 @@ public record LastGoodFile(Path path) {
         var objects = texts.of(good).iterator();
         var files = texts.files(good);
         for (var object : good.objects().values()) {
-            // Both are single-line mappings: drop the closing brace of the first and append the
-            // object as another field.
+            // The file entry and the object are both single-line YAML mappings. Drop the closing
+            // brace of the file entry, and append the object as another field.
             var file = Objects.requireNonNull(files.get(object.file()));
             all.append("--- ")
                     .append(file, 0, file.length() - 1)

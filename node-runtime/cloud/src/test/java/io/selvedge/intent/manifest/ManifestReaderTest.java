@@ -4,10 +4,10 @@ package io.selvedge.intent.manifest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.intent.Declaration;
+import io.selvedge.intent.DeclaredObject;
 import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.DeclaredObjects.Rejection;
-import io.selvedge.intent.LocatedValue;
+import io.selvedge.intent.ValueWithLocation;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Role;
@@ -59,7 +59,7 @@ class ManifestReaderTest {
 
     @Test
     void readsANodeAsKubernetesWritesIt() {
-        var declared = (Declaration.OfNode) only(ManifestReader.read("a.yaml", NODE));
+        var declared = (DeclaredObject.OfNode) only(ManifestReader.read("a.yaml", NODE));
 
         assertThat(declared.node().name()).isEqualTo("edge1");
         assertThat(declared.node().uid()).isEqualTo("5f0c");
@@ -75,10 +75,10 @@ class ManifestReaderTest {
     @ParameterizedTest
     @ValueSource(strings = {"100.71.0.0/16", "fd71:5e1::/64", "fd71:5e1::/120"})
     void acceptsIpv4OrIpv6FabricCidr(String range) {
-        var declared = (Declaration.OfFabric) only(ManifestReader.read("a.yaml", fabric(range)));
+        var declared = (DeclaredObject.OfFabric) only(ManifestReader.read("a.yaml", fabric(range)));
         assertThat(declared.fabricCidr())
                 .isNotNull()
-                .extracting(LocatedValue::value)
+                .extracting(ValueWithLocation::value)
                 .isEqualTo(Cidr.parse(range));
     }
 
@@ -87,11 +87,11 @@ class ManifestReaderTest {
             delimiter = '|',
             textBlock =
                     """
-                    [100.71.0.0/16, fd71::/64] | is not one range; write one, of IPv4 or IPv6
-                    100.71.0.0/16,fd71::/64    | is not one range; write one, of IPv4 or IPv6
+                    [100.71.0.0/16, fd71::/64] | must be a single CIDR; specify one IPv4 or IPv6 CIDR
+                    100.71.0.0/16,fd71::/64    | must be a single CIDR; specify one IPv4 or IPv6 CIDR
                     fd71::/121                 | at least 256 addresses
                     100.71.0.0/25              | at least 256 addresses
-                    fe80::/64                  | that nothing else uses
+                    fe80::/64                  | an otherwise unused CIDR
                     """)
     void rejectsUnusableFabricCidr(String range, String problem) {
         assertThat(ManifestReader.read("a.yaml", fabric(range)).toString())
@@ -107,7 +107,7 @@ class ManifestReaderTest {
             strings = {"control-plane", "master", "worker", "infra", "etcd", "ingress", "node"})
     void treatsNodeWithOnlyKubernetesRoleAsCloudNode(String role) {
         var text = NODE.replace("kubernetes.io/edge", "kubernetes.io/" + role);
-        var declared = (Declaration.OfNode) only(ManifestReader.read("a.yaml", text));
+        var declared = (DeclaredObject.OfNode) only(ManifestReader.read("a.yaml", text));
         assertThat(declared.node().roles()).containsExactly(Role.CLOUD);
     }
 
@@ -122,7 +122,7 @@ class ManifestReaderTest {
                 }
                 """;
 
-        var declared = (Declaration.OfNode) only(ManifestReader.read("a.json", json));
+        var declared = (DeclaredObject.OfNode) only(ManifestReader.read("a.json", json));
 
         assertThat(declared.node().roles()).containsExactly(Role.CLOUD, Role.CONNECTOR);
         assertThat(declared.node().podCidrs()).containsExactly(Cidr.parse("10.244.0.0/24"));
@@ -152,7 +152,7 @@ class ManifestReaderTest {
         var read = ManifestReader.read("all.yaml", list + "---\n" + FABRIC);
 
         assertThat(read.declarations())
-                .extracting(Declaration::title)
+                .extracting(DeclaredObject::title)
                 .containsExactly("Node edge1", "Community line-1", "Fabric beijing");
         assertThat(read.rejections())
                 .singleElement()
@@ -188,7 +188,7 @@ class ManifestReaderTest {
     void acceptsHostNamesAndTrailingCommaInPublicAddresses() {
         String text = NODE.replace("2001:db8::2\"", "Edge1.example.com, \"");
 
-        var declared = (Declaration.OfNode) only(ManifestReader.read("a.yaml", text));
+        var declared = (DeclaredObject.OfNode) only(ManifestReader.read("a.yaml", text));
 
         assertThat(declared.node().publicAddresses()).containsExactly(IpAddress.parse("10.99.2.2"));
         assertThat(declared.hosts()).containsExactly("edge1.example.com");
@@ -199,7 +199,7 @@ class ManifestReaderTest {
         var node = ManifestReader.read("a.yaml", NODE.replace("2001:db8::2", "10.99.2.3:4500"));
         assertThat(node.declarations())
                 .singleElement()
-                .asInstanceOf(InstanceOfAssertFactories.type(Declaration.OfNode.class))
+                .asInstanceOf(InstanceOfAssertFactories.type(DeclaredObject.OfNode.class))
                 .returns(List.of(IpAddress.parse("10.99.2.2")), it -> it.node().publicAddresses());
         assertThat(node.rejections())
                 .singleElement()
@@ -207,7 +207,7 @@ class ManifestReaderTest {
                     assertThat(rejection.key()).isEqualTo("Node edge1");
                     assertThat(rejection.error().line()).isEqualTo(11);
                     assertThat(rejection.error().problem())
-                            .contains("'10.99.2.3' has the port 4500");
+                            .contains("'10.99.2.3' is ignored because its port 4500");
                 });
 
         var fabric = FABRIC.replace("[10.99.1.2]", "['[2001:db8::1]:65536']");
@@ -223,7 +223,7 @@ class ManifestReaderTest {
         String text = String.join("---\n", NODE, COMMUNITY, FABRIC, "# nothing\n", LAB);
 
         assertThat(ManifestReader.read("all.yaml", text).declarations())
-                .extracting(Declaration::title)
+                .extracting(DeclaredObject::title)
                 .containsExactly("Node edge1", "Community line-1", "Fabric beijing", "Lab demo");
     }
 
@@ -236,7 +236,7 @@ class ManifestReaderTest {
 
         assertThat(parsed.rejections()).isEmpty();
         assertThat(parsed.declarations())
-                .extracting(Declaration::title)
+                .extracting(DeclaredObject::title)
                 .containsExactly("Node edge1", "Community all-edge-nodes", "Fabric beijing");
     }
 
@@ -246,7 +246,7 @@ class ManifestReaderTest {
             kind: Node
             metadata:
               name: edge1
-              uid: 5f0c                            # the source makes one up and keeps it
+              uid: 5f0c                            # optional; the source generates and stores a uid if it is missing
               labels: { node-role.kubernetes.io/edge: "" , selvedge.io/site: plant-a, topology.kubernetes.io/zone: cn-north-1a }
               annotations: { fabedge.io/node-public-addresses: "10.99.2.2" }
             spec: { podCIDRs: [10.244.1.0/24] }
@@ -282,7 +282,7 @@ class ManifestReaderTest {
                         "[10.244.1.0/24, 10.244/16]",
                         13,
                         "spec.podCIDRs[1]",
-                        "write it as 10.99.2.2"),
+                        "use a form such as 10.99.2.2"),
                 bad(NODE, "[10.244.1.0/24]", "[10.244.1.0]", 13, "spec.podCIDRs[0]", "/24"),
                 bad(NODE, "[10.244.1.0/24]", "[10.244.1.0/33]", 13, "spec.podCIDRs[0]", "32"),
                 bad(NODE, "[10.244.1.0/24]", "10.244.1.0/24", 13, "spec.podCIDRs", "a list"),
@@ -302,14 +302,14 @@ class ManifestReaderTest {
                         "node-role.kubernetes.io/connector: ''",
                         8,
                         "metadata.labels[\"node-role.kubernetes.io/connector\"]",
-                        "keep one"),
+                        "remove one of the two labels"),
                 bad(
                         NODE,
                         "10.99.2.2,",
                         "edge1_example,",
                         11,
                         "metadata.annotations[\"fabedge.io/node-public-addresses\"]",
-                        "write it as"),
+                        "use a form such as"),
                 bad(
                         NODE,
                         "10.99.2.2,",
@@ -334,15 +334,15 @@ class ManifestReaderTest {
                 bad(NODE, "kind: Node", "kind: List", 1, "items", "items: []"),
                 bad(NODE, "kind: Node", "kind: Pod", 2, "kind", "use Fabric, Node, Community"),
                 bad(NODE, "kind: Node", "kind: Noed", 2, "kind", "did you mean Node?"),
-                bad(NODE, "apiVersion: v1", "apiVersion: v2", 1, "apiVersion", "write v1"),
+                bad(NODE, "apiVersion: v1", "apiVersion: v2", 1, "apiVersion", "use v1"),
                 bad(NODE, "apiVersion: v1", "x: v1", 1, "apiVersion", "add it"),
-                bad(NODE, "spec:", "kind: Node\nspec:", 12, "kind", "keep one"),
+                bad(NODE, "spec:", "kind: Node\nspec:", 12, "kind", "remove one"),
                 bad(NODE, "  podCIDRs: [", "  podCIDRs: {", 13, "", "correct the syntax"),
                 bad(NODE, "spec:", "\tspec:", 12, "", "correct the syntax"),
                 bad(COMMUNITY, "beijing.edge1", "edge4", 4, "spec.members[0]", "CLUSTER.edge4"),
                 bad(COMMUNITY, "members:", "member:", 4, "spec.member", "did you mean members?"),
                 bad(COMMUNITY, "members: [beijing.edge1]", "", 4, "spec.members", "add it"),
-                bad(COMMUNITY, "fabedge.io/", "selvedge.io/", 1, "apiVersion", "write fabedge.io/"),
+                bad(COMMUNITY, "fabedge.io/", "selvedge.io/", 1, "apiVersion", "use fabedge.io/"),
                 bad(FABRIC, "beijing", "bei.jing", 3, "metadata.name", "63"),
                 bad(FABRIC, "spec:", "specs: {}\nspec:", 4, "specs", "remove it"),
                 bad(
@@ -359,9 +359,21 @@ class ManifestReaderTest {
                         7,
                         "spec.connectors[0].publicAddresses",
                         "at least one"),
-                bad(FABRIC, "connectors:", pools(16), 7, "spec.podPools[0].maskSize", "one node"),
-                bad(FABRIC, "connectors:", pools(33), 7, "spec.podPools[0].maskSize", "one node"),
-                bad("# x\n", "", "", 1, "", "remove the file"),
+                bad(
+                        FABRIC,
+                        "connectors:",
+                        pools(16),
+                        7,
+                        "spec.podPools[0].maskSize",
+                        "each node's pod CIDR"),
+                bad(
+                        FABRIC,
+                        "connectors:",
+                        pools(33),
+                        7,
+                        "spec.podPools[0].maskSize",
+                        "each node's pod CIDR"),
+                bad("# x\n", "", "", 1, "", "delete the file"),
                 bad("- x\n", "", "", 1, "", "a mapping"));
     }
 
@@ -398,10 +410,10 @@ class ManifestReaderTest {
                         "two.yaml", NODE.replace("plant-a", "a b") + "---\n" + COMMUNITY);
 
         assertThat(parsed.rejections()).extracting(Rejection::key).containsExactly("Node edge1");
-        assertThat(parsed.declarations()).extracting(Declaration::title).hasSize(1);
+        assertThat(parsed.declarations()).extracting(DeclaredObject::title).hasSize(1);
     }
 
-    private static Declaration only(DeclaredObjects.Snapshot parsed) {
+    private static DeclaredObject only(DeclaredObjects.Snapshot parsed) {
         assertThat(parsed.rejections()).isEqualTo(List.of());
         assertThat(parsed.declarations()).hasSize(1);
         return parsed.declarations().getFirst();

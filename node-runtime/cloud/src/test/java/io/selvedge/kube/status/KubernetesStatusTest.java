@@ -9,7 +9,7 @@ import com.sun.net.httpserver.HttpServer;
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
 import io.selvedge.intent.IntentKind;
-import io.selvedge.kube.client.ApiAccess;
+import io.selvedge.kube.client.KubeApiConnectionConfig;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -68,7 +68,7 @@ class KubernetesStatusTest {
             status.updateIntent(fabric.declared(), fabric.assemble());
 
             await().atMost(Duration.ofSeconds(40)).until(() -> status.lastError().isPresent());
-            assertThat(status.lastError().orElseThrow()).endsWith("may be old: slow down");
+            assertThat(status.lastError().orElseThrow()).endsWith("may be out of date: slow down");
             assertThat(requestCount).hasValue(3);
             statusCode.set(200);
             await().atMost(Duration.ofSeconds(40)).until(() -> status.lastError().isEmpty());
@@ -106,8 +106,8 @@ class KubernetesStatusTest {
         return object;
     }
 
-    private ApiAccess access(int port) throws IOException {
-        return new ApiAccess(
+    private KubeApiConnectionConfig access(int port) throws IOException {
+        return new KubeApiConnectionConfig(
                 Files.writeString(
                         directory.resolve("kubeconfig"),
                         """

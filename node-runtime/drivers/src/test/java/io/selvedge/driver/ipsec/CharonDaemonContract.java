@@ -187,7 +187,8 @@ abstract class CharonDaemonContract extends IpsecBackendContract {
 
     @Test
     void matchesPeerToLastOfThousandsOfResponderConnections() throws IOException {
-        int connectionCount = WildcardAddress.CONNECTIONS_PER_RANK * WildcardAddress.MAX_RANK;
+        int connectionCount =
+                IkeWildcardAddresses.CONNECTIONS_PER_RANK * IkeWildcardAddresses.MAX_RANK;
         try (var vici = new ViciClient(rightCharon.socket(), Duration.ofSeconds(5))) {
             for (int i = 0; i < connectionCount; i++) {
                 vici.call("load-conn", responderConnection("other" + i));
@@ -367,10 +368,10 @@ abstract class CharonDaemonContract extends IpsecBackendContract {
         await().atMost(Duration.ofMinutes(1))
                 .ignoreExceptions() // The daemon may be considered busy at first.
                 .until(watched::ensureRunning);
-        assertThat(messages).singleElement().asString().contains("has stopped answering");
+        assertThat(messages).singleElement().asString().contains("stopped responding");
         killLeftDaemon();
         watched.ensureRunning();
-        assertThat(messages).hasSize(2).last().asString().contains("has ended");
+        assertThat(messages).hasSize(2).last().asString().contains("daemon exited");
     }
 
     @Test
@@ -388,7 +389,7 @@ abstract class CharonDaemonContract extends IpsecBackendContract {
         leftNamespace.ip("link", "delete", "ipsec0");
 
         assertThatThrownBy(after::ensureRunning)
-                .hasMessageContaining("no IKE daemon at /no/charon");
+                .hasMessageContaining("IKE daemon not found at /no/charon");
         assertThat(leftCharon.process()).isEqualTo(process);
     }
 
@@ -398,11 +399,11 @@ abstract class CharonDaemonContract extends IpsecBackendContract {
         left =
                 new CharonIpsec(
                         leftCharon,
-                        List.of(new OwnIkeKey(LEFT_KEY.publicKey(), RIGHT_KEY.privateKey())));
+                        List.of(new LocalIkeKeyPair(LEFT_KEY.publicKey(), RIGHT_KEY.privateKey())));
 
         assertThatThrownBy(this::connect)
                 .isInstanceOf(IOException.class)
-                .hasMessageContaining("ike.key is not the private half");
+                .hasMessageContaining("ike.key does not match the public key");
         assertThat(left.observe()).containsExactly(leftToRight().key());
     }
 
@@ -429,6 +430,6 @@ abstract class CharonDaemonContract extends IpsecBackendContract {
 
         assertThatThrownBy(broken::ensureRunning)
                 .isInstanceOf(IOException.class)
-                .hasMessageContaining("ended at once");
+                .hasMessageContaining("exited during startup");
     }
 }

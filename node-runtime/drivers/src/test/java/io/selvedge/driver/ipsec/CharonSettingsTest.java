@@ -21,7 +21,7 @@ class CharonSettingsTest {
     void rejectsUnknownEspBackendAndListsValidValues() {
         assertThat(EspBackend.parse("kernel")).isEqualTo(EspBackend.KERNEL);
         assertThatThrownBy(() -> EspBackend.parse("xfrm"))
-                .hasMessageContaining("write auto, kernel or userspace");
+                .hasMessageContaining("use auto, kernel or userspace");
     }
 
     @Test
@@ -29,19 +29,19 @@ class CharonSettingsTest {
         assertThatThrownBy(() ->
                         CharonSettings.connector(
                                 Path.of("/" + "x".repeat(100)), Path.of("/no/charon")))
-                .hasMessageContaining("shorten data-dir");
+                .hasMessageContaining("use a shorter data-dir");
     }
 
     @Test
     void computesSameKeyIdAsDaemon() {
-        assertThat(KeyId.of(KEY)).isEqualTo("0933cbba6a762e94bb7873b6dea33408ecc4983d");
-        assertThatThrownBy(() -> KeyId.of(new IkeKey(Bytes.of(new byte[32]))))
+        assertThat(StrongSwanKeyId.of(KEY)).isEqualTo("0933cbba6a762e94bb7873b6dea33408ecc4983d");
+        assertThatThrownBy(() -> StrongSwanKeyId.of(new IkeKey(Bytes.of(new byte[32]))))
                 .isInstanceOf(IllegalArgumentException.class);
     }
 
     @Test
     void omitsPrivateKeyFromToString() {
-        assertThat(new OwnIkeKey(KEY, Bytes.ofHex("cafe")).toString()).doesNotContain("cafe");
+        assertThat(new LocalIkeKeyPair(KEY, Bytes.ofHex("cafe")).toString()).doesNotContain("cafe");
     }
 
     @Test

@@ -48,7 +48,7 @@ class UserspaceIpsecIT extends CharonDaemonContract {
             assertThat(kernel.esp()).isEqualTo(EspBackend.KERNEL);
         } else {
             assertThatThrownBy(kernel::ensureRunning)
-                    .hasMessageContaining("esp4 and esp6, or write auto");
+                    .hasMessageContaining("esp4 and esp6, or set ipsec.backend = auto");
             assertThat(kernel.process()).as("the daemon that was already running").isNotNull();
         }
     }
@@ -86,21 +86,26 @@ class UserspaceIpsecIT extends CharonDaemonContract {
         routing.requestCheck();
         routing.repairIfDue(listed, this::esp);
 
-        assertThat(messages).singleElement().asString().endsWith("routes in table 220; put back");
+        assertThat(messages)
+                .singleElement()
+                .asString()
+                .startsWith("restored missing routing state")
+                .endsWith("routes in table 220");
     }
 
     @Test
     void usesSchedBatchWhilePacketRateIsHigh() throws IOException {
-        var batching = new SchedBatch(new CommandRunner(List.of()));
+        var batching = new IkeCpuSchedulingTuner(new CommandRunner(List.of()));
         var pid = Long.toString(Objects.requireNonNull(leftCharon.process()).pid());
         batching.recordPacketCount(0, 0, leftCharon::process);
 
-        batching.recordPacketCount(2L * SchedBatch.PACKETS_PER_SECOND, 1_000, leftCharon::process);
+        batching.recordPacketCount(
+                2L * IkeCpuSchedulingTuner.PACKETS_PER_SECOND, 1_000, leftCharon::process);
         assertThat(leftNamespace.exec("", "chrt", "-ap", pid))
                 .contains("SCHED_BATCH")
                 .doesNotContain("SCHED_OTHER");
         batching.recordPacketCount(
-                2L * SchedBatch.PACKETS_PER_SECOND + 100, 2_000, leftCharon::process);
+                2L * IkeCpuSchedulingTuner.PACKETS_PER_SECOND + 100, 2_000, leftCharon::process);
         assertThat(leftNamespace.exec("", "chrt", "-ap", pid)).doesNotContain("SCHED_BATCH");
     }
 }

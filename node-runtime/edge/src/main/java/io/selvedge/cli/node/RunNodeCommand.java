@@ -6,7 +6,7 @@ import com.fasterxml.jackson.jr.ob.JSON;
 import io.selvedge.cli.support.CommandFailure;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.node.Node;
-import io.selvedge.node.settings.Identity;
+import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.process.HeapTrimmer;
 import io.selvedge.process.NodeLauncher;
@@ -33,7 +33,7 @@ import picocli.CommandLine.Spec;
 /** Implements {@code selvedge node}, which runs the node agent until the process is terminated. */
 @Command(
         name = "node",
-        subcommands = {InstallCommand.class, UninstallCommand.class, AdoptCommand.class},
+        subcommands = {InstallCommand.class, UninstallCommand.class, AdoptFabEdgeNodeCommand.class},
         description = "Run the node agent. Established tunnels stay up when the agent stops.",
         footer = "  selvedge node --config /etc/selvedge/node.conf")
 public final class RunNodeCommand implements Callable<Integer> {
@@ -49,7 +49,7 @@ public final class RunNodeCommand implements Callable<Integer> {
             description = {
                 "Print the JVM command line that starts the agent, one argument per"
                         + " line, and exit.",
-                "The launcher and 'selvedge node install' use the same command line."
+                "The launcher script and 'selvedge node install' use the same command line."
             })
     private boolean print;
 
@@ -67,7 +67,7 @@ public final class RunNodeCommand implements Callable<Integer> {
         if (!print) {
             return run(config);
         }
-        var identity = Identity.load(NodeSettings.load(config).enrollment());
+        var identity = NodeIdentity.load(NodeSettings.load(config).enrollment());
         var out = spec.commandLine().getOut();
         NodeLauncher.current().command(identity, config).forEach(out::println);
         return ExitCode.DONE.code();
@@ -78,8 +78,8 @@ public final class RunNodeCommand implements Callable<Integer> {
      * classes would stay in memory for the lifetime of the process.
      */
     public static int run(Path config) {
-        // With caching, a jar that was read through a URL stays open and its manifest stays in
-        // memory.
+        // Disable jar caching to save memory: a cached jar stays open, and its manifest stays on
+        // the heap.
         URLConnection.setDefaultUseCaches("jar", false);
         try {
             var warmedUp =

@@ -31,7 +31,10 @@ import org.slf4j.LoggerFactory;
  * @see FlightRecorder
  */
 public final class FlightRecordWriter {
-    /** The subdirectory of the node's data directory that contains the flight records. */
+    /**
+     * The subdirectory of the node's data directory that contains the flight records, which are the
+     * event histories of failed tunnels.
+     */
     public static final String DIRECTORY = "flights";
 
     static final int FILES_MAX = 32;
@@ -42,8 +45,8 @@ public final class FlightRecordWriter {
     private static final int MAX_ATTEMPTS = 360;
 
     /**
-     * The number of intervals after a flight record during which further failures of the same
-     * tunnel are ignored.
+     * The number of intervals to wait after writing a tunnel's event history before another failure
+     * of the same tunnel is written to a new file.
      */
     private static final int COOLDOWN_INTERVALS = 30;
 
@@ -66,8 +69,8 @@ public final class FlightRecordWriter {
     /**
      * Creates a writer that stores its files under the given data directory.
      *
-     * @param queryPeer sends {@link #QUESTION} to the peer with the given name and returns the
-     *     response
+     * @param queryPeer sends {@link PeerRequest.FlightRecord} to the peer with the given name and
+     *     returns the response
      * @param interval the delay after a failure, which allows time to diagnose its cause, and the
      *     delay between two queries
      */
@@ -85,8 +88,8 @@ public final class FlightRecordWriter {
     }
 
     /**
-     * Formats the response to {@link #QUESTION}. Events have ages instead of timestamps, so the
-     * clocks of the two nodes need not agree.
+     * Formats the response to {@link PeerRequest.FlightRecord}. Events have ages instead of
+     * timestamps, so the clocks of the two nodes need not agree.
      */
     static String answer(List<FlightRecorder.Event> notes) {
         return notes.stream()
@@ -94,7 +97,9 @@ public final class FlightRecordWriter {
                 .collect(Collectors.joining("\n"));
     }
 
-    /** Starts writing a flight record for the failed tunnel to a peer. Does not block. */
+    /**
+     * Starts writing the recent events of the failed tunnel to a peer into a file. Does not block.
+     */
     public void failed(String peer) {
         var at = Instant.now();
         if (inProgress.size() < MAX_CONCURRENT && inProgress.add(peer)) {
@@ -103,8 +108,8 @@ public final class FlightRecordWriter {
                     .start(() -> {
                         try {
                             Thread.sleep(interval);
-                            // The tunnel may only have gone down because the peer received a new
-                            // plan first.
+                            // Skip peers that were removed from the plan meanwhile. Their tunnel
+                            // only went down because they applied the removal first.
                             if (recorder.hasFailed(peer)) {
                                 gather(peer, at);
                                 Thread.sleep(interval.multipliedBy(COOLDOWN_INTERVALS));
