@@ -98,6 +98,10 @@ select_tests
 seed=${seed:-1}
 [ -z "$full" ] || selection+=(-Dselvedge.test.full=true -Dlab.forks=2)
 packages+=(postgresql)
+if is_in slow "${groups[@]}"; then # for docs/build
+  packages+=(python3-venv)
+  command -v npm >/dev/null || packages+=(npm)
+fi
 if is_in lab "${groups[@]}" || is_in kubernetes "${groups[@]}"; then
   packages+=(unbound prometheus ipset tayga "${kubelet_packages[@]}")
   selection+=("-Dlab.archives=cli node cloud questions")

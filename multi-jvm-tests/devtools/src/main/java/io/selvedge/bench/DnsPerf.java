@@ -67,7 +67,7 @@ record DnsPerf(
                         .toArray();
         if (times.length < 0.95 * rate * seconds) {
             throw new LabException(
-                    "dnsperf sent fewer than 95% of the queries required for the requested rate");
+                    "dnsperf sent fewer than 95 percent of the queries required for the requested rate");
         }
         return times[times.length * 99 / 100];
     }

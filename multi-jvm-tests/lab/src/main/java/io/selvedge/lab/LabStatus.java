@@ -131,10 +131,10 @@ public record LabStatus(
                             ? ""
                             : count.apply(status).entrySet().stream()
                                     .filter(each -> each.getValue() > 0)
-                                    .map(each -> each.getValue() + " " + each.getKey())
+                                    .map(each -> each.getKey() + "=" + each.getValue())
                                     .collect(Collectors.joining(", "));
             if (!counts.isEmpty()) {
-                lines.append("%s by %s: %s\n".formatted(label, name, counts));
+                lines.append("%s by %s, per reason: %s\n".formatted(label, name, counts));
             }
         });
         return lines.toString();

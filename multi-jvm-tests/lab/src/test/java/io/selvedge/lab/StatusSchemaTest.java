@@ -61,7 +61,7 @@ class StatusSchemaTest {
                 .contains("edge2 lan, edge4 down")
                 .contains("edge1 to edge4: dropped by chain FORWARD\n")
                 .contains("edge1: gossip: UDP port 7946 is taken\n")
-                .contains("messages rejected by edge1: 1 bad-signature, 3 rate\n")
+                .contains("messages rejected by edge1, per reason: bad-signature=1, rate=3\n")
                 .contains("edge1-a  10.244.1.2")
                 .contains("network cuts: cloud; edge1 edge4");
     }

@@ -187,7 +187,7 @@ class AuthorityCommandsTest {
         assertThat(out.toString())
                 .isEqualTo(
                         """
-                        the path from edge1 to edge2 is broken at the path link: no path for 12 s
+                        the path from edge1 to edge2 fails the path check: no path for 12 s
                           - check that the node is running
                           - edge2 did not respond
                         """);

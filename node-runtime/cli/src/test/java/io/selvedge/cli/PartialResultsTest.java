@@ -39,7 +39,7 @@ class PartialResultsTest {
     @CsvSource({
         "status, pending, healthy",
         "explain a b, unknown, ' ok '",
-        "why-not a b, found so far, no broken link was found between"
+        "why-not a b, found so far, no failed check so far between"
     })
     void printsPartialResultBeforeCompleteResult(String typed, String first, String then)
             throws IOException {
@@ -82,7 +82,7 @@ class PartialResultsTest {
 
         assertThat(run("why-not a b")).isOne();
 
-        assertThat(screen.toString()).containsOnlyOnce("is broken at").contains("has not changed");
+        assertThat(screen.toString()).containsOnlyOnce("fails the").contains("has not changed");
     }
 
     @Test

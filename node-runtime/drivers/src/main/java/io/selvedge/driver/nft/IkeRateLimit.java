@@ -68,6 +68,8 @@ enum IkeRateLimit {
     private static final int RESPONSE_FLAG = 0x20;
 
     final int exchange;
+
+    @SuppressWarnings("ImmutableEnumChecker") // a record of numbers
     final TokenBucketRate rate;
 
     IkeRateLimit(int exchange, TokenBucketRate rate) {

@@ -35,6 +35,7 @@ enum TcpRateLimit {
      */
     static final String EXCEEDED_SET = "tcp_limited";
 
+    @SuppressWarnings("ImmutableEnumChecker") // a record of numbers
     final TokenBucketRate rate;
 
     TcpRateLimit(TokenBucketRate rate) {

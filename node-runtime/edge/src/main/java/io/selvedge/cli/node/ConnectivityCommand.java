@@ -85,7 +85,10 @@ abstract class ConnectivityCommand implements Callable<Integer> {
         }
         var last = new JsonView(api.query("explain", parameters));
         var update = formatUpdate(withNodeNames(first), withNodeNames(last));
-        out.print(update.isEmpty() ? "the result has not changed\n" : update);
+        out.print(
+                update.isEmpty()
+                        ? "the result above has not changed after waiting for the nodes\n"
+                        : update);
         out.flush();
         return code(last);
     }

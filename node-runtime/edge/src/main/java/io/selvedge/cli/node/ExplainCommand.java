@@ -20,7 +20,7 @@ import picocli.CommandLine.Command;
             "Explain why pods on node A can or cannot reach pods on node B. Both"
                     + " nodes report each step (link) that the traffic depends on, such as"
                     + " the route, the tunnel and the firewall,",
-            "with the records that configure that step. Exits with 1 if a link is broken."
+            "with the records that configure that step. Exits with 1 if a check fails."
         },
         footer = {"  selvedge explain edge1 edge2", "  selvedge explain edge1 10.244.2.7 -o json"})
 public final class ExplainCommand extends ConnectivityCommand {

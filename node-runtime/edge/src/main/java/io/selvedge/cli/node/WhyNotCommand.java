@@ -17,7 +17,7 @@ import picocli.CommandLine.Command;
             "Find out why pods on nodes A and B cannot reach each other. Shows the"
                     + " first broken step (link) of the path, such as the route, the tunnel"
                     + " or the firewall, and how to fix it.",
-            "Exits with 1 if a link is broken, and with 3 if a node does not respond."
+            "Exits with 1 if a check fails, and with 3 if a node does not respond."
         },
         footer = {"  selvedge why-not edge1 edge2", "  selvedge why-not 10.244.1.9 10.244.2.7"})
 public final class WhyNotCommand extends ConnectivityCommand {
@@ -52,12 +52,12 @@ public final class WhyNotCommand extends ConnectivityCommand {
                                     .formatted(both)
                             : (answer.texts("pending").isEmpty()
                                             ? "cannot determine yet what is wrong between %s\n"
-                                            : "no broken link has been found so far between %s\n")
+                                            : "no failed check so far between %s\n")
                                     .formatted(both));
         } else {
             var link = broken.text("link");
             text.append(
-                    "the path from %s is broken at the %s link%s: %s\n"
+                    "the path from %s fails the %s check%s: %s\n"
                             .formatted(
                                     title(broken),
                                     link,

@@ -58,11 +58,12 @@ sealed interface PeerRequest {
             case "flight/0" -> new FlightRecord();
             case "service/1" -> new Endpoints(last);
             case "resolve/2" -> new Lookup(words.get(1), last);
-            case "echo/2" ->
-                    ConnectivityExplainer.address(words.get(1)) instanceof IpAddress to
-                                    && last.matches("[1-9]\\d?")
-                            ? new Echo(to, Integer.parseInt(last))
-                            : null;
+            case "echo/2" -> {
+                var to = ConnectivityExplainer.address(words.get(1));
+                yield to != null && last.matches("[1-9]\\d?")
+                        ? new Echo(to, Integer.parseInt(last))
+                        : null;
+            }
             default -> null;
         };
     }
