@@ -39,7 +39,7 @@ class PartialResultsTest {
     @CsvSource({
         "status, pending, healthy",
         "explain a b, unknown, ' ok '",
-        "why-not a b, found so far, no failed check so far between"
+        "why-not a b, found so far, no failed check was found between"
     })
     void printsPartialResultBeforeCompleteResult(String typed, String first, String then)
             throws IOException {

@@ -47,12 +47,12 @@ public final class WhyNotCommand extends ConnectivityCommand {
             var both = title(answer).replace(" to ", " and ");
             text.append(
                     isComplete(answer)
-                            ? ("no broken link was found between %s; the probes do not"
+                            ? ("no failed check was found between %s; the probes do not"
                                             + " test rules for individual pods or ports\n")
                                     .formatted(both)
                             : (answer.texts("pending").isEmpty()
                                             ? "cannot determine yet what is wrong between %s\n"
-                                            : "no failed check so far between %s\n")
+                                            : "no failed check found so far between %s\n")
                                     .formatted(both));
         } else {
             var link = broken.text("link");
