@@ -71,8 +71,8 @@ public final class ConnectivityExplainer {
             return missingGrant(
                     self.toString(),
                     target,
-                    "this node has no grant: the grant has not arrived yet, or the"
-                            + " node's key was revoked",
+                    "this node has no admission record (grant): the grant has not arrived yet,"
+                            + " or the node's key was revoked",
                     "enroll the node with 'selvedge enroll node', or wait until it"
                             + " has synchronized with a cloud node");
         }
@@ -83,10 +83,11 @@ public final class ConnectivityExplainer {
             return missingGrant(
                     name,
                     target,
-                    ("%s has no grant for %s: the two nodes share no Community, or"
-                                    + " the grant has not arrived yet")
+                    ("%s has no grant for %s (a grant is a node's admission record): the two"
+                            + " nodes share no Community, or the grant has not arrived yet")
                             .formatted(name, target),
-                    "run this command on a cloud node, which stores the grants of all nodes");
+                    "run this command on a cloud node, which stores the admission records"
+                            + " (grants) of all nodes");
         }
         if (found.equals(self)) {
             throw new IllegalArgumentException(
@@ -112,7 +113,8 @@ public final class ConnectivityExplainer {
                 new CheckResult(
                         Link.COMMUNITY,
                         State.OK,
-                        "the grants of both nodes allow traffic between their pods",
+                        "the admission records (grants) of both nodes allow traffic between"
+                                + " their pods",
                         grantCheck.records(),
                         "");
         return List.of(grantCheck, DeniedTrafficExplainer.of(view, from, to).orElse(allowed));
@@ -431,7 +433,9 @@ public final class ConnectivityExplainer {
                                     : "no probe answered for " + since,
                             List.of(),
                             fault == null ? ConnectivityExplanation.DIAGNOSIS_PENDING : diagnosis);
-            case UNKNOWN -> throw new IllegalStateException("unknown health is handled above");
+            case UNKNOWN -> throw new IllegalStateException(
+                    "internal error: a tunnel with unknown health reached the code for known"
+                            + " health states");
         }
     }
 

@@ -69,8 +69,8 @@ public final class DeniedTrafficExplainer {
                 State.FAILED,
                 shared.isEmpty()
                         ? memberships + ", so traffic between their pods is not allowed"
-                        : ("Community %s lists both nodes, but their grants have not"
-                                        + " been updated yet: %s")
+                        : ("Community %s lists both nodes, but their admission records (grants)"
+                                + " have not been updated yet: %s")
                                 .formatted(shared, memberships),
                 List.of(here.record(), there.record()),
                 shared.isEmpty()

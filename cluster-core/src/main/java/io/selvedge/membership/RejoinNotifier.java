@@ -3,7 +3,7 @@
 package io.selvedge.membership;
 
 import akka.actor.Address;
-import akka.actor.typed.ActorRefResolver;
+import akka.actor.ActorRef;
 import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.Behaviors;
 import akka.cluster.UniqueAddress;
@@ -57,9 +57,12 @@ final class RejoinNotifier {
 
     static void send(RunningActorSystem from, Address to) {
         var self = from.cluster().selfMember().uniqueAddress();
-        ActorRefResolver.get(from.system())
-                .resolveActorRef(to + "/user/" + ACTOR_NAME)
-                .tell(new akka.remote.UniqueAddress(self.address(), self.longUid()));
+        // The typed ActorRefResolver caches references in a thread-local. The calling thread
+        // outlives the actor system, so that cache would leak the system at every restart.
+        from.system()
+                .classicSystem()
+                .actorSelection(to + "/user/" + ACTOR_NAME)
+                .tell(new akka.remote.UniqueAddress(self.address(), self.longUid()), ActorRef.noSender());
     }
 
     /**

@@ -92,8 +92,8 @@ final class AuthorityCommand extends CommandGroup {
         long rows = location.restore(file, key.passphrase());
         CommandSummary.print(
                 out(),
-                ("restored %s into journal %s: %,d rows, including one that starts a"
-                                + " new epoch")
+                ("restored %s into journal %s: %,d rows, including one that starts a new epoch"
+                        + " (a generation of records that supersedes all earlier versions)")
                         .formatted(file, location.journal(), rows),
                 restoreDirectory(location, AuthorityRebuilder.read(location)));
         CommandSummary.printNextSteps(

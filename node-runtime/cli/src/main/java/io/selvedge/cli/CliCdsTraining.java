@@ -133,7 +133,8 @@ public final class CliCdsTraining {
                         : question.print(answer, discard, discard, Selvedge::commandLine);
         if (code == ExitCode.USAGE.code()) {
             throw new IllegalStateException(
-                    "training command '%s' exited with code %d".formatted(line, code));
+                    ("class data sharing (CDS) training command '%s' exited with code %d")
+                            .formatted(line, code));
         }
     }
 }

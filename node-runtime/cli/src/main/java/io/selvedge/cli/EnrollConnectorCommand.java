@@ -26,9 +26,9 @@ import picocli.CommandLine.Spec;
         description = {
             "Enroll this host as the first connector (the cloud-side tunnel"
                     + " gateway) of its Kubernetes cluster.",
-            "The connector pod runs this automatically. The command waits for the"
-                    + " Kubernetes Secret named 'authority', saves its content to the local"
-                    + " disk and then deletes the Secret."
+            "The connector pod runs this command automatically. The command waits for the"
+                    + " Kubernetes Secret named 'authority', saves its content to the local disk"
+                    + " and then deletes the Secret."
         },
         footer = "  selvedge enroll connector cloud1")
 final class EnrollConnectorCommand implements Callable<Integer> {

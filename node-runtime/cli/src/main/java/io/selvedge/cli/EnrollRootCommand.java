@@ -38,7 +38,8 @@ final class EnrollRootCommand implements Callable<Integer> {
                 spec.commandLine().getOut(),
                 "created the root key of a new fabric in %s, with public key %s"
                         .formatted(directory, root.signer().key()),
-                "keep a second copy; without the root key you cannot replace a lost" + " authority",
+                "keep a second copy of the root key; without the root key you cannot replace a"
+                        + " lost authority",
                 ("anyone with %s controls the fabric; store it offline after you"
                                 + " create the authority")
                         .formatted(root.key()),

@@ -45,7 +45,7 @@ import picocli.CommandLine.Spec;
         description = {
             "Create one-time invitations that let hosts join the fabric, and wait"
                     + " for the hosts to join.",
-            "The command serves join requests until all invitations are used or"
+            "The command serves join requests from new nodes until all invitations are used or"
                     + " expired. Without NAME, it resumes serving the existing invitations."
         },
         footer = {

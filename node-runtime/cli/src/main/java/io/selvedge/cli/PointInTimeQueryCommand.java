@@ -95,7 +95,7 @@ abstract class PointInTimeQueryCommand implements Callable<Integer> {
         if (isStillLoading(answer)) {
             throw new CommandException(
                     ExitCode.UNREACHABLE,
-                    "the authority has not loaded its journal yet; try again"
+                    "the authority has not loaded its journal (event database) yet; try again"
                             + " shortly, or query the nodes directly with 'selvedge doctor'");
         }
         return answer;

@@ -98,9 +98,10 @@ final class RebuildJournalCommand implements Callable<Integer> {
         if (rebuilt.narrow() != null && !confirmedComplete && !from.contains(location.dataDir())) {
             throw new CommandException(
                     ExitCode.USAGE,
-                    ("the records may be incomplete: all of them are within the"
-                                    + " scope of edge %s, so other nodes may be missing. Add --from"
-                                    + " with the data-dir of a connector, or confirm with --whole")
+                    ("the records may be incomplete: all of them are within the scope of edge"
+                            + " %s, and an edge stores only part of the fabric's records, so"
+                            + " other nodes may be missing. Add --from with the data-dir of a"
+                            + " connector, or confirm with --whole")
                             .formatted(rebuilt.narrow()));
         }
         long events = rebuilder.fill(rebuilt);
@@ -153,13 +154,14 @@ final class RebuildJournalCommand implements Callable<Integer> {
     private void printNewKeySteps(AuthorityLocation location, RecordKey key) {
         CommandSummary.print(
                 out(),
-                ("created authority %s with private key %s%nwrote the trust bundle"
-                                + " that authorizes it to %s")
+                ("created authority %s with private key %s%nwrote the trust bundle (the signed"
+                        + " list of authorities) that authorizes it to %s")
                         .formatted(key, location.key(), location.recordsFile()),
                 "copy the private key to any other cloud nodes before you start them",
-                "every record will be signed again and sent to all nodes in its scope",
-                "changes to nodes that already have a grant may not take effect"
-                        + " until the lost key is retired",
+                "every record will be signed again with the new key and sent to all nodes that"
+                        + " use the record",
+                "changes to nodes that already have an admission record (grant) may not take"
+                        + " effect until the lost key is retired",
                 "until the lost key is retired, nodes still trust any record that"
                         + " is signed with it",
                 "when `selvedge status` shows that the nodes have settled, run:"

@@ -83,11 +83,12 @@ final class RetireAuthorityCommand implements Callable<Integer> {
         if (orphaned.contains(location.node())) {
             throw new CommandException(
                     ExitCode.USAGE,
-                    ("cannot retire this authority: it issued the only grant of %s,"
-                                    + " so that node could not start again and the fabric could no"
-                                    + " longer be managed. First replace the key with 'selvedge"
-                                    + " authority rebuild --new-key' and start the node. Retire the"
-                                    + " old key after the new authority has published its records")
+                    ("cannot retire this authority: it issued the only grant of %s (a grant is a"
+                            + " node's admission record), so that node could not start again"
+                            + " and the fabric could no longer be managed. First replace the"
+                            + " key with 'selvedge authority rebuild --new-key' and start the"
+                            + " node. Retire the old key after the new authority has published"
+                            + " its records")
                             .formatted(location.node()));
         }
         if ((retirement.isLast() || !orphaned.isEmpty()) && !force) {
@@ -98,8 +99,9 @@ final class RetireAuthorityCommand implements Callable<Integer> {
                             .formatted(
                                     orphaned.isEmpty()
                                             ? "no authority would be left to admit or revoke nodes"
-                                            : ("%d nodes have no grant from another authority and"
-                                                            + " would lose their tunnels (%s)")
+                                            : ("%d nodes have no admission record (grant) from"
+                                                    + " another authority and would lose their"
+                                                    + " tunnels (%s)")
                                                     .formatted(
                                                             orphaned.size(),
                                                             String.join(

@@ -25,9 +25,9 @@ import picocli.CommandLine.Spec;
         name = "revoke",
         description = {
             "Permanently revoke the keys of a node across the whole fabric.",
-            "Other nodes close their tunnels to it and reject its records as soon"
-                    + " as they receive the revocation. Its name and addresses stay reserved"
-                    + " for a replacement host."
+            "Other nodes close their tunnels to the revoked node and reject its records as soon"
+                    + " as they receive the revocation. Its name and addresses stay reserved for"
+                    + " a replacement host."
         },
         footer = {
             "Run this on the cloud node that reads the manifests, with a node name"

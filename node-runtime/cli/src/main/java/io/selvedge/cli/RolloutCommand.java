@@ -66,8 +66,8 @@ abstract sealed class RolloutCommand implements Callable<Integer> {
             name = "apply",
             description = {
                 "Apply manifests and wait until all affected nodes have applied the change.",
-                "A rejected change is rolled back. Exits with 1 if some nodes have"
-                        + " not applied the change before the timeout."
+                "If the authority rejects the change, the manifests are rolled back. Exits with"
+                        + " 1 if some nodes have not applied the change before the timeout."
             },
             footer = {
                 "  selvedge apply -f communities.yaml",

@@ -21,7 +21,8 @@ import picocli.CommandLine.Spec;
         description = {
             "Check manifests and print each error with its file, line, field and"
                     + " suggested fix.",
-            "With --config, also check them against the authority's manifests. Without a PATH, check only the authority's manifests."
+            "With --config, also check the given manifests against the authority's manifests."
+                    + " Without a PATH, check only the authority's manifests."
         },
         footer = {
             "  selvedge validate examples/demo",

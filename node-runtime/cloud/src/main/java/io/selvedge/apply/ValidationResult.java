@@ -44,7 +44,8 @@ public record ValidationResult(List<String> errors, String successMessage, List<
         if (!(new ManifestDirectory(path).declared(files)
                 instanceof DeclaredObjects.Snapshot whole)) {
             throw new IllegalStateException(
-                    "manifests that were already read cannot be unreadable");
+                    "internal error: the manifest files were read, but parsing them returned no"
+                            + " set of objects to validate");
         }
         var nodes =
                 whole.declarations().stream()

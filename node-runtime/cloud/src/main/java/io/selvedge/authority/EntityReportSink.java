@@ -32,6 +32,8 @@ public record EntityReportSink(EntityClient entities, InstantSource clock) imple
         return entities.send(new CommandEnvelope(node.toString(), command))
                 .thenApply(outcome ->
                         Objects.requireNonNull(
-                                outcome.receipt(), "the Node entity returned no receipt"));
+                                outcome.receipt(),
+                                        "internal error: the authority did not acknowledge a"
+                                                + " node's status report"));
     }
 }

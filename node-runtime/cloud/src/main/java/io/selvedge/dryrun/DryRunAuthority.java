@@ -84,7 +84,9 @@ final class DryRunAuthority {
             reconciler.published().forEach(record -> record.decode().ifPresent(decoded::add));
             return new Result(View.of(decoded, snapshot.root()), problems);
         } catch (IntentReconciler.NoReplyException | InterruptedException never) {
-            throw new IllegalStateException("in-memory entities must respond synchronously", never);
+            throw new IllegalStateException(
+                    "internal error: the simulated authority of the dry run did not respond to a"
+                            + " command immediately", never);
         }
     }
 }

@@ -121,7 +121,8 @@ public record DryRunResult(
         add(summary, "tunnels", tunnels, TunnelChange::action);
         add(summary, "filter pairs", pairs, PairChange::action);
         return summary.isEmpty()
-                ? "no changes to nodes, tunnels or filter pairs"
+                ? "no changes to nodes, tunnels or filter pairs (firewall rules that allow"
+                        + " traffic between two CIDRs)"
                 : String.join(", ", summary);
     }
 

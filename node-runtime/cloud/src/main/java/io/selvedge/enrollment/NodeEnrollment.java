@@ -185,7 +185,7 @@ public record NodeEnrollment(
             var grant = granted.get(node.getKey());
             if (grant == null) {
                 throw new IOException(
-                        "the authority did not issue a grant for %s: %s"
+                        "the authority did not issue an admission record (grant) for %s: %s"
                                 .formatted(node.getValue(), String.join("; ", issued.problems())));
             }
             grants.add(grant);

@@ -60,9 +60,9 @@ record PendingEnrollment(String name, EnrollmentDirectory directory) {
                     OfflineAuthorityRunner.recordsFor(name, published));
         } catch (IllegalArgumentException untrusted) {
             throw new IOException(
-                    ("nodes would not trust the grant that authority %s issued for"
-                                    + " %s; check that the trust bundle in its file '%s' lists this"
-                                    + " authority")
+                    ("nodes would not trust the grant (admission record) that authority %s"
+                            + " issued for %s; check that the trust bundle in its file '%s'"
+                            + " lists this authority")
                             .formatted(authority.path(), name, AuthorityDirectories.TRUST_FILE),
                     untrusted);
         }

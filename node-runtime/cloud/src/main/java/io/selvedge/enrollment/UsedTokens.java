@@ -39,7 +39,8 @@ record UsedTokens(String node, List<Use> uses) {
         private static Use parse(String line) {
             var words = line.split(" ", -1);
             if (words.length != 4) {
-                throw new IllegalArgumentException("expected four fields per line");
+                throw new IllegalArgumentException(
+                        "expected four fields per line in the list of used join tokens");
             }
             return new Use(Instant.parse(words[0]), words[1], words[2], RecordKey.ofHex(words[3]));
         }

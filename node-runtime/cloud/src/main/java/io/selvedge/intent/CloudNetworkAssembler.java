@@ -176,13 +176,16 @@ final class CloudNetworkAssembler {
             objects.report(
                     fabric.location()
                             .error(
-                                    ("the cloud has %d pod prefixes and %d node"
-                                                    + " addresses, which do not fit in the fabric"
-                                                    + " settings record, so some of them are not sent to"
-                                                    + " edges")
+                                    ("the cloud has %d pod prefixes and %d node addresses, which"
+                                            + " do not fit in the fabric settings record (a"
+                                            + " size-limited message to all nodes), so some of"
+                                            + " them are not sent to edges")
                                             .formatted(pods.size(), hosts.size()),
-                                    "narrow spec.nodeCIDRs.cloud, and assign adjacent"
-                                            + " pod CIDRs to the cloud nodes"));
+                                    "narrow spec.nodeCIDRs.cloud in the Fabric to the cloud"
+                                            + " hosts that edge pods must reach, and give the"
+                                            + " cloud nodes adjacent pod CIDRs, which can be"
+                                            + " merged, so that fewer addresses are sent to"
+                                            + " edges"));
         }
         while (size > MAX_BYTES) {
             size -=

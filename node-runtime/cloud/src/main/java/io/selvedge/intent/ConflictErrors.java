@@ -25,7 +25,7 @@ final class ConflictErrors {
                         .error(
                                 "%s is already declared at %s"
                                         .formatted(extra.title(), first.location().brief()),
-                                "remove or rename one of the two objects");
+                                "remove or rename one of the two objects that have the same name");
     }
 
     static ManifestError noFabric(String source) {
@@ -91,7 +91,7 @@ final class ConflictErrors {
                         ("%d services have an address outside the service CIDRs of"
                                         + " this Fabric, for example %s with %s")
                                 .formatted(services.size(), first.title(), outside),
-                        "add the range of these addresses to spec.serviceCIDRs");
+                        "add the range of these addresses to spec.serviceCIDRs of the Fabric");
     }
 
     static ManifestError memberOfOtherCluster(
@@ -99,16 +99,18 @@ final class ConflictErrors {
         return isKnown
                 ? member.location()
                         .error(
-                                ("member %s belongs to Cluster %s, but tunnels to"
-                                                + " other clusters are not supported yet")
+                                ("Community member %s belongs to Cluster %s, but tunnels to"
+                                        + " other clusters are not supported yet")
                                         .formatted(member.value(), cluster),
                                 "remove the member")
                 : member.location()
                         .error(
-                                ("member %s belongs to cluster %s, but this fabric"
-                                                + " is named %s")
+                                ("Community member %s belongs to cluster %s, but this fabric is"
+                                        + " named %s; the part of a member before the first dot"
+                                        + " must be the fabric's name")
                                         .formatted(member.value(), cluster, own),
-                                "use the form %s.NODE".formatted(own));
+                                ("use the form %s.NODE, where NODE is the name of the node")
+                                        .formatted(own));
     }
 
     static ManifestError connectorDeleted(ValueWithLocation<String> node) {
@@ -117,7 +119,7 @@ final class ConflictErrors {
                         ("Node %s was deleted, but its last valid version remains in"
                                         + " use because it is listed as a connector")
                                 .formatted(node.value()),
-                        "also remove the node from spec.connectors");
+                        "also remove the node from spec.connectors of the Fabric");
     }
 
     static ManifestError unresolved(ValueWithLocation<String> host) {
@@ -132,9 +134,9 @@ final class ConflictErrors {
     static ManifestError overlapsFabricCidr(ValueWithLocation<Cidr> range, Cidr own) {
         return range.location()
                 .error(
-                        ("%s overlaps the fabric CIDR %s, which contains the nodes'"
-                                        + " fabric addresses")
+                        ("%s overlaps the fabric CIDR %s, which contains the nodes' fabric"
+                                + " addresses (used for control traffic inside the tunnels)")
                                 .formatted(range.value(), own),
-                        "choose a different range");
+                        "choose a different range of IP addresses");
     }
 }

@@ -48,7 +48,8 @@ record FabricCidrCheck(OfFabric fabric) {
                                                 nodes
                                                         + " in spec.nodeCIDRs overlaps a cluster CIDR, a"
                                                         + " service CIDR or the fabric CIDR",
-                                                "list only the ranges that contain the nodes' host"
+                                                "in spec.nodeCIDRs, list only the ranges that"
+                                                        + " contain the nodes' host"
                                                         + " addresses")));
         return errors;
     }

@@ -72,7 +72,8 @@ public record ImmutableFields(String cluster, @Nullable Cidr fabricCidr) {
                             ("the value is %s, but the fabric was created with %s,"
                                             + " which cannot be changed")
                                     .formatted(requested.value(), own),
-                            "restore the original value, or enroll a new fabric");
+                            "restore the original value, or enroll a new fabric, because this"
+                                    + " field is immutable");
         }
         return Stream.concat(fabric.clusterCidrs().stream(), fabric.serviceCidrs().stream())
                 .filter(range -> range.value().overlaps(own))

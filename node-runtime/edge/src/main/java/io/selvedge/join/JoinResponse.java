@@ -97,13 +97,16 @@ public record JoinResponse(
         var self = view.writerOf(recordKey);
         var grant = self == null ? null : view.grant(self);
         if (self == null || grant == null) {
-            throw invalidResponse("no grant that is trusted under the invitation's root key");
+            throw invalidResponse(
+                    "no grant that is trusted under the invitation's root key (a grant is the"
+                            + " signed record that admits this node to the fabric; here it is"
+                            + " missing, or its signer belongs to another fabric)");
         }
         require(
                 self.cluster().equals(invitation.fabric())
                         && grant.payload().name().equals(invitation.node())
                         && grant.payload().ikeKey().equals(ikeKey),
-                "a grant for a different node");
+                "a grant for a different node (a grant is the signed record that admits a node)");
         return grant.payload();
     }
 

@@ -65,7 +65,9 @@ final class PinnedKeyTrustManager extends X509ExtendedTrustManager {
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String authType)
             throws CertificateException {
-        throw new CertificateException("this trust manager does not accept client certificates");
+        throw new CertificateException(
+                "internal error: the TLS trust manager of the join client does not accept client"
+                        + " certificates");
     }
 
     @Override

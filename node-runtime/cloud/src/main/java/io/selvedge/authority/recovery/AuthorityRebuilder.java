@@ -167,7 +167,8 @@ public record AuthorityRebuilder(AuthorityLocation location, List<SignedRecord> 
                 .max(Comparator.comparing(SignedRecord::version))
                 .orElseThrow(() ->
                         new IOException(
-                                "the records contain no trust bundle signed by the root key"));
+                                "the records contain no trust bundle signed by the root key (the"
+                                        + " bundle lists the fabric's authorities)"));
     }
 
     /** Writes the rebuilt events to the journal, which must be empty, and returns their number. */
@@ -332,8 +333,8 @@ public record AuthorityRebuilder(AuthorityLocation location, List<SignedRecord> 
         var candidates = known.isEmpty() ? activeAuthorities : known;
         if (candidates.size() != 1) {
             throw new IOException(
-                    ("cannot determine the lost authority: the trust bundle lists %d"
-                                    + " candidates %s; select one with --authority")
+                    ("cannot determine which authority's key was lost: the trust bundle lists %d"
+                            + " candidates %s; select one with --authority")
                             .formatted(candidates.size(), candidates));
         }
         return candidates.getFirst();

@@ -24,7 +24,9 @@ public final class DirectoryIntentSource implements IntentSource {
     @Override
     public void start(Consumer<DeclaredObjects> listener) {
         if (watch != null) {
-            throw new IllegalStateException("the intent source has already been started");
+            throw new IllegalStateException(
+                    "internal error: the watcher of the manifest directory has already been"
+                            + " started");
         }
         watch =
                 DirectoryWatcher.start(

@@ -218,7 +218,7 @@ public final class DirectoryWatcher implements AutoCloseable {
         } catch (IOException | ClosedWatchServiceException gone) {
             LOG.atDebug()
                     .addKeyValue("directory", directory)
-                    .log("directory watcher already closed");
+                    .log("manifest directory watcher already closed");
         }
     }
 }

@@ -73,7 +73,7 @@ final class ApiSession implements AutoCloseable {
     RuntimeException timeoutCause() {
         return Objects.requireNonNullElseGet(
                 heartbeatFailure,
-                () -> new KubernetesClientException("the server is not responding"));
+                () -> new KubernetesClientException("the API server is not responding"));
     }
 
     /**
@@ -135,7 +135,9 @@ final class ApiSession implements AutoCloseable {
                 if (beats % RECHECK_HEARTBEATS == 0 && missing.stream().anyMatch(this::isServed)) {
                     events.add(
                             new SessionEvent.WatchEnded(
-                                    new WatcherException("a resource kind has become available")));
+                                    new WatcherException(
+                                            "a resource kind has become available on the API"
+                                                    + " server since the watch started")));
                 }
             }
         } catch (RuntimeException failed) {

@@ -93,7 +93,9 @@ public final class KubernetesIntentSource implements IntentSource {
     @Override
     public void start(Consumer<DeclaredObjects> listener) {
         if (thread != null) {
-            throw new IllegalStateException("the intent source has already been started");
+            throw new IllegalStateException(
+                    "internal error: the watcher of the Kubernetes resources has already been"
+                            + " started");
         }
         thread = Thread.ofPlatform().daemon().name("kubernetes-intent").start(() -> run(listener));
     }

@@ -55,8 +55,9 @@ public final class EffectiveIntent {
             LOG.atError()
                     .addKeyValue("error", damaged.getMessage())
                     .log(
-                            "failed to read the last good manifests; all manifests must be"
-                                    + " valid before changes are applied");
+                            "failed to read the last good manifests (the saved copy of the last"
+                                    + " valid version); all manifests must be valid before"
+                                    + " changes are applied");
             return LastGoodObjects.EMPTY;
         }
     }

@@ -51,7 +51,8 @@ record StatusCalculator(
 
     private static final StatusCondition NOT_POLLED =
             new StatusCondition(
-                    Status.UNKNOWN, "NotPolled", "the nodes cannot be polled at the moment");
+                    Status.UNKNOWN, "NotPolled",
+                            "the nodes cannot be polled for their health at the moment");
 
     /** Two endpoints that should be able to reach each other, ordered by name. */
     private record Pair(String low, String high) implements Comparable<Pair> {

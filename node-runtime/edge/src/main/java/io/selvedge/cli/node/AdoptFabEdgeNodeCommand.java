@@ -30,8 +30,8 @@ import picocli.CommandLine.Spec;
             "Migrate this edge host from FabEdge without restarting its pods. Backs"
                     + " up FabEdge's network configuration and takes over its bridge and pod"
                     + " addresses.",
-            "The Selvedge agent pod does this automatically. To undo it, run"
-                    + " 'selvedge node uninstall --to-fabedge'."
+            "The Selvedge agent pod runs this command automatically. To undo it, run 'selvedge"
+                    + " node uninstall --to-fabedge'."
         },
         footer = {
             "After stopping the FabEdge agent and before starting the Selvedge node:",
@@ -79,9 +79,9 @@ final class AdoptFabEdgeNodeCommand implements Callable<Integer> {
         var cidrs = fabEdge.attachment().podCidrs();
         if (!cidrs.equals(grant.podCidrs())) {
             throw rejected(
-                    ("FabEdge uses the pod CIDRs %s on this host, but the node was"
-                                    + " granted %s: set the annotation fabedge.io/subnets on the Node"
-                                    + " to FabEdge's CIDRs")
+                    ("FabEdge uses the pod CIDRs %s on this host, but the node was granted %s by"
+                            + " Selvedge: set the annotation fabedge.io/subnets on the Node to"
+                            + " FabEdge's CIDRs")
                             .formatted(cidrs, grant.podCidrs()));
         }
         for (var cidr : cidrs) {

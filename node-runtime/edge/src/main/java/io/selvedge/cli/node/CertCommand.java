@@ -130,9 +130,9 @@ final class CertCommand extends CommandGroup {
             if (!IkeKeys.ikeKey(certificate.getPublicKey()).equals(grant.ikeKey())
                     || !hasAddress(certificate, grant.fabricAddress())) {
                 problems.add(
-                        "the certificate does not match the key and fabric address"
-                                + " in this node's grant: join the node again with 'selvedge"
-                                + " join'");
+                        "the certificate does not match the key and fabric address in this"
+                                + " node's admission record (grant): join the node again with"
+                                + " 'selvedge join'");
             }
         }
         var subject = certificate.getSubjectX500Principal().getName();

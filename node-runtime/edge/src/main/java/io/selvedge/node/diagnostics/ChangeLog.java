@@ -112,8 +112,8 @@ public final class ChangeLog {
     /** Returns the error message for a change ID that is not in the log. */
     static String notFoundMessage(List<Change> known, String id) {
         return known.isEmpty()
-                ? "this node has no record of changes: run the command on the cloud"
-                        + " node that reads the manifests"
+                ? "this node has no record of changes to the manifests: run the command on the"
+                        + " cloud node that reads the manifests"
                 : "change '%s' is not among the last %d changes since this node started: %s"
                         .formatted(
                                 id,

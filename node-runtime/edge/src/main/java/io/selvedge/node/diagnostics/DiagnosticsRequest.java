@@ -115,7 +115,7 @@ public sealed interface DiagnosticsRequest {
     private static long parseQueryNumber(String text) {
         if (!text.matches("[0-9]{1,18}")) {
             throw new IllegalArgumentException(
-                    "'%s' is not a valid query sequence number".formatted(text));
+                    "'%s' is not a valid query sequence number for the DNS log".formatted(text));
         }
         return Long.parseLong(text);
     }

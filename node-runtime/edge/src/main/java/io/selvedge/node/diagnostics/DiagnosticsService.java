@@ -164,12 +164,13 @@ public final class DiagnosticsService {
         if (state == null || senderNode == null) {
             return "";
         }
-        var request = PeerRequest.parse(query);
-        // An edge may query only its own tunnel to this node.
-        if (request == null
-                || !(isCloud(state, senderNode)
-                        || request instanceof FlightRecord
-                        || request.equals(new Path(senderNode.toString())))) {
+        // An edge may query only its own tunnel to this node. Its other queries are not even parsed.
+        boolean allowed =
+                isCloud(state, senderNode)
+                        || query.equals(new FlightRecord().line())
+                        || query.equals(new Path(senderNode.toString()).line());
+        var request = allowed ? PeerRequest.parse(query) : null;
+        if (request == null) {
             return "";
         }
         var self = state.plan().self();

@@ -116,7 +116,8 @@ public final class FlightRecordWriter {
                             }
                         } catch (IOException | InterruptedException failed) {
                             LOG.warn(
-                                    "failed to write the flight record of the tunnel to {}: {}",
+                                    "failed to write the flight record (log of recent events) of"
+                                            + " the tunnel to {}: {}",
                                     peer,
                                     failed.toString());
                         } finally {

@@ -89,7 +89,7 @@ record NodeCheckResult(
                 errors.add("tunnel to %s: %s".formatted(peer, describe(known)));
             } else if (fault != null && fault.step() == Step.RELAYED) {
                 warnings.add(
-                        "traffic to %s falls back to the relay: %s"
+                        "traffic to %s falls back to the relay through a connector: %s"
                                 .formatted(peer, fault.message()));
             }
         });

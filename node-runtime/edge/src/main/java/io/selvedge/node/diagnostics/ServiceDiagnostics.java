@@ -253,7 +253,8 @@ final class ServiceDiagnostics {
         fields.put(
                 "why",
                 none && judged.verdict() == EndpointSelector.Verdict.NOT_NEAREST
-                        ? "outside the widest scope that selvedge.io/nearest allows"
+                        ? "outside the widest scope that selvedge.io/nearest allows (this"
+                                + " Service annotation limits how far away an endpoint may be)"
                         : reason(judged));
         fields.put("since", since(judged));
         return fields;
@@ -301,7 +302,9 @@ final class ServiceDiagnostics {
             case NOT_LOCAL -> "on another node, and the traffic policy is Local";
             case DOWN -> "its node is unreachable: run 'selvedge why-not' for details";
             case DRAINING -> "the pod is terminating";
-            case UNENCRYPTED -> "outside the fabric, and endpoints inside the fabric are available";
+            case UNENCRYPTED ->
+                    "the endpoint is outside the fabric, and endpoints inside the fabric are"
+                            + " available";
             case FLAPPING -> "the path to its node is losing packets or has only just recovered";
             case FAR, NOT_NEAREST -> "not among the nearest endpoints";
         };

@@ -75,7 +75,8 @@ final class ProbeTargets {
         var own =
                 Objects.requireNonNull(
                         plan.ownAddress(),
-                        "the plan has peers but no fabric address for this node");
+                        "internal error: this node's desired state lists peers to probe, but no"
+                                + " fabric address to send the probes from");
         return new ProbeTarget(new ProbeSource(own, host), peer.address());
     }
 

@@ -60,7 +60,8 @@ public record NodeIdentity(
             throw new IllegalArgumentException(
                     enrollment
                             + " contains no grant for this node's record key that is trusted"
-                            + " under root.pub; enroll the node again");
+                            + " under root.pub (a grant is the signed record that admits a"
+                            + " node to the fabric); enroll the node again");
         }
         return new NodeIdentity(
                 self,

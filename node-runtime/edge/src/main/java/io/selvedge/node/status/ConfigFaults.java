@@ -26,11 +26,13 @@ public record ConfigFaults(ActiveFaults faults) {
         if (cause == null) {
             faults.clear("plan");
         } else {
-            LOG.atError().setCause(cause).log("failed to compute a plan from the current records");
+            LOG.atError().setCause(cause).log(
+                    "failed to compute a plan (this node's desired network configuration) from"
+                            + " the current records");
             faults.raise(
                     "plan",
-                    "cannot compute a plan from the current records, so the previous plan"
-                            + " stays in effect: "
+                    "cannot compute a plan from the current records, so the previous plan (this"
+                            + " node's desired network configuration) stays in effect: "
                             + cause);
         }
     }

@@ -294,9 +294,9 @@ public final class StatusRegistry {
         if (snapshot.plan().ownAddress() == null) {
             faults.raise(
                     GRANT_FAULT,
-                    "this host no longer has a grant: its keys were revoked, or its"
-                            + " Node was removed from the manifests; to join again, use new"
-                            + " keys and a new invitation");
+                    "this host no longer has a grant (the record that admits it to the fabric):"
+                            + " its keys were revoked, or its Node was removed from the"
+                            + " manifests; to join again, use new keys and a new invitation");
         } else {
             faults.clear(GRANT_FAULT);
         }
