@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.explain;
 
+import io.selvedge.explain.ConnectivityExplanation.Check;
 import io.selvedge.explain.ConnectivityExplanation.CheckResult;
-import io.selvedge.explain.ConnectivityExplanation.Link;
 import io.selvedge.explain.ConnectivityExplanation.State;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.NodeGrant;
@@ -16,7 +16,7 @@ import io.selvedge.paths.PeerHealth.Fault;
 import io.selvedge.paths.PeerHealth.Step;
 import io.selvedge.paths.PeerPath;
 import io.selvedge.paths.PeerPath.PathType;
-import io.selvedge.plan.FilterResource.Pair;
+import io.selvedge.plan.FilterResource.AllowedPair;
 import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.PeerPlan.Daemon;
 import io.selvedge.plan.PlanReason;
@@ -84,7 +84,7 @@ public final class ConnectivityExplainer {
                     name,
                     target,
                     ("%s has no grant for %s (a grant is a node's admission record): the two"
-                            + " nodes share no Community, or the grant has not arrived yet")
+                                    + " nodes share no Community, or the grant has not arrived yet")
                             .formatted(name, target),
                     "run this command on a cloud node, which stores the admission records"
                             + " (grants) of all nodes");
@@ -111,7 +111,7 @@ public final class ConnectivityExplainer {
         }
         var allowed =
                 new CheckResult(
-                        Link.COMMUNITY,
+                        Check.COMMUNITY,
                         State.OK,
                         "the admission records (grants) of both nodes allow traffic between"
                                 + " their pods",
@@ -122,7 +122,7 @@ public final class ConnectivityExplainer {
 
     private static CheckResult grantCheck(Trusted<NodeGrant> here, Trusted<NodeGrant> there) {
         return new CheckResult(
-                Link.GRANT,
+                Check.GRANT,
                 State.OK,
                 "%s has %s, %s has %s".formatted(name(here), pods(here), name(there), pods(there)),
                 List.of(here.record(), there.record()),
@@ -134,7 +134,7 @@ public final class ConnectivityExplainer {
         return new ConnectivityExplanation(
                 from,
                 to,
-                List.of(new CheckResult(Link.GRANT, State.FAILED, message, List.of(), fix)));
+                List.of(new CheckResult(Check.GRANT, State.FAILED, message, List.of(), fix)));
     }
 
     private static boolean isStandby(ConnectivitySnapshot context, PeerPlan connector) {
@@ -188,14 +188,14 @@ public final class ConnectivityExplainer {
             checkIke();
             var allowed = allowReason();
             step(
-                    Link.FILTER,
+                    Check.FILTER,
                     Step.FIREWALL,
                     "filter",
                     new PlanReason(
                             "no local firewall drops the probes",
                             allowed == null ? List.of() : allowed.records()));
             step(
-                    Link.ROUTE,
+                    Check.ROUTE,
                     Step.ROUTE,
                     "routes",
                     new PlanReason(routes(), nextHop().reason().records()));
@@ -207,12 +207,12 @@ public final class ConnectivityExplainer {
     private boolean checkCommunity() {
         var why = allowReason();
         if (why != null) {
-            addPassed(Link.COMMUNITY, why.rule(), why.records());
+            addPassed(Check.COMMUNITY, why.rule(), why.records());
             return true;
         }
         if (here.payload().podCidrs().isEmpty() || there.payload().podCidrs().isEmpty()) {
             addPassed(
-                    Link.COMMUNITY,
+                    Check.COMMUNITY,
                     "one of the nodes has no pods, so only node-to-node traffic applies",
                     List.of());
             return true;
@@ -231,7 +231,7 @@ public final class ConnectivityExplainer {
         for (var from : here.payload().podCidrs()) {
             for (var to : there.payload().podCidrs()) {
                 if (from.isV6() == to.isV6()) {
-                    var planned = context.plan().filter().get(new Pair(from, to).key());
+                    var planned = context.plan().filter().get(new AllowedPair(from, to).key());
                     if (planned != null) {
                         return planned.reason();
                     }
@@ -249,7 +249,7 @@ public final class ConnectivityExplainer {
     private boolean path() {
         if (peer == null) {
             addBroken(
-                    Link.PATH,
+                    Check.PATH,
                     "no connector is known and there is no direct path",
                     List.of(),
                     "add a connector to the Fabric resource and check that its node"
@@ -260,13 +260,13 @@ public final class ConnectivityExplainer {
         var planned = peer.reason();
         if (path == null) {
             addUnknown(
-                    Link.PATH,
+                    Check.PATH,
                     "planned but not attempted yet: " + planned.rule(),
                     planned.records());
         } else if (path.state() == PeerPath.State.UP) {
             var relayFallback = path.type() == PathType.RELAY ? relayFallback() : null;
             add(
-                    Link.PATH,
+                    Check.PATH,
                     relayFallback == null ? State.OK : State.DEGRADED,
                     "%s for %s; %s"
                             .formatted(
@@ -279,7 +279,7 @@ public final class ConnectivityExplainer {
             var own = fault();
             var cause = own != null && own.step() == Step.NODE ? own.message() : null;
             addBroken(
-                    Link.PATH,
+                    Check.PATH,
                     "no path for %s; %s"
                             .formatted(
                                     age(path.sinceMillis()),
@@ -332,15 +332,15 @@ public final class ConnectivityExplainer {
             var description =
                     "IKE SA %s with %s".formatted(commaSeparated(path.ikeIds()), nextHop.name());
             if (fault == null) {
-                addPassed(Link.IKE, description, records);
+                addPassed(Check.IKE, description, records);
             } else {
-                add(Link.IKE, State.DEGRADED, description + "; " + fault, records, "");
+                add(Check.IKE, State.DEGRADED, description + "; " + fault, records, "");
             }
         } else if (path == null) {
-            addUnknown(Link.IKE, "no IKE SA with %s yet".formatted(nextHop.name()), records);
+            addUnknown(Check.IKE, "no IKE SA with %s yet".formatted(nextHop.name()), records);
         } else {
             addBroken(
-                    Link.IKE,
+                    Check.IKE,
                     fault == null ? "no IKE SA with " + nextHop.name() : fault,
                     records,
                     fault == null ? missingTunnelCause() : "");
@@ -389,7 +389,7 @@ public final class ConnectivityExplainer {
      * diagnosis found that packets are dropped at this step, or if the component has a fault and
      * the peer is not healthy.
      */
-    private void step(Link link, Step step, String component, PlanReason healthyReason) {
+    private void step(Check link, Step step, String component, PlanReason healthyReason) {
         var fault = fault();
         var own = context.faults().get(component);
         if (fault != null && fault.step() == step) {
@@ -409,7 +409,7 @@ public final class ConnectivityExplainer {
     private void checkProbes() {
         var health = health();
         if (health == null || health.health() == PathHealth.UNKNOWN) {
-            addUnknown(Link.PROBES, "no probe has completed recently", List.of());
+            addUnknown(Check.PROBES, "no probe has completed recently", List.of());
             return;
         }
         boolean never = health.lastReplyAt() == HealthProbeHistory.ProbeSummary.NEVER;
@@ -419,7 +419,7 @@ public final class ConnectivityExplainer {
         switch (health.health()) {
             case HEALTHY, DEGRADED ->
                     add(
-                            Link.PROBES,
+                            Check.PROBES,
                             fault == null ? State.OK : State.DEGRADED,
                             "answered %s ago%s"
                                     .formatted(since, fault == null ? "" : "; " + diagnosis),
@@ -427,15 +427,16 @@ public final class ConnectivityExplainer {
                             "");
             case DOWN ->
                     addBroken(
-                            Link.PROBES,
+                            Check.PROBES,
                             never
                                     ? "no probe has ever been answered"
                                     : "no probe answered for " + since,
                             List.of(),
                             fault == null ? ConnectivityExplanation.DIAGNOSIS_PENDING : diagnosis);
-            case UNKNOWN -> throw new IllegalStateException(
-                    "internal error: a tunnel with unknown health reached the code for known"
-                            + " health states");
+            case UNKNOWN ->
+                    throw new IllegalStateException(
+                            "internal error: a tunnel with unknown health reached the code for known"
+                                    + " health states");
         }
     }
 
@@ -473,19 +474,19 @@ public final class ConnectivityExplainer {
         return cidrs.isEmpty() ? "no pods" : "pods in " + commaSeparated(cidrs);
     }
 
-    private void addPassed(Link link, String message, List<String> records) {
+    private void addPassed(Check link, String message, List<String> records) {
         add(link, State.OK, message, records, "");
     }
 
-    private void addUnknown(Link link, String message, List<String> records) {
+    private void addUnknown(Check link, String message, List<String> records) {
         add(link, State.UNKNOWN, message, records, "try again in a few seconds");
     }
 
-    private void addBroken(Link link, String message, List<String> records, String fix) {
+    private void addBroken(Check link, String message, List<String> records, String fix) {
         add(link, State.FAILED, message, records, fix);
     }
 
-    private void add(Link link, State state, String message, List<String> records, String fix) {
+    private void add(Check link, State state, String message, List<String> records, String fix) {
         links.add(new CheckResult(link, state, message, records, fix));
     }
 }

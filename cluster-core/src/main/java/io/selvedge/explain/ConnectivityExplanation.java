@@ -32,7 +32,7 @@ public record ConnectivityExplanation(String from, String to, List<CheckResult> 
     /**
      * The requirements for pod traffic between two nodes, in the order in which they are checked.
      */
-    public enum Link {
+    public enum Check {
         /** Both nodes have a grant, so they belong to the fabric. */
         GRANT,
         /** Traffic between the pods of the two nodes is allowed. */
@@ -69,7 +69,7 @@ public record ConnectivityExplanation(String from, String to, List<CheckResult> 
      *     the fix
      */
     public record CheckResult(
-            Link link, State state, String message, List<String> records, String fix) {
+            Check link, State state, String message, List<String> records, String fix) {
         public CheckResult {
             records = List.copyOf(records);
         }
@@ -79,7 +79,8 @@ public record ConnectivityExplanation(String from, String to, List<CheckResult> 
          * hint about where to look for the cause.
          */
         boolean isSymptom() {
-            return !fix.isEmpty() && (link == Link.PATH || link == Link.IKE || link == Link.PROBES);
+            return !fix.isEmpty()
+                    && (link == Check.PATH || link == Check.IKE || link == Check.PROBES);
         }
 
         boolean isDiagnosisPending() {

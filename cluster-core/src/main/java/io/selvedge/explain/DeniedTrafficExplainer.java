@@ -2,10 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.explain;
 
+import io.selvedge.explain.ConnectivityExplanation.Check;
 import io.selvedge.explain.ConnectivityExplanation.CheckResult;
-import io.selvedge.explain.ConnectivityExplanation.Link;
 import io.selvedge.explain.ConnectivityExplanation.State;
-import io.selvedge.model.CloudAccess;
+import io.selvedge.model.CloudToEdgePolicy;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.trust.View;
@@ -44,11 +44,11 @@ public final class DeniedTrafficExplainer {
         if (here.payload().isIsolatedFrom(there.payload())) {
             var edge = here.payload().isEdge() ? here : there;
             return new CheckResult(
-                    Link.COMMUNITY,
+                    Check.COMMUNITY,
                     State.FAILED,
                     edge.payload().name() + " does not allow traffic with pods in the cloud",
                     List.of(edge.record()),
-                    "remove the label %s from that Node".formatted(CloudAccess.LABEL));
+                    "remove the label %s from that Node".formatted(CloudToEdgePolicy.LABEL));
         }
         var shared = new TreeSet<String>();
         view.communities()
@@ -65,12 +65,12 @@ public final class DeniedTrafficExplainer {
                                 there.payload().name(),
                                 communities(there));
         return new CheckResult(
-                Link.COMMUNITY,
+                Check.COMMUNITY,
                 State.FAILED,
                 shared.isEmpty()
                         ? memberships + ", so traffic between their pods is not allowed"
                         : ("Community %s lists both nodes, but their admission records (grants)"
-                                + " have not been updated yet: %s")
+                                        + " have not been updated yet: %s")
                                 .formatted(shared, memberships),
                 List.of(here.record(), there.record()),
                 shared.isEmpty()

@@ -52,7 +52,7 @@ public final class SecretFile {
 
     public static String text(Path file, int maxBytes) throws IOException {
         requirePrivate(file);
-        return BoundedFile.text(file, maxBytes);
+        return BoundedFileReader.text(file, maxBytes);
     }
 
     /**
@@ -62,7 +62,7 @@ public final class SecretFile {
      */
     public static byte[] read(Path file, int maxBytes) throws IOException {
         requirePrivate(file);
-        return BoundedFile.read(file, maxBytes);
+        return BoundedFileReader.read(file, maxBytes);
     }
 
     /**
@@ -118,7 +118,7 @@ public final class SecretFile {
     }
 
     private static int effectiveUid() throws IOException {
-        return BoundedFile.text(PROC_STATUS, MAX_KEY_BYTES)
+        return BoundedFileReader.text(PROC_STATUS, MAX_KEY_BYTES)
                 .lines()
                 .map(EFFECTIVE_UID::matcher)
                 .filter(Matcher::matches)

@@ -20,14 +20,14 @@ import javax.net.ssl.SSLException;
 final class ArterySenderParser {
     private static final int PREAMBLE_SIZE = 5;
 
-    private enum Part {
+    private enum ParseState {
         PREAMBLE,
         LENGTH,
         FRAME
     }
 
     private final int maxFrameSize;
-    private Part part = Part.PREAMBLE;
+    private ParseState part = ParseState.PREAMBLE;
     private ByteBuffer pending = ByteBuffer.allocate(PREAMBLE_SIZE);
 
     ArterySenderParser(int maxFrameSize) {
@@ -53,14 +53,14 @@ final class ArterySenderParser {
     }
 
     private void complete(ByteBuffer buffer, List<String> hosts) throws SSLException {
-        if (part == Part.FRAME) {
+        if (part == ParseState.FRAME) {
             addSender(buffer, hosts);
         }
-        int next = part == Part.LENGTH ? buffer.getInt() : Integer.BYTES;
+        int next = part == ParseState.LENGTH ? buffer.getInt() : Integer.BYTES;
         if (next < 1 || next > maxFrameSize) {
             throw new SSLException("invalid Artery frame length: " + next + " bytes");
         }
-        part = part == Part.LENGTH ? Part.FRAME : Part.LENGTH;
+        part = part == ParseState.LENGTH ? ParseState.FRAME : ParseState.LENGTH;
         pending = ByteBuffer.allocate(next);
     }
 

@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.membership;
 
-import akka.actor.Address;
 import akka.actor.ActorRef;
+import akka.actor.Address;
 import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.Behaviors;
 import akka.cluster.UniqueAddress;
@@ -62,7 +62,9 @@ final class RejoinNotifier {
         from.system()
                 .classicSystem()
                 .actorSelection(to + "/user/" + ACTOR_NAME)
-                .tell(new akka.remote.UniqueAddress(self.address(), self.longUid()), ActorRef.noSender());
+                .tell(
+                        new akka.remote.UniqueAddress(self.address(), self.longUid()),
+                        ActorRef.noSender());
     }
 
     /**

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.membership;
 
-import io.selvedge.file.BoundedFile;
+import io.selvedge.file.BoundedFileReader;
 import io.selvedge.file.SecretFile;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -89,7 +89,7 @@ public final class TlsContexts {
             throws IOException, GeneralSecurityException {
         var store = KeyStore.getInstance("PKCS12");
         store.load(
-                new ByteArrayInputStream(BoundedFile.read(file, SecretFile.MAX_KEY_BYTES)),
+                new ByteArrayInputStream(BoundedFileReader.read(file, SecretFile.MAX_KEY_BYTES)),
                 password);
         return store;
     }

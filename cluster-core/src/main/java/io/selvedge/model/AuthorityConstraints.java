@@ -16,7 +16,7 @@ public sealed interface AuthorityConstraints {
      * No constraints: the authority may publish fabric settings and any grant, Community or
      * revocation.
      */
-    record Everything() implements AuthorityConstraints {
+    record Unconstrained() implements AuthorityConstraints {
         @Override
         public boolean permits(Payload.NodeGrant grant) {
             return true;

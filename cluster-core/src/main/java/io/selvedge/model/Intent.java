@@ -107,8 +107,8 @@ public record Intent(
      * @param site empty if the manifest has no site; the node then forms its own site
      * @param blocks the Calico IPAM blocks that contain the node's pods, regardless of {@code
      *     podCidrs}; Selvedge does not allocate these
-     * @param access null instead of {@link CloudAccess#PODS_ONLY}, for compatibility with existing
-     *     journals and digests
+     * @param access null instead of {@link CloudToEdgePolicy#PODS_ONLY}, for compatibility with
+     *     existing journals and digests
      * @param publicPort see {@link Payload.NodeGrant#publicPort}
      */
     public record NodeIntent(
@@ -121,7 +121,7 @@ public record Intent(
             SortedSet<Cidr> podCidrs,
             List<IpAddress> publicAddresses,
             SortedSet<Cidr> blocks,
-            @Nullable CloudAccess access,
+            @Nullable CloudToEdgePolicy access,
             int publicPort) {
         /** Creates the intent for a node that uses Selvedge as its CNI plugin. */
         public NodeIntent(
@@ -148,15 +148,15 @@ public record Intent(
         }
 
         public NodeIntent {
-            access = CloudAccess.PODS_ONLY.equals(access) ? null : access;
+            access = CloudToEdgePolicy.PODS_ONLY.equals(access) ? null : access;
             roles = Collections.unmodifiableSortedSet(new TreeSet<>(roles));
             podCidrs = Collections.unmodifiableSortedSet(new TreeSet<>(podCidrs));
             publicAddresses = List.copyOf(publicAddresses);
             blocks = Collections.unmodifiableSortedSet(new TreeSet<>(blocks));
         }
 
-        public CloudAccess cloudAccess() {
-            return access == null ? CloudAccess.PODS_ONLY : access;
+        public CloudToEdgePolicy cloudAccess() {
+            return access == null ? CloudToEdgePolicy.PODS_ONLY : access;
         }
 
         /**

@@ -158,10 +158,10 @@ public sealed interface Payload
             List<IpAddress> publicAddresses,
             SortedSet<String> communities,
             SortedSet<Subject> backbone,
-            RecordKey recordKey,
+            RecordPublicKey recordKey,
             IkeKey ikeKey,
             Bytes possession,
-            CloudAccess access,
+            CloudToEdgePolicy access,
             int publicPort)
             implements Payload {
         public static final int POSSESSION_SIZE_MAX = 256;
@@ -186,7 +186,7 @@ public sealed interface Payload
                 List<IpAddress> publicAddresses,
                 SortedSet<String> communities,
                 SortedSet<Subject> backbone,
-                RecordKey recordKey,
+                RecordPublicKey recordKey,
                 IkeKey ikeKey) {
             this(
                     name,
@@ -202,7 +202,7 @@ public sealed interface Payload
                     recordKey,
                     ikeKey,
                     Bytes.EMPTY,
-                    CloudAccess.PODS_ONLY,
+                    CloudToEdgePolicy.PODS_ONLY,
                     0);
         }
 
@@ -305,7 +305,7 @@ public sealed interface Payload
      *
      * @param holder the node that was removed together with the key; null if no node was removed
      */
-    record Revocation(RecordKey revoked, String reason, @Nullable Holder holder)
+    record Revocation(RecordPublicKey revoked, String reason, @Nullable Holder holder)
             implements Payload {
         private static final Pattern NODE_REMOVED_REASON =
                 Pattern.compile("node ([^\\s/]+) is no longer wanted");
@@ -313,7 +313,7 @@ public sealed interface Payload
         /** The node that owned a revoked key, and its fabric address, which is never reused. */
         public record Holder(Subject node, IpAddress fabricAddress) {}
 
-        public Revocation(RecordKey revoked, String reason) {
+        public Revocation(RecordPublicKey revoked, String reason) {
             this(revoked, reason, null);
         }
 
@@ -322,7 +322,7 @@ public sealed interface Payload
          * Removing a node deletes its grant, so an authority that has lost its state can recover
          * these values only from the revocation.
          */
-        public static Revocation ofNode(RecordKey key, String name, @Nullable Holder holder) {
+        public static Revocation ofNode(RecordPublicKey key, String name, @Nullable Holder holder) {
             return new Revocation(key, "node %s is no longer wanted".formatted(name), holder);
         }
 
@@ -359,7 +359,7 @@ public sealed interface Payload
         public static final int MAX_AUTHORITIES = 64;
 
         /** An authority's signing key and the constraints on what it may publish. */
-        public record Authority(RecordKey key, AuthorityConstraints limits) {}
+        public record Authority(RecordPublicKey key, AuthorityConstraints limits) {}
 
         public TrustBundle {
             authorities =

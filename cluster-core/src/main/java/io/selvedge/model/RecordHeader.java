@@ -12,7 +12,7 @@ package io.selvedge.model;
 public record RecordHeader(
         RecordType type,
         Subject subject,
-        RecordKey writer,
+        RecordPublicKey writer,
         Scope scope,
         RecordVersion version,
         long publication) {
@@ -30,7 +30,7 @@ public record RecordHeader(
     public RecordHeader(
             RecordType type,
             Subject subject,
-            RecordKey writer,
+            RecordPublicKey writer,
             Scope scope,
             RecordVersion version) {
         this(type, subject, writer, scope, version, 0);

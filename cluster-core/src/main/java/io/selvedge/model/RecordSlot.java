@@ -8,7 +8,7 @@ import java.util.Comparator;
  * The key that identifies a record across its versions: scope, type, subject and writer. Only the
  * highest version in a slot is stored.
  */
-public record RecordSlot(Scope scope, RecordType type, Subject subject, RecordKey writer)
+public record RecordSlot(Scope scope, RecordType type, Subject subject, RecordPublicKey writer)
         implements Comparable<RecordSlot> {
     private static final Comparator<RecordSlot> ORDER =
             Comparator.comparing(RecordSlot::scope)

@@ -125,7 +125,7 @@ public record ServiceSpec(
     }
 
     /** A topology level that a client and a pod can share, from narrowest to widest. */
-    public enum Nearness {
+    public enum TopologyLevel {
         NODE,
         SITE,
         ZONE,
@@ -153,7 +153,7 @@ public record ServiceSpec(
      */
     public record Options(
             SortedMap<String, String> selector,
-            List<Nearness> nearness,
+            List<TopologyLevel> nearness,
             boolean internalLocal,
             boolean externalLocal,
             boolean unreadyServe,
@@ -204,11 +204,14 @@ public record ServiceSpec(
      * @param node null if the endpoint does not run on a fabric node
      * @param name the pod name; empty if the endpoint is not a pod
      * @param address null if the pod's node reports the address
-     * @param more optional attributes; null instead of {@link Traits#DEFAULT}, for compatibility
-     *     with existing journals
+     * @param more optional attributes; null instead of {@link PodAttributes#DEFAULT}, for
+     *     compatibility with existing journals
      */
     public record Pod(
-            @Nullable Subject node, String name, @Nullable IpAddress address, @Nullable Traits more)
+            @Nullable Subject node,
+            String name,
+            @Nullable IpAddress address,
+            @Nullable PodAttributes more)
             implements Comparable<Pod> {
         private static final Comparator<Pod> ORDER =
                 Comparator.comparing(
@@ -220,11 +223,11 @@ public record ServiceSpec(
                                 Comparator.nullsFirst(Comparator.<IpAddress>naturalOrder()));
 
         public Pod {
-            more = Traits.DEFAULT.equals(more) ? null : more;
+            more = PodAttributes.DEFAULT.equals(more) ? null : more;
         }
 
-        public Traits traits() {
-            return more == null ? Traits.DEFAULT : more;
+        public PodAttributes traits() {
+            return more == null ? PodAttributes.DEFAULT : more;
         }
 
         public Pod withNode(@Nullable Subject other) {
@@ -261,15 +264,15 @@ public record ServiceSpec(
      * @param targets the target ports, by service port name, that differ from those of the
      *     service's other pods
      */
-    public record Traits(
+    public record PodAttributes(
             Condition condition,
             String zone,
             String hostname,
             List<String> forNodes,
             List<String> forZones,
             SortedMap<String, Integer> targets) {
-        public static final Traits DEFAULT =
-                new Traits(
+        public static final PodAttributes DEFAULT =
+                new PodAttributes(
                         Condition.READY,
                         "",
                         "",
@@ -277,7 +280,7 @@ public record ServiceSpec(
                         List.of(),
                         Collections.emptySortedMap());
 
-        public Traits {
+        public PodAttributes {
             forNodes = List.copyOf(forNodes);
             forZones = List.copyOf(forZones);
             targets =
@@ -286,16 +289,16 @@ public record ServiceSpec(
                             : Collections.unmodifiableSortedMap(new TreeMap<>(targets));
         }
 
-        public Traits withCondition(Condition other) {
-            return new Traits(other, zone, hostname, forNodes, forZones, targets);
+        public PodAttributes withCondition(Condition other) {
+            return new PodAttributes(other, zone, hostname, forNodes, forZones, targets);
         }
 
-        public Traits withHints(List<String> nodes, List<String> zones) {
-            return new Traits(condition, zone, hostname, nodes, zones, targets);
+        public PodAttributes withHints(List<String> nodes, List<String> zones) {
+            return new PodAttributes(condition, zone, hostname, nodes, zones, targets);
         }
 
-        public Traits withTargets(SortedMap<String, Integer> newTargets) {
-            return new Traits(condition, zone, hostname, forNodes, forZones, newTargets);
+        public PodAttributes withTargets(SortedMap<String, Integer> newTargets) {
+            return new PodAttributes(condition, zone, hostname, forNodes, forZones, newTargets);
         }
     }
 }

@@ -4,7 +4,7 @@ package io.selvedge.paths;
 
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
-import io.selvedge.plan.IkeWorker;
+import io.selvedge.plan.IkeWorkerDaemon;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -140,7 +140,7 @@ public record IkeSa(
      * Returns a copy whose ids include the worker number, which makes them unique across all IKE
      * daemons of a connector.
      */
-    public IkeSa withWorker(IkeWorker worker) {
+    public IkeSa withWorker(IkeWorkerDaemon worker) {
         long offset = (long) worker.number() << Integer.SIZE;
         return new IkeSa(
                 offset + id,
@@ -159,9 +159,9 @@ public record IkeSa(
      * Returns the IKE worker that owns the IKE SA or CHILD_SA with the given id, or null if the
      * main daemon owns it.
      */
-    public static @Nullable IkeWorker workerOf(long id) {
+    public static @Nullable IkeWorkerDaemon workerOf(long id) {
         int number = (int) (id >>> Integer.SIZE);
-        return number == 0 ? null : new IkeWorker(number);
+        return number == 0 ? null : new IkeWorkerDaemon(number);
     }
 
     /**

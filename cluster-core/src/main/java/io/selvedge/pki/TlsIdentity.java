@@ -66,11 +66,11 @@ public record TlsIdentity(
         return "TlsIdentity[" + certificate.getSubjectX500Principal() + "]";
     }
 
-    private interface Content {
+    private interface KeyStorePopulator {
         void addTo(KeyStore store) throws GeneralSecurityException;
     }
 
-    private static byte[] store(char[] password, Content content) {
+    private static byte[] store(char[] password, KeyStorePopulator content) {
         try {
             var store = KeyStore.getInstance("PKCS12");
             char @Nullable [] none = null;

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record AlternatePaths(
         boolean usesOtherConnector,
-        @Nullable Punch punch,
+        @Nullable HolePunchMappings punch,
         int tcpPort,
         @Nullable Connection overUdp,
         @Nullable WorkerAssignment assigned,
@@ -47,7 +47,7 @@ public record AlternatePaths(
      */
     AlternatePaths(
             boolean usesOtherConnector,
-            @Nullable Punch punch,
+            @Nullable HolePunchMappings punch,
             int tcpPort,
             @Nullable WorkerAssignment assigned,
             boolean relays,
@@ -84,8 +84,8 @@ public record AlternatePaths(
      * The IKE worker assigned to a tunnel, and the UDP port of the main IKE daemon, which is used
      * while the worker is unreachable.
      */
-    public record WorkerAssignment(IkeWorker worker, int mainPort) {}
+    public record WorkerAssignment(IkeWorkerDaemon worker, int mainPort) {}
 
     /** The external NAT mappings of the two ends of a hole-punched tunnel. */
-    public record Punch(NatMapping local, NatMapping remote) {}
+    public record HolePunchMappings(NatMapping local, NatMapping remote) {}
 }

@@ -31,7 +31,7 @@ record BaseNodePlan(
             Trusted<FabricSettings> settings,
             @Nullable Trusted<NodeGrant> own,
             SortedSet<IpAddress> rateLimitExempt,
-            HostConfig hostConfig) {
+            HostNetworkSettings hostConfig) {
         var ip = new ArrayList<PlannedResource<IpResource>>();
         var filter = new ArrayList<PlannedResource<FilterResource>>();
         var cni = new ArrayList<PlannedResource<Conflist>>();
@@ -75,7 +75,7 @@ record BaseNodePlan(
                 cni.add(
                         new PlannedResource<>(
                                 new Conflist(
-                                        HostConfig.NETWORK,
+                                        HostNetworkSettings.NETWORK,
                                         config.bridge(),
                                         settings.payload().mtu(),
                                         own.payload().podCidrs()),
@@ -98,7 +98,7 @@ record BaseNodePlan(
      */
     private static void addFailClosedRules(
             Trusted<FabricSettings> settings,
-            HostConfig config,
+            HostNetworkSettings config,
             boolean connector,
             SortedSet<Cidr> protectedCidrs,
             SortedSet<IpAddress> rateLimitExempt,
@@ -106,25 +106,27 @@ record BaseNodePlan(
             List<PlannedResource<FilterResource>> filter) {
         var reason = failClosedReason(settings);
         var payload = settings.payload();
-        HostConfig.SYSCTLS.forEach(sysctl ->
+        HostNetworkSettings.SYSCTLS.forEach(sysctl ->
                 ip.add(
                         new PlannedResource<>(
                                 sysctl, new PlanReason("nodes must forward packets", List.of()))));
         var forwards = new PlanReason("pod traffic must be forwarded", List.of());
         var tunnels = config.tunnelDevices();
         if (connector && payload.ports().workers()) {
-            tunnels.addAll(IkeWorker.DEVICES);
+            tunnels.addAll(IkeWorkerDaemon.DEVICES);
         }
         Stream.concat(config.forwardingDevices().stream(), tunnels.stream())
                 .forEach(device ->
-                        ip.add(new PlannedResource<>(new IpResource.Forwarder(device), forwards)));
+                        ip.add(
+                                new PlannedResource<>(
+                                        new IpResource.DeviceForwarding(device), forwards)));
         if (payload.hasV6()) {
-            ip.add(new PlannedResource<>(HostConfig.FORWARDING_V6, forwards));
+            ip.add(new PlannedResource<>(HostNetworkSettings.FORWARDING_V6, forwards));
         }
         ip.add(new PlannedResource<>(new IpResource.Device(config.ownDevice()), reason));
         filter.add(
                 new PlannedResource<>(
-                        new FilterResource.Skeleton(
+                        new FilterResource.FixedRules(
                                 tunnels,
                                 config.localDevices(),
                                 config.controlPort(),
@@ -137,9 +139,12 @@ record BaseNodePlan(
                         reason));
 
         if (config.supports(payload.fabricCidr())) {
-            ip.add(new PlannedResource<>(new IpResource.Unreachable(payload.fabricCidr()), reason));
+            ip.add(
+                    new PlannedResource<>(
+                            new IpResource.UnreachableRoute(payload.fabricCidr()), reason));
             filter.add(
-                    new PlannedResource<>(new FilterResource.Fabric(payload.fabricCidr()), reason));
+                    new PlannedResource<>(
+                            new FilterResource.FabricCidr(payload.fabricCidr()), reason));
         }
     }
 
@@ -156,15 +161,15 @@ record BaseNodePlan(
     private static void addForOtherCni(
             Trusted<FabricSettings> settings,
             @Nullable Trusted<NodeGrant> own,
-            HostConfig config,
+            HostNetworkSettings config,
             List<PlannedResource<IpResource>> ip) {
         for (var cluster : settings.payload().clusterCidrs()) {
             ip.add(
                     new PlannedResource<>(
                             new IpResource.RuleToTable(
                                     cluster.isV6(),
-                                    HostConfig.EDGE_TABLE,
-                                    HostConfig.EDGE_PRIORITY),
+                                    HostNetworkSettings.EDGE_TABLE,
+                                    HostNetworkSettings.EDGE_PRIORITY),
                             failClosedReason(settings)));
             // Without an overlay network, traffic within the cloud may need the default route.
             if (own == null
@@ -172,7 +177,8 @@ record BaseNodePlan(
                     || settings.payload().cloud().pods().stream().noneMatch(cluster::overlaps)) {
                 ip.add(
                         new PlannedResource<>(
-                                new IpResource.Unreachable(cluster), failClosedReason(settings)));
+                                new IpResource.UnreachableRoute(cluster),
+                                failClosedReason(settings)));
             }
         }
         if (own != null && settings.payload().cloud().cni() == Cni.FLANNEL) {
@@ -191,28 +197,29 @@ record BaseNodePlan(
      */
     private static void addPodAndServiceGuards(
             Trusted<FabricSettings> settings,
-            HostConfig config,
+            HostNetworkSettings config,
             List<PlannedResource<IpResource>> ip,
             List<PlannedResource<FilterResource>> filter) {
         var reason = failClosedReason(settings);
         var payload = settings.payload();
         for (var cidr : payload.clusterCidrs()) {
-            ip.add(new PlannedResource<>(new IpResource.Unreachable(cidr), reason));
-            filter.add(new PlannedResource<>(new FilterResource.Cluster(cidr), reason));
+            ip.add(new PlannedResource<>(new IpResource.UnreachableRoute(cidr), reason));
+            filter.add(new PlannedResource<>(new FilterResource.ClusterCidr(cidr), reason));
         }
         var tunnelled = new TreeSet<>(payload.clusterCidrs());
         tunnelled.add(payload.fabricCidr());
         for (var cidr : config.supported(tunnelled)) {
-            ip.add(new PlannedResource<>(new IpResource.Precedence(cidr), reason));
+            ip.add(new PlannedResource<>(new IpResource.BypassRule(cidr), reason));
             ip.add(
                     new PlannedResource<>(
-                            new IpResource.RuleToMain(cidr, HostConfig.LAST_PRIORITY), reason));
+                            new IpResource.RuleToMain(cidr, HostNetworkSettings.LAST_PRIORITY),
+                            reason));
         }
         for (var cidr : payload.serviceCidrs()) {
             ip.add(
                     new PlannedResource<>(
                             new IpResource.DeviceRoute(cidr, config.ownDevice()), reason));
-            filter.add(new PlannedResource<>(new FilterResource.Services(cidr), reason));
+            filter.add(new PlannedResource<>(new FilterResource.ServiceCidr(cidr), reason));
         }
     }
 
@@ -222,7 +229,7 @@ record BaseNodePlan(
 
     private static void addGrantedResources(
             Trusted<NodeGrant> own,
-            HostConfig config,
+            HostNetworkSettings config,
             List<PlannedResource<IpResource>> ip,
             List<PlannedResource<FilterResource>> filter) {
         var reason = grantReason(own);
@@ -251,11 +258,14 @@ record BaseNodePlan(
             ip.add(new PlannedResource<>(new IpResource.Address(pods.gateway(), device), reason));
             ip.add(
                     new PlannedResource<>(
-                            new IpResource.RuleToMain(pods, HostConfig.FIRST_PRIORITY), reason));
+                            new IpResource.RuleToMain(pods, HostNetworkSettings.FIRST_PRIORITY),
+                            reason));
             filter.add(new PlannedResource<>(new FilterResource.OwnPods(pods), reason));
             for (var other : podCidrs) {
                 if (other.isV6() == pods.isV6()) {
-                    filter.add(new PlannedResource<>(new FilterResource.Pair(pods, other), reason));
+                    filter.add(
+                            new PlannedResource<>(
+                                    new FilterResource.AllowedPair(pods, other), reason));
                 }
             }
         }
@@ -270,7 +280,7 @@ record BaseNodePlan(
     private static void addConnectorAddresses(
             Trusted<FabricSettings> settings,
             Trusted<NodeGrant> own,
-            HostConfig config,
+            HostNetworkSettings config,
             List<PlannedResource<IpResource>> ip) {
         var reason =
                 new PlanReason(
@@ -300,20 +310,22 @@ record BaseNodePlan(
         ip.add(
                 new PlannedResource<>(
                         new IpResource.RuleToMain(
-                                settings.payload().fabricCidr(), HostConfig.DAEMON_BYPASS_PRIORITY),
+                                settings.payload().fabricCidr(),
+                                HostNetworkSettings.DAEMON_BYPASS_PRIORITY),
                         reason));
         for (var cluster : settings.payload().clusterCidrs()) {
             ip.add(
                     new PlannedResource<>(
-                            new IpResource.RuleToMain(cluster, HostConfig.DAEMON_BYPASS_PRIORITY),
+                            new IpResource.RuleToMain(
+                                    cluster, HostNetworkSettings.DAEMON_BYPASS_PRIORITY),
                             reason));
             if (otherCni) {
                 ip.add(
                         new PlannedResource<>(
                                 new IpResource.RuleToTable(
                                         cluster.isV6(),
-                                        HostConfig.EDGE_TABLE,
-                                        HostConfig.DAEMON_BYPASS_PRIORITY - 1),
+                                        HostNetworkSettings.EDGE_TABLE,
+                                        HostNetworkSettings.DAEMON_BYPASS_PRIORITY - 1),
                                 reason));
             }
         }
@@ -322,7 +334,7 @@ record BaseNodePlan(
     private static void addPathRules(
             Trusted<FabricSettings> settings,
             Trusted<NodeGrant> own,
-            HostConfig config,
+            HostNetworkSettings config,
             List<PlannedResource<IpResource>> ip) {
         var reason =
                 new PlanReason("routes select the direct or relayed path", List.of(own.record()));
@@ -333,21 +345,25 @@ record BaseNodePlan(
         var from = own.payload().fabricAddress();
         List.of(
                         new IpResource.ProbeRule(
-                                from, HostConfig.PROBE_TABLE, HostConfig.PROBE_PRIORITY),
-                        new IpResource.ProbeRejectRule(from, HostConfig.PROBE_PRIORITY + 1))
+                                from,
+                                HostNetworkSettings.PROBE_TABLE,
+                                HostNetworkSettings.PROBE_PRIORITY),
+                        new IpResource.ProbeRejectRule(
+                                from, HostNetworkSettings.PROBE_PRIORITY + 1))
                 .forEach(rule -> ip.add(new PlannedResource<>(rule, reason)));
         if (from.isV6()) {
             var answers =
                     new IpResource.ProbeReplyRule(
                             from,
                             config.directDevice(),
-                            HostConfig.PROBE_TABLE,
-                            HostConfig.PROBE_PRIORITY);
+                            HostNetworkSettings.PROBE_TABLE,
+                            HostNetworkSettings.PROBE_PRIORITY);
             ip.add(new PlannedResource<>(answers, reason));
         }
     }
 
     private static IpResource pathRule(boolean v6) {
-        return new IpResource.RuleToTable(v6, HostConfig.PATH_TABLE, HostConfig.PATH_PRIORITY);
+        return new IpResource.RuleToTable(
+                v6, HostNetworkSettings.PATH_TABLE, HostNetworkSettings.PATH_PRIORITY);
     }
 }

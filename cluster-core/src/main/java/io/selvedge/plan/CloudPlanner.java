@@ -8,7 +8,7 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Subject;
-import io.selvedge.plan.FilterResource.Pair;
+import io.selvedge.plan.FilterResource.AllowedPair;
 import io.selvedge.replication.trust.View;
 import io.selvedge.replication.trust.View.Trusted;
 import java.util.List;
@@ -30,7 +30,7 @@ final class CloudPlanner {
     private final View view;
     private final NodeGrant own;
     private final CloudNetwork cloud;
-    private final HostConfig config;
+    private final HostNetworkSettings config;
     private final PlanReason reason;
     private final SortedMap<String, PlannedResource<IpResource>> ip;
     private final SortedMap<String, PlannedResource<FilterResource>> filter;
@@ -40,7 +40,7 @@ final class CloudPlanner {
             View view,
             Trusted<FabricSettings> settings,
             NodeGrant own,
-            HostConfig config) {
+            HostNetworkSettings config) {
         this.plan = plan;
         this.view = view;
         this.own = own;
@@ -64,8 +64,8 @@ final class CloudPlanner {
         for (var here : own.podCidrs()) {
             for (var there : remotePods) {
                 if (here.isV6() == there.isV6()) {
-                    put(filter, new Pair(here, there), reason);
-                    put(filter, new Pair(there, here), reason);
+                    put(filter, new AllowedPair(here, there), reason);
+                    put(filter, new AllowedPair(there, here), reason);
                 }
             }
         }
@@ -112,7 +112,7 @@ final class CloudPlanner {
         for (var cidr : config.supported(edge.payload().podCidrs())) {
             put(ip, new IpResource.EdgeRoute(cidr, null), closed);
             if (own.isConnector()) {
-                put(filter, new FilterResource.Cluster(cidr), closed);
+                put(filter, new FilterResource.ClusterCidr(cidr), closed);
             }
         }
     }
@@ -129,7 +129,7 @@ final class CloudPlanner {
                     if (edge.isEdge() && !edge.access().denied()) {
                         var addresses =
                                 probeAddresses(
-                                        ConnectorSelection.forReaching(node, view).stream()
+                                        ConnectorRanker.forReaching(node, view).stream()
                                                 .filter(each -> plan.peers().containsKey(each))
                                                 .map(this::grant));
                         config.supported(edge.podCidrs())

@@ -5,7 +5,7 @@ package io.selvedge.plan;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.NatMapping;
 import io.selvedge.model.Subject;
-import io.selvedge.plan.PeerPlan.Via;
+import io.selvedge.plan.PeerPlan.PathType;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param addresses the underlay addresses of the responder, in order of preference
  */
 record DirectPath(
-        Via via, Subject initiator, List<IpAddress> addresses, int port, PlanReason reason) {
+        PathType via, Subject initiator, List<IpAddress> addresses, int port, PlanReason reason) {
 
     /**
      * Returns a path through two NATs that uses UDP hole punching. Returns null unless the nodes
@@ -51,7 +51,7 @@ record DirectPath(
                         ? List.of(mappingA.record(), mappingB.record())
                         : List.of(mappingB.record(), mappingA.record());
         return new DirectPath(
-                Via.DIRECT,
+                PathType.DIRECT,
                 (aInitiates ? a : b).node(),
                 List.of(at.address()),
                 at.port(),
@@ -100,7 +100,7 @@ record DirectPath(
                         "both are on the LAN of site " + high.payload().site(),
                         List.of(high.grant().record(), endpoint.record()));
         return new DirectPath(
-                Via.LAN,
+                PathType.LAN,
                 low.node(),
                 endpoint.payload().addresses(),
                 IpsecResource.Connection.IKE_PORT,
@@ -116,7 +116,7 @@ record DirectPath(
                     "%s is reachable at %s%s; %s"
                             .formatted(name, at, port == 0 ? "" : " port " + port, why);
             return new DirectPath(
-                    Via.DIRECT,
+                    PathType.DIRECT,
                     initiator.node(),
                     addresses,
                     port == 0 ? IpsecResource.Connection.IKE_PORT : port,

@@ -33,7 +33,7 @@ public sealed interface FilterResource extends HostResource {
      *     from the TCP rate limit: the node's own and those of the authority nodes; empty on other
      *     nodes, which have no such limit
      */
-    record Skeleton(
+    record FixedRules(
             SortedSet<String> tunnelDevices,
             SortedSet<String> localDevices,
             int controlPort,
@@ -44,7 +44,7 @@ public sealed interface FilterResource extends HostResource {
             SortedSet<Cidr> protectedCidrs,
             SortedSet<IpAddress> rateLimitExempt)
             implements FilterResource {
-        public Skeleton {
+        public FixedRules {
             rateLimitExempt = Collections.unmodifiableSortedSet(new TreeSet<>(rateLimitExempt));
             protectedCidrs = Collections.unmodifiableSortedSet(new TreeSet<>(protectedCidrs));
             tunnelDevices = Collections.unmodifiableSortedSet(new TreeSet<>(tunnelDevices));
@@ -77,8 +77,8 @@ public sealed interface FilterResource extends HostResource {
      * Allows packets from one prefix to another. Each pair covers one direction, so two nodes need
      * two pairs.
      */
-    record Pair(Cidr source, Cidr destination) implements FilterResource {
-        public Pair {
+    record AllowedPair(Cidr source, Cidr destination) implements FilterResource {
+        public AllowedPair {
             if (source.isV6() != destination.isV6()) {
                 throw new IllegalArgumentException(
                         "source "
@@ -95,8 +95,8 @@ public sealed interface FilterResource extends HostResource {
         }
 
         /** Returns the pair for the opposite direction. */
-        Pair reversed() {
-            return new Pair(/* source= */ destination, /* destination= */ source);
+        AllowedPair reversed() {
+            return new AllowedPair(/* source= */ destination, /* destination= */ source);
         }
 
         /** Returns the resource key of a pair, given the text form of its two prefixes. */
@@ -114,10 +114,10 @@ public sealed interface FilterResource extends HostResource {
     }
 
     /**
-     * A cluster CIDR that the filter protects. Packets to or from it pass only if a {@link Pair}
-     * allows them, and never outside a tunnel.
+     * A cluster CIDR that the filter protects. Packets to or from it pass only if a {@link
+     * AllowedPair} allows them, and never outside a tunnel.
      */
-    record Cluster(Cidr cidr) implements FilterResource {
+    record ClusterCidr(Cidr cidr) implements FilterResource {
         @Override
         public String key() {
             return "cluster " + cidr;
@@ -128,7 +128,7 @@ public sealed interface FilterResource extends HostResource {
      * The prefix of all fabric addresses. The filter allows control traffic, Akka cluster traffic
      * and ICMP echo within it.
      */
-    record Fabric(Cidr cidr) implements FilterResource {
+    record FabricCidr(Cidr cidr) implements FilterResource {
         @Override
         public String key() {
             return "fabric " + cidr;
@@ -178,7 +178,7 @@ public sealed interface FilterResource extends HostResource {
     }
 
     /** A service CIDR. The filter drops packets to it that no service rule has translated. */
-    record Services(Cidr cidr) implements FilterResource {
+    record ServiceCidr(Cidr cidr) implements FilterResource {
         @Override
         public String key() {
             return "services " + cidr;

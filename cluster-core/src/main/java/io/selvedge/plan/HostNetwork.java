@@ -48,7 +48,7 @@ public record HostNetwork(SortedSet<Cidr> prefixes, SortedMap<Cidr, Router> rout
             return plan;
         }
         var ip = new TreeMap<>(plan.ip());
-        var hops = new HashMap<IpAddress, IpResource.Hop>();
+        var hops = new HashMap<IpAddress, IpResource.NextHop>();
         for (var connector : cloud.connectorAddresses()) {
             var hop = unresponsive.contains(connector) ? null : hop(connector, cloud.gateways());
             if (hop != null) {
@@ -76,12 +76,12 @@ public record HostNetwork(SortedSet<Cidr> prefixes, SortedMap<Cidr, Router> rout
         return plan.with(ip, plan.filter(), cloud);
     }
 
-    private IpResource.@Nullable Hop hop(IpAddress to, List<IpAddress> gateways) {
+    private IpResource.@Nullable NextHop hop(IpAddress to, List<IpAddress> gateways) {
         var source = gateways.stream().filter(own -> own.isV6() == to.isV6()).findFirst();
         for (int length = to.bits(); length > 0 && source.isPresent(); length--) {
             var router = routers.get(Cidr.of(to, length));
             if (router != null) {
-                return new IpResource.Hop(router.address(), router.device(), source.get());
+                return new IpResource.NextHop(router.address(), router.device(), source.get());
             }
         }
         return null;
@@ -132,7 +132,8 @@ public record HostNetwork(SortedSet<Cidr> prefixes, SortedMap<Cidr, Router> rout
             var reason = new PlanReason("the host's own network overlaps " + other, List.of());
             senders.forEach(device -> {
                 var rule =
-                        new IpResource.UnderlayRule(prefix, device, HostConfig.UNDERLAY_PRIORITY);
+                        new IpResource.UnderlayRule(
+                                prefix, device, HostNetworkSettings.UNDERLAY_PRIORITY);
                 ip.put(rule.key(), new PlannedResource<>(rule, reason));
             });
             var host = new FilterResource.Underlay(prefix);

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class IncrementalPeerPlanner {
     private final Subject self;
-    private final HostConfig config;
+    private final HostNetworkSettings config;
     private final Map<Subject, CachedPeer> cache = new HashMap<>();
     private SortedMap<Subject, PeerPlan> plans = new TreeMap<>();
     private final Map<Daemon, SortedMap<String, PlannedResource<IpsecResource>>> resources =
@@ -36,7 +36,7 @@ final class IncrementalPeerPlanner {
     private @Nullable Trusted<NodeGrant> own;
     private @Nullable Trusted<FabricSettings> settings;
 
-    IncrementalPeerPlanner(Subject self, HostConfig config) {
+    IncrementalPeerPlanner(Subject self, HostNetworkSettings config) {
         this.self = self;
         this.config = config;
     }

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class IncrementalPlanner {
     private final Subject self;
-    private final HostConfig config;
+    private final HostNetworkSettings config;
     private final ViewDiff viewDiff = new ViewDiff();
     private final IncrementalPeerPlanner peers;
     private final PacketFilterPlanner pairs;
@@ -41,7 +41,7 @@ public final class IncrementalPlanner {
     /** The last plan, including the additions of {@link CloudPlanner}. */
     private @Nullable Plan planWithCloud;
 
-    public IncrementalPlanner(Subject self, HostConfig config) {
+    public IncrementalPlanner(Subject self, HostNetworkSettings config) {
         this.self = self;
         this.config = config;
         this.peers = new IncrementalPeerPlanner(self, config);

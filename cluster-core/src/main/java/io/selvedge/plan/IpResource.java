@@ -59,9 +59,10 @@ public sealed interface IpResource extends HostResource {
     /**
      * Makes packets for a prefix skip foreign routing rules, such as those of a VPN, that come
      * before Selvedge's rules. Nothing is installed in the kernel while there are no such rules.
-     * Requires a {@link RuleToMain} for the same prefix with {@link HostConfig#LAST_PRIORITY}.
+     * Requires a {@link RuleToMain} for the same prefix with {@link
+     * HostNetworkSettings#LAST_PRIORITY}.
      */
-    record Precedence(Cidr to) implements IpResource {
+    record BypassRule(Cidr to) implements IpResource {
         @Override
         public String key() {
             return "precedence " + to;
@@ -166,7 +167,7 @@ public sealed interface IpResource extends HostResource {
      *
      * @param hop the next hop, or null to make the prefix unreachable
      */
-    record EdgeRoute(Cidr to, @Nullable Hop hop) implements IpResource {
+    record EdgeRoute(Cidr to, @Nullable NextHop hop) implements IpResource {
         @Override
         public String key() {
             return "edge " + to + " " + (hop == null ? "unreachable" : hop.ipRouteArgs());
@@ -177,7 +178,7 @@ public sealed interface IpResource extends HostResource {
      * The next hop of a route: the router, the device, and the source address for packets from the
      * host itself.
      */
-    record Hop(IpAddress via, String device, IpAddress source) {
+    record NextHop(IpAddress via, String device, IpAddress source) {
         /** Returns the next hop in the syntax of ip-route(8). */
         public String ipRouteArgs() {
             return "via " + via + " dev " + device + " src " + source;
@@ -214,7 +215,7 @@ public sealed interface IpResource extends HostResource {
      * A fail-closed route that makes a prefix unreachable unless a tunnel route matches. It is
      * installed in the main table with the highest metric.
      */
-    record Unreachable(Cidr to) implements IpResource {
+    record UnreachableRoute(Cidr to) implements IpResource {
         @Override
         public String key() {
             return "unreachable " + to;
@@ -273,7 +274,7 @@ public sealed interface IpResource extends HostResource {
      * its MTU, routes and bridge ports. A device that does not exist yet is left alone, because it
      * will inherit the default sysctls when it is created.
      */
-    record Forwarder(String device) implements IpResource {
+    record DeviceForwarding(String device) implements IpResource {
         @Override
         public String key() {
             return "forwarding dev " + device;

@@ -6,7 +6,7 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.Payload.Community;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Subject;
-import io.selvedge.plan.FilterResource.Pair;
+import io.selvedge.plan.FilterResource.AllowedPair;
 import io.selvedge.plan.ViewDiff.Change;
 import io.selvedge.plan.ViewDiff.Changes;
 import io.selvedge.replication.trust.View;
@@ -83,7 +83,8 @@ final class PacketFilterPlanner {
             next.keySet().removeAll(this.baseline.filter().keySet());
         }
         next.putAll(baseline.filter());
-        new AllowRules(self, view, isConnector, touched, next).allow(otherCni ? Set.of() : cloud);
+        new AllowRulePlanner(self, view, isConnector, touched, next)
+                .allow(otherCni ? Set.of() : cloud);
         filter = next;
         this.baseline = baseline;
     }
@@ -126,12 +127,12 @@ final class PacketFilterPlanner {
             NavigableMap<String, PlannedResource<FilterResource>> filter, Cidr cidr) {
         // Invariant: a pair exists in both directions or not at all. The key range below works
         // because '!' directly follows ' ' in ASCII.
-        var first = Pair.key(cidr.toString(), "");
+        var first = AllowedPair.key(cidr.toString(), "");
         var range = filter.subMap(first, first.substring(0, first.length() - 1) + "!");
         var reverseKeys = new ArrayList<String>(range.size());
         range.values()
                 .forEach(planned -> {
-                    if (planned.resource() instanceof Pair pair) {
+                    if (planned.resource() instanceof AllowedPair pair) {
                         reverseKeys.add(pair.reversed().key());
                     }
                 });

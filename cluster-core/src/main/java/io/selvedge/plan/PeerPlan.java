@@ -25,7 +25,7 @@ public record PeerPlan(
         Kind kind,
         IpAddress address,
         List<IpAddress> pods,
-        Via via,
+        PathType via,
         @Nullable Connection connection,
         List<IpResource.PathRoute> routes,
         PlanReason reason,
@@ -129,7 +129,7 @@ public record PeerPlan(
     /**
      * The kind of path to a peer: over the site's LAN, directly between sites, or through a relay.
      */
-    public enum Via {
+    public enum PathType {
         LAN,
         DIRECT,
         RELAY

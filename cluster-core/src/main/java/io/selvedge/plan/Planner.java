@@ -18,7 +18,7 @@ public final class Planner {
      * settings. If the node has no trusted grant, the plan fails closed: it has no tunnels and
      * allows no fabric traffic.
      */
-    public static Plan plan(Subject self, View view, HostConfig config) {
+    public static Plan plan(Subject self, View view, HostNetworkSettings config) {
         return new IncrementalPlanner(self, config).next(view);
     }
 }

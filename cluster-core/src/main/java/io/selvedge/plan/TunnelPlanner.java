@@ -9,7 +9,7 @@ import io.selvedge.plan.IpResource.PathRoute;
 import io.selvedge.plan.IpsecResource.Connection;
 import io.selvedge.plan.IpsecResource.Selectors;
 import io.selvedge.plan.PeerPlan.Kind;
-import io.selvedge.plan.PeerPlan.Via;
+import io.selvedge.plan.PeerPlan.PathType;
 import io.selvedge.replication.trust.View.Trusted;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * Plans the tunnel between two nodes from the perspective of one of them. The result depends only
  * on the arguments, and swapping the two ends gives the matching plan for the other node.
  */
-record TunnelPlanner(Trusted<FabricSettings> settings, HostConfig config) {
+record TunnelPlanner(Trusted<FabricSettings> settings, HostNetworkSettings config) {
     PeerPlan plan(Peering peering, TunnelEnd here, TunnelEnd there) {
         return switch (peering.kind()) {
             case CONNECTOR -> viaConnector(peering, here, there);
@@ -62,7 +62,8 @@ record TunnelPlanner(Trusted<FabricSettings> settings, HostConfig config) {
         var assigned =
                 fabric.ports().workers() && !mesh
                         ? new AlternatePaths.WorkerAssignment(
-                                IkeWorker.of((initiator ? here : there).payload().fabricAddress()),
+                                IkeWorkerDaemon.of(
+                                        (initiator ? here : there).payload().fabricAddress()),
                                 port)
                         : null;
         var target =
@@ -88,7 +89,7 @@ record TunnelPlanner(Trusted<FabricSettings> settings, HostConfig config) {
                 peering.kind(),
                 here,
                 there,
-                Via.DIRECT,
+                PathType.DIRECT,
                 connection,
                 routes(here, isConnector(here) ? remote : all, config.relayDevice()),
                 new PlanReason(peering.rule(), records),
@@ -130,7 +131,7 @@ record TunnelPlanner(Trusted<FabricSettings> settings, HostConfig config) {
                     peering.kind(),
                     here,
                     there,
-                    Via.RELAY,
+                    PathType.RELAY,
                     null,
                     List.of(),
                     reason,
@@ -145,7 +146,7 @@ record TunnelPlanner(Trusted<FabricSettings> settings, HostConfig config) {
         var punch =
                 plain != null
                         ? null
-                        : new AlternatePaths.Punch(
+                        : new AlternatePaths.HolePunchMappings(
                                 Objects.requireNonNull(here.mapping()).payload(),
                                 Objects.requireNonNull(there.mapping()).payload());
         records.addAll(path.reason().records());
@@ -213,7 +214,7 @@ record TunnelPlanner(Trusted<FabricSettings> settings, HostConfig config) {
             Kind kind,
             TunnelEnd here,
             TunnelEnd there,
-            Via via,
+            PathType via,
             @Nullable Connection connection,
             List<PathRoute> routes,
             PlanReason reason,

@@ -124,7 +124,7 @@ public record UplinkChoice(
      */
     public static boolean usesDefaultRoute(PeerPlan peer, HostNetwork host) {
         var connection = peer.overUdp();
-        return peer.via() != PeerPlan.Via.LAN
+        return peer.via() != PeerPlan.PathType.LAN
                 && (connection == null
                         || connection.remoteAddresses().stream()
                                 .limit(1)
@@ -170,7 +170,7 @@ public record UplinkChoice(
                                         put(
                                                 new IpResource.UplinkRoute(
                                                         to.asCidr(),
-                                                        HostConfig.UPLINK_TABLE,
+                                                        HostNetworkSettings.UPLINK_TABLE,
                                                         uplink),
                                                 "tunnels use the uplink " + uplink.device(),
                                                 ip)));
@@ -180,11 +180,12 @@ public record UplinkChoice(
         var rules = new ArrayList<IpResource>();
         for (var uplink : managed) {
             boolean v6 = uplink.address().isV6();
-            int table = HostConfig.uplinkTable(uplink.device());
+            int table = HostNetworkSettings.uplinkTable(uplink.device());
             rules.add(new IpResource.NonDefaultRoutesRule(v6, PRIORITY));
             rules.add(new IpResource.UplinkRoute(Cidr.of(uplink.address(), 0), table, uplink));
             rules.add(new IpResource.SourceRule(uplink.address(), table, PRIORITY + 1));
-            rules.add(new IpResource.RuleToTable(v6, HostConfig.UPLINK_TABLE, PRIORITY + 2));
+            rules.add(
+                    new IpResource.RuleToTable(v6, HostNetworkSettings.UPLINK_TABLE, PRIORITY + 2));
         }
         return rules;
     }

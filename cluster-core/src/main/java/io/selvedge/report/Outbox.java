@@ -52,15 +52,15 @@ public final class Outbox {
     private long dropped;
 
     /** The write that is needed to bring the outbox file up to date. */
-    public sealed interface Pending {}
+    public sealed interface PendingWrite {}
 
-    public record Nothing() implements Pending {}
+    public record NoWrite() implements PendingWrite {}
 
     /** Lines to append to the outbox file. */
-    public record Append(List<OutboxLine> lines) implements Pending {}
+    public record Append(List<OutboxLine> lines) implements PendingWrite {}
 
     /** Lines that replace the entire content of the outbox file. */
-    public record Rewrite(List<OutboxLine> lines) implements Pending {}
+    public record Rewrite(List<OutboxLine> lines) implements PendingWrite {}
 
     /**
      * The statistics of an outbox.
@@ -78,7 +78,7 @@ public final class Outbox {
             long acknowledged,
             long dropped) {}
 
-    private Outbox(OutboxReplay replay, long nonce, OutboxSettings settings) {
+    private Outbox(RestoredOutboxState replay, long nonce, OutboxSettings settings) {
         this.settings = settings;
         this.clock = new HybridClock(replay.hlc());
         this.sendWindow = new SendWindow(settings);
@@ -107,7 +107,7 @@ public final class Outbox {
             Instant now,
             long nonce,
             OutboxSettings settings) {
-        return new Outbox(OutboxReplay.of(lines, damaged, now), nonce, settings);
+        return new Outbox(RestoredOutboxState.of(lines, damaged, now), nonce, settings);
     }
 
     /** Adds a report. If the outbox exceeds its size limit, older reports are dropped. */
@@ -130,7 +130,7 @@ public final class Outbox {
     }
 
     /** Returns the data that has not been written to disk yet. */
-    public Pending pending() {
+    public PendingWrite pending() {
         if (rewrite) {
             return new Rewrite(allLines());
         }
@@ -150,7 +150,7 @@ public final class Outbox {
         if (ackDue) {
             lines.addFirst(new OutboxLine.Acknowledged(epoch, base - 1));
         }
-        return lines.isEmpty() ? new Nothing() : new Append(List.copyOf(lines));
+        return lines.isEmpty() ? new NoWrite() : new Append(List.copyOf(lines));
     }
 
     /** Confirms that the data returned by {@link #pending} is on disk. */

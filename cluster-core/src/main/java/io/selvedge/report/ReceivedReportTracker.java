@@ -115,7 +115,7 @@ public record ReceivedReportTracker(
     public ReportAck receipt(FromNode message) {
         return switch (message) {
             case Hello hello ->
-                    new ReportAck.Opened(epoch, lastAccepted(hello.previousEpoch()), !any);
+                    new ReportAck.EpochOpened(epoch, lastAccepted(hello.previousEpoch()), !any);
             case Batch _ -> new ReportAck.Journaled(epoch, lastAccepted(epoch));
         };
     }

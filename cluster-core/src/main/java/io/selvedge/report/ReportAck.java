@@ -14,7 +14,7 @@ public sealed interface ReportAck {
      *     specified in its request
      * @param first whether no report from the node has ever been accepted
      */
-    record Opened(long epoch, long formerUpTo, boolean first) implements ReportAck {}
+    record EpochOpened(long epoch, long formerUpTo, boolean first) implements ReportAck {}
 
     /**
      * A cumulative acknowledgement: all reports of the epoch up to this sequence number are in the

@@ -5,7 +5,7 @@ package io.selvedge.wire;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.selvedge.model.Bytes;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.wire.proto.AgreedProto;
 import io.selvedge.wire.proto.BucketsProto;
@@ -30,7 +30,7 @@ public final class GossipCodec {
     private GossipCodec() {}
 
     /** The fields of a parsed datagram whose signature is not yet verified. */
-    public record Datagram(RecordKey sender, Bytes signature, Bytes body) {}
+    public record Datagram(RecordPublicKey sender, Bytes signature, Bytes body) {}
 
     public static Bytes encode(GossipMessage message) {
         return Bytes.of(proto(message).toByteArray());
@@ -89,7 +89,7 @@ public final class GossipCodec {
         try {
             var proto = DatagramProto.parseFrom(bytes.toArray());
             return new Datagram(
-                    new RecordKey(WireFields.bytes("datagram.sender", proto.getSender(), 32)),
+                    new RecordPublicKey(WireFields.bytes("datagram.sender", proto.getSender(), 32)),
                     WireFields.bytes(
                             "datagram.signature", proto.getSignature(), RecordCodec.SIGNATURE_SIZE),
                     WireFields.bytes(proto.getBody()));

@@ -6,9 +6,9 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import io.selvedge.model.ActiveConnectors;
 import io.selvedge.model.Bytes;
-import io.selvedge.model.CloudAccess;
 import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.CloudNetwork.Cni;
+import io.selvedge.model.CloudToEdgePolicy;
 import io.selvedge.model.ConnectorPorts;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
@@ -16,7 +16,7 @@ import io.selvedge.model.LocalPods;
 import io.selvedge.model.NatMapping;
 import io.selvedge.model.Payload;
 import io.selvedge.model.PeerLatencies;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.Role;
 import io.selvedge.model.ServiceSpec;
@@ -217,11 +217,11 @@ final class PayloadCodec {
                 WireFields.addresses("grant.public_addresses", proto.getPublicAddressesList()),
                 WireFields.set("grant.communities", proto.getCommunitiesList(), WireFields::name),
                 WireFields.set("grant.backbone", proto.getBackboneList(), WireFields::subject),
-                new RecordKey(WireFields.bytes("grant.record_key", proto.getRecordKey(), 32)),
+                new RecordPublicKey(WireFields.bytes("grant.record_key", proto.getRecordKey(), 32)),
                 WireFields.checked(
                         "grant.ike_key", () -> new IkeKey(WireFields.bytes(proto.getIkeKey()))),
                 possession(proto),
-                new CloudAccess(
+                new CloudToEdgePolicy(
                         proto.getCloudDenied(),
                         WireFields.set(
                                 "grant.node_addresses",

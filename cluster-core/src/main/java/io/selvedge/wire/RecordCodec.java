@@ -6,7 +6,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Payload;
 import io.selvedge.model.RecordHeader;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.wire.proto.HeaderProto;
@@ -121,7 +121,7 @@ public final class RecordCodec {
         return new RecordHeader(
                 new RecordType(type),
                 WireFields.subject("header.subject", header.getSubject()),
-                new RecordKey(writer),
+                new RecordPublicKey(writer),
                 WireFields.scope("header.scope", header.getScope()),
                 new RecordVersion(
                         WireFields.count("header.epoch", header.getEpoch()),

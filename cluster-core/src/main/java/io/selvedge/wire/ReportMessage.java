@@ -3,7 +3,7 @@
 package io.selvedge.wire;
 
 import io.selvedge.model.HybridTimestamp;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.TimestampedReport;
 import java.util.List;
 
@@ -18,7 +18,7 @@ public sealed interface ReportMessage {
     /** A message from a gateway to a reporting node. */
     sealed interface FromGateway extends ReportMessage {
         /** Returns the record key of the node that the message is addressed to. */
-        RecordKey node();
+        RecordPublicKey node();
 
         /** Returns the current time of the gateway's hybrid logical clock. */
         HybridTimestamp now();
@@ -61,7 +61,7 @@ public sealed interface ReportMessage {
      * @param first whether no report has ever been accepted from this node
      */
     record Welcome(
-            RecordKey node,
+            RecordPublicKey node,
             long nonce,
             long epoch,
             long previousUpTo,
@@ -73,5 +73,6 @@ public sealed interface ReportMessage {
      * Acknowledges that all reports of the epoch up to {@code upTo} are journaled, so that the node
      * can delete them.
      */
-    record Ack(RecordKey node, long epoch, long upTo, HybridTimestamp now) implements FromGateway {}
+    record Ack(RecordPublicKey node, long epoch, long upTo, HybridTimestamp now)
+            implements FromGateway {}
 }

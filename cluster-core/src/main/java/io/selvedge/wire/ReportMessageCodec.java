@@ -5,7 +5,7 @@ package io.selvedge.wire;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.selvedge.model.Bytes;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.TimestampedReport;
 import io.selvedge.wire.proto.AckProto;
 import io.selvedge.wire.proto.BatchProto;
@@ -102,7 +102,7 @@ public final class ReportMessageCodec {
 
     private static ReportMessage welcome(WelcomeProto proto) throws MalformedRecord {
         return new ReportMessage.Welcome(
-                new RecordKey(WireFields.bytes("welcome.node", proto.getNode(), 32)),
+                new RecordPublicKey(WireFields.bytes("welcome.node", proto.getNode(), 32)),
                 proto.getNonce(),
                 WireFields.count("welcome.epoch", proto.getEpoch()),
                 WireFields.count("welcome.previous_up_to", proto.getPreviousUpTo()),
@@ -112,7 +112,7 @@ public final class ReportMessageCodec {
 
     private static ReportMessage ack(AckProto proto) throws MalformedRecord {
         return new ReportMessage.Ack(
-                new RecordKey(WireFields.bytes("ack.node", proto.getNode(), 32)),
+                new RecordPublicKey(WireFields.bytes("ack.node", proto.getNode(), 32)),
                 WireFields.count("ack.epoch", proto.getEpoch()),
                 WireFields.count("ack.up_to", proto.getUpTo()),
                 ReportCodec.hlc("ack.now", proto.getNow()));

@@ -10,11 +10,11 @@ import io.selvedge.model.RecordVersion;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.ServiceSpec.Condition;
 import io.selvedge.model.ServiceSpec.Distribution;
-import io.selvedge.model.ServiceSpec.Nearness;
 import io.selvedge.model.ServiceSpec.Options;
 import io.selvedge.model.ServiceSpec.Pod;
+import io.selvedge.model.ServiceSpec.PodAttributes;
 import io.selvedge.model.ServiceSpec.Port;
-import io.selvedge.model.ServiceSpec.Traits;
+import io.selvedge.model.ServiceSpec.TopologyLevel;
 import io.selvedge.model.Subject;
 import io.selvedge.wire.proto.LinksProto;
 import io.selvedge.wire.proto.LocalPodProto;
@@ -90,9 +90,9 @@ final class ServiceCodec {
         for (int i = 0; i < pairs.size(); i += 2) {
             selector.put(pairs.get(i), pairs.get(i + 1));
         }
-        var nearness = new ArrayList<Nearness>();
+        var nearness = new ArrayList<TopologyLevel>();
         for (var step : proto.getNearnessList()) {
-            Stream.of(Nearness.values())
+            Stream.of(TopologyLevel.values())
                     .filter(known -> known.toString().equals(step))
                     .forEach(nearness::add);
         }
@@ -167,7 +167,7 @@ final class ServiceCodec {
                 proto.getAddress().isEmpty()
                         ? null
                         : WireFields.address("service.pods.address", proto.getAddress()),
-                new Traits(
+                new PodAttributes(
                         byNumber(CONDITIONS, proto.getCondition(), Condition.UNREADY),
                         WireFields.text("service.pods.zone", proto.getZone()),
                         WireFields.text("service.pods.hostname", proto.getHostname()),

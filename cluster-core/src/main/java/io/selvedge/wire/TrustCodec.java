@@ -7,7 +7,7 @@ import io.selvedge.model.AuthorityConstraints;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.TrustBundle.Authority;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.wire.proto.AuthorityProto;
 import io.selvedge.wire.proto.EverythingProto;
 import io.selvedge.wire.proto.RevocationProto;
@@ -32,7 +32,7 @@ final class TrustCodec {
 
     static Payload revocation(RevocationProto proto) throws MalformedRecord {
         return new Payload.Revocation(
-                new RecordKey(WireFields.bytes("revocation.revoked", proto.getRevoked(), 32)),
+                new RecordPublicKey(WireFields.bytes("revocation.revoked", proto.getRevoked(), 32)),
                 WireFields.text("revocation.reason", proto.getReason()),
                 proto.getNode().isEmpty()
                         ? null
@@ -61,7 +61,7 @@ final class TrustCodec {
     private static AuthorityProto authority(Authority authority) {
         var proto = AuthorityProto.newBuilder().setKey(WireFields.string(authority.key().bytes()));
         switch (authority.limits()) {
-            case AuthorityConstraints.Everything() ->
+            case AuthorityConstraints.Unconstrained() ->
                     proto.setEverything(EverythingProto.getDefaultInstance());
             case AuthorityConstraints.OfSites(var sites, var podCidrs, var fabricCidr) ->
                     proto.setOfSites(
@@ -75,7 +75,7 @@ final class TrustCodec {
 
     private static Authority authority(AuthorityProto proto) throws MalformedRecord {
         var key = WireFields.bytes("trust.authorities.key", proto.getKey(), 32);
-        return new Authority(new RecordKey(key), limits(proto));
+        return new Authority(new RecordPublicKey(key), limits(proto));
     }
 
     /**
@@ -84,7 +84,7 @@ final class TrustCodec {
      */
     private static AuthorityConstraints limits(AuthorityProto proto) throws MalformedRecord {
         return switch (proto.getLimitsCase()) {
-            case EVERYTHING -> new AuthorityConstraints.Everything();
+            case EVERYTHING -> new AuthorityConstraints.Unconstrained();
             case OF_SITES -> sites(proto.getOfSites());
             case LIMITS_NOT_SET ->
                     throw new MalformedRecord(

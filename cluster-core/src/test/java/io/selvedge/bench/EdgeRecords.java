@@ -3,7 +3,7 @@
 package io.selvedge.bench;
 
 import io.selvedge.model.Bytes;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.replication.index.RecordSet;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.SignedRecord;
@@ -35,7 +35,7 @@ final class EdgeRecords {
     /**
      * A signer that produces all-zero signatures. Merging and comparing never verify signatures.
      */
-    private record FakeSigner(RecordKey key) implements Signer {
+    private record FakeSigner(RecordPublicKey key) implements Signer {
         @Override
         public Bytes sign(Bytes bytes) {
             return Bytes.of(new byte[64]);

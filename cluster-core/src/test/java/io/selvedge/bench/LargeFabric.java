@@ -8,7 +8,7 @@ import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
 import io.selvedge.model.RecordHeader;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Role;
 import io.selvedge.model.Scope;
@@ -27,7 +27,7 @@ import java.util.TreeSet;
  * connector. Every ten consecutive edges form a site, so a Community of 100 edges spans ten sites.
  */
 final class LargeFabric {
-    static final RecordKey AUTHORITY = key(0x00ff_ffff);
+    static final RecordPublicKey AUTHORITY = key(0x00ff_ffff);
 
     private final int edges;
     private final int community;
@@ -145,15 +145,15 @@ final class LargeFabric {
     }
 
     private static DecodedRecord record(
-            Subject subject, RecordKey writer, Scope scope, Payload payload, long sequence) {
+            Subject subject, RecordPublicKey writer, Scope scope, Payload payload, long sequence) {
         return new DecodedRecord(
                 new RecordHeader(
                         payload.type(), subject, writer, scope, new RecordVersion(1, sequence)),
                 payload);
     }
 
-    private static RecordKey key(int number) {
-        return new RecordKey(Bytes.of(ByteBuffer.allocate(32).putInt(number).array()));
+    private static RecordPublicKey key(int number) {
+        return new RecordPublicKey(Bytes.of(ByteBuffer.allocate(32).putInt(number).array()));
     }
 
     private static IkeKey ikeKey(int number) {

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.bench;
 
-import io.selvedge.plan.HostConfig;
+import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.IncrementalPlanner;
 import io.selvedge.plan.Plan;
 import io.selvedge.plan.Planner;
@@ -14,8 +14,8 @@ import org.openjdk.jmh.annotations.Setup;
 
 /** Measures the cost of planning in a fabric of 10,000 edges in Communities of 100. */
 public class PlanBenchmark extends BenchmarkBase {
-    private static final HostConfig DEFAULTS =
-            new HostConfig(
+    private static final HostNetworkSettings DEFAULTS =
+            new HostNetworkSettings(
                     "ipsec0",
                     "ipsec1",
                     "selvedge0",

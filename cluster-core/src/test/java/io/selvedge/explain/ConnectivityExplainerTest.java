@@ -5,8 +5,8 @@ package io.selvedge.explain;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.selvedge.explain.ConnectivityExplanation.Check;
 import io.selvedge.explain.ConnectivityExplanation.CheckResult;
-import io.selvedge.explain.ConnectivityExplanation.Link;
 import io.selvedge.explain.ConnectivityExplanation.State;
 import io.selvedge.paths.PathHealth;
 import io.selvedge.paths.PeerHealth;
@@ -57,23 +57,23 @@ class ConnectivityExplainerTest {
         var explanation = explain("node2");
         assertThat(explanation.links())
                 .extracting(CheckResult::link)
-                .containsExactly(Link.values());
+                .containsExactly(Check.values());
         assertThat(explanation.links()).extracting(CheckResult::state).containsOnly(State.OK);
         assertThat(rootCause(explanation)).isEmpty();
-        assertThat(check(explanation, Link.COMMUNITY).message()).isEqualTo("community line");
-        assertThat(check(explanation, Link.COMMUNITY).records())
+        assertThat(check(explanation, Check.COMMUNITY).message()).isEqualTo("community line");
+        assertThat(check(explanation, Check.COMMUNITY).records())
                 .singleElement()
                 .asString()
                 .startsWith("Community beijing/community:line@");
-        assertThat(check(explanation, Link.ROUTE).message()).contains("10.244.2.0/24 dev ipsec1");
+        assertThat(check(explanation, Check.ROUTE).message()).contains("10.244.2.0/24 dev ipsec1");
         assertThat(explanation.links())
                 .filteredOn(link -> link.records().isEmpty())
                 .extracting(CheckResult::link)
-                .containsExactly(Link.PROBES);
-        assertThat(check(explanation, Link.PATH).message())
+                .containsExactly(Check.PROBES);
+        assertThat(check(explanation, Check.PATH).message())
                 .as("the text is the same on both nodes, so it includes both names")
                 .contains("node2 is reachable at ", "; node1 is behind NAT");
-        assertThat(check(explanation, Link.PROBES).message()).isEqualTo("answered 3 s ago");
+        assertThat(check(explanation, Check.PROBES).message()).isEqualTo("answered 3 s ago");
     }
 
     @ParameterizedTest
@@ -85,7 +85,7 @@ class ConnectivityExplainerTest {
     @Test
     void listsMembershipsWhenNoCommunityIsShared() {
         var broken = rootCause(explain("node3")).orElseThrow();
-        assertThat(broken.link()).isEqualTo(Link.COMMUNITY);
+        assertThat(broken.link()).isEqualTo(Check.COMMUNITY);
         assertThat(broken.message()).contains("node1 is in line and node3 is in office");
         assertThat(broken.fix()).contains("both nodes in the same Community");
     }
@@ -104,14 +104,14 @@ class ConnectivityExplainerTest {
     @Test
     void reportsMissingGrantForUnknownNode() {
         var broken = rootCause(explain("edge9")).orElseThrow();
-        assertThat(broken.link()).isEqualTo(Link.GRANT);
+        assertThat(broken.link()).isEqualTo(Check.GRANT);
         assertThat(broken.message()).contains("has no grant for edge9");
     }
 
     @Test
     void reachesCloudNodeWithoutCommunity() {
         assertThat(rootCause(explain("node0"))).isEmpty();
-        assertThat(check(explain("node0"), Link.COMMUNITY).message())
+        assertThat(check(explain("node0"), Check.COMMUNITY).message())
                 .isEqualTo("cloud access is allowed by default");
     }
 
@@ -119,9 +119,9 @@ class ConnectivityExplainerTest {
     void checksConnectorTunnelForRelayedPeer() {
         path("node2", PeerPath.State.UP, PathType.RELAY);
         var explanation = explain("node2");
-        assertThat(check(explanation, Link.PATH).message()).contains("relayed through node0");
-        assertThat(check(explanation, Link.IKE).message()).endsWith("with node0");
-        assertThat(check(explanation, Link.ROUTE).message()).contains("dev ipsec0");
+        assertThat(check(explanation, Check.PATH).message()).contains("relayed through node0");
+        assertThat(check(explanation, Check.IKE).message()).endsWith("with node0");
+        assertThat(check(explanation, Check.ROUTE).message()).contains("dev ipsec0");
     }
 
     @Test
@@ -132,7 +132,7 @@ class ConnectivityExplainerTest {
                 .filteredOn(each -> each.state() != State.OK)
                 .singleElement()
                 .satisfies(each -> {
-                    assertThat(each.link()).isEqualTo(Link.PATH);
+                    assertThat(each.link()).isEqualTo(Check.PATH);
                     assertThat(each.message())
                             .contains("relayed through node0 for 60 s", "chain X drops IKE");
                 });
@@ -143,7 +143,7 @@ class ConnectivityExplainerTest {
         path("node2", PeerPath.State.DOWN, PathType.NONE);
         health("node2", PathHealth.DOWN, new Fault(Step.TUNNEL, "no reply from 10.99.2.2"));
         var broken = rootCause(explain("node2")).orElseThrow();
-        assertThat(broken.link()).isEqualTo(Link.PATH);
+        assertThat(broken.link()).isEqualTo(Check.PATH);
         assertThat(broken.fix()).isEqualTo("no reply from 10.99.2.2");
     }
 
@@ -167,7 +167,7 @@ class ConnectivityExplainerTest {
     /** Advice to check whether the peer is running would send the operator to the wrong host. */
     @ParameterizedTest
     @CsvSource({"FIREWALL, FILTER", "ROUTE, ROUTE", "NODE, PATH"})
-    void prefersRootCauseOverMissingTunnel(Step step, Link link) {
+    void prefersRootCauseOverMissingTunnel(Step step, Check link) {
         path("node2", PeerPath.State.DOWN, PathType.NONE);
         health("node2", PathHealth.DOWN, new Fault(step, "dropped by chain X"));
         var broken = rootCause(explain("node2")).orElseThrow();
@@ -179,13 +179,13 @@ class ConnectivityExplainerTest {
     @Test
     void reportsTimeSinceLastReplyWhenPeerIsDown() {
         health("node2", PathHealth.DOWN, null);
-        assertThat(check(explain("node2"), Link.PROBES).message())
+        assertThat(check(explain("node2"), Check.PROBES).message())
                 .isEqualTo("no probe answered for 3 s");
     }
 
     @ParameterizedTest
     @CsvSource({"FIREWALL, FILTER", "ROUTE, ROUTE", "REMOTE, PROBES"})
-    void attributesPacketDropToMatchingCheck(Step step, Link link) {
+    void attributesPacketDropToMatchingCheck(Step step, Check link) {
         health("node2", PathHealth.DOWN, new Fault(step, "dropped by chain X"));
         var broken = rootCause(explain("node2")).orElseThrow();
         assertThat(broken.link()).isEqualTo(link);
@@ -194,7 +194,7 @@ class ConnectivityExplainerTest {
 
     @ParameterizedTest
     @CsvSource({"filter, FILTER", "routes, ROUTE", "ipsec-direct, IKE"})
-    void nodeFaultDegradesCheckOfHealthyTunnel(String component, Link link) {
+    void nodeFaultDegradesCheckOfHealthyTunnel(String component, Check link) {
         faults.put(component, "nft: no space");
         var explanation = explain("node2");
         assertThat(rootCause(explanation)).isEmpty();
@@ -209,7 +209,7 @@ class ConnectivityExplainerTest {
         assertThat(explain("node2").links())
                 .filteredOn(each -> each.state() == State.UNKNOWN)
                 .extracting(CheckResult::link)
-                .containsExactly(Link.PATH, Link.IKE, Link.PROBES);
+                .containsExactly(Check.PATH, Check.IKE, Check.PROBES);
     }
 
     @Test
@@ -225,7 +225,7 @@ class ConnectivityExplainerTest {
                 new ConnectivitySnapshot(view, plan, paths, health, faults, NOW), target);
     }
 
-    private static CheckResult check(ConnectivityExplanation explanation, Link link) {
+    private static CheckResult check(ConnectivityExplanation explanation, Check link) {
         return explanation.links().stream()
                 .filter(each -> each.link() == link)
                 .findFirst()

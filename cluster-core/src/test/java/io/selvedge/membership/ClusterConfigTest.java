@@ -17,7 +17,7 @@ import io.selvedge.model.Bytes;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.NodeGrant;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.Role;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -159,7 +159,7 @@ class ClusterConfigTest {
                 List.of(),
                 new TreeSet<>(),
                 new TreeSet<>(),
-                new RecordKey(Bytes.of(new byte[32])),
+                new RecordPublicKey(Bytes.of(new byte[32])),
                 new IkeKey(Bytes.of(new byte[91])));
     }
 }

@@ -28,7 +28,8 @@ class PodSetEqualityTest {
                                                                         null,
                                                                         "till-0",
                                                                         ADDRESS,
-                                                                        ServiceSpec.Traits.DEFAULT
+                                                                        ServiceSpec.PodAttributes
+                                                                                .DEFAULT
                                                                                 .withCondition(
                                                                                         condition)))))
                                 .toList())

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import java.io.ByteArrayInputStream;
 import java.nio.charset.StandardCharsets;
 import java.security.KeyFactory;
@@ -40,8 +40,8 @@ class PkiTest {
 
     @Test
     void recordKeyRoundTripsThroughPemAndVerifiesSignature() throws Exception {
-        var keys = RecordKeys.generate(random);
-        var reread = RecordKeys.fromPem(keys.toPem());
+        var keys = RecordKeyPair.generate(random);
+        var reread = RecordKeyPair.fromPem(keys.toPem());
         assertThat(reread.recordKey()).isEqualTo(keys.recordKey());
 
         byte[] message = "record".getBytes(StandardCharsets.UTF_8);
@@ -65,15 +65,15 @@ class PkiTest {
     @Test
     void rejectsKeyOfWrongAlgorithm() {
         var ike = IkeKeys.generate(random).toPem();
-        var record = RecordKeys.generate(random).toPem();
-        assertThatThrownBy(() -> RecordKeys.fromPem(ike)).hasMessageContaining("Ed25519");
+        var record = RecordKeyPair.generate(random).toPem();
+        assertThatThrownBy(() -> RecordKeyPair.fromPem(ike)).hasMessageContaining("Ed25519");
         assertThatThrownBy(() -> IkeKeys.fromPem(record)).hasMessageContaining("EC");
         assertThatThrownBy(() -> IkeKeys.fromPem("x")).hasMessageContaining("openssl");
     }
 
     @Test
     void toStringOmitsPrivateKey() {
-        var keys = RecordKeys.generate(random);
+        var keys = RecordKeyPair.generate(random);
         assertThat(keys).hasToString("RecordKeys[" + keys.recordKey() + "]");
     }
 
@@ -139,7 +139,7 @@ class PkiTest {
         CertPathValidator.getInstance("PKIX").validate(path, parameters);
     }
 
-    private static PublicKey publicKey(RecordKey key) throws Exception {
+    private static PublicKey publicKey(RecordPublicKey key) throws Exception {
         var spki = "302a300506032b6570032100" + key.hex();
         return KeyFactory.getInstance("Ed25519")
                 .generatePublic(new X509EncodedKeySpec(HexFormat.of().parseHex(spki)));

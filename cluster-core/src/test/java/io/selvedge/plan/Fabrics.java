@@ -9,7 +9,7 @@ import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
 import io.selvedge.model.RecordHeader;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Role;
 import io.selvedge.model.Scope;
@@ -29,9 +29,9 @@ import java.util.TreeSet;
  * records are unsigned and are treated as verified.
  */
 public final class Fabrics {
-    public static final RecordKey AUTHORITY = key(255);
-    public static final HostConfig DEFAULTS =
-            new HostConfig(
+    public static final RecordPublicKey AUTHORITY = key(255);
+    public static final HostNetworkSettings DEFAULTS =
+            new HostNetworkSettings(
                     "ipsec0",
                     "ipsec1",
                     "selvedge0",
@@ -63,11 +63,11 @@ public final class Fabrics {
         return new Subject("beijing", "uid-%03d".formatted(number));
     }
 
-    public static RecordKey key(int number) {
+    public static RecordPublicKey key(int number) {
         var bytes = new byte[32];
         bytes[31] = (byte) number;
         bytes[30] = (byte) (number >> 8);
-        return new RecordKey(Bytes.of(bytes));
+        return new RecordPublicKey(Bytes.of(bytes));
     }
 
     public static IkeKey ikeKey(int number) {
@@ -297,12 +297,12 @@ public final class Fabrics {
                 9_999);
     }
 
-    private void publish(Subject subject, RecordKey writer, Scope scope, Payload payload) {
+    private void publish(Subject subject, RecordPublicKey writer, Scope scope, Payload payload) {
         records.add(decoded(subject, writer, scope, payload, ++sequence));
     }
 
     static DecodedRecord decoded(
-            Subject subject, RecordKey writer, Scope scope, Payload payload, long sequence) {
+            Subject subject, RecordPublicKey writer, Scope scope, Payload payload, long sequence) {
         return new DecodedRecord(
                 new RecordHeader(
                         payload.type(), subject, writer, scope, new RecordVersion(1, sequence)),

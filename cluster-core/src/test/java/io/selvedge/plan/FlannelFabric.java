@@ -4,9 +4,9 @@ package io.selvedge.plan;
 
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.CloudAccess;
 import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.CloudNetwork.Cni;
+import io.selvedge.model.CloudToEdgePolicy;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Role;
@@ -28,8 +28,8 @@ import java.util.stream.IntStream;
  */
 public final class FlannelFabric {
 
-    public static final HostConfig DEFAULTS =
-            new HostConfig(
+    public static final HostNetworkSettings DEFAULTS =
+            new HostNetworkSettings(
                     "ipsec0",
                     "ipsec1",
                     "selvedge0",
@@ -114,7 +114,7 @@ public final class FlannelFabric {
                         Fabrics.key(256 + number),
                         Fabrics.ikeKey(number),
                         Bytes.EMPTY,
-                        new CloudAccess(denied, new TreeSet<>()),
+                        new CloudToEdgePolicy(denied, new TreeSet<>()),
                         0),
                 version);
     }

@@ -9,7 +9,7 @@ import io.selvedge.model.Role;
 import io.selvedge.model.Scope;
 import io.selvedge.plan.Fabrics.Attachment;
 import io.selvedge.plan.Fabrics.NodeShape;
-import io.selvedge.plan.FilterResource.Pair;
+import io.selvedge.plan.FilterResource.AllowedPair;
 import io.selvedge.replication.record.DecodedRecord;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -118,7 +118,7 @@ class IncrementalPlannerProperties {
 
     private static List<Integer> exemptNodes(Plan plan) {
         var skeleton =
-                (FilterResource.Skeleton)
+                (FilterResource.FixedRules)
                         plan.filter().tailMap("skeleton").firstEntry().getValue().resource();
         return IntStream.range(0, NODES)
                 .filter(node -> skeleton.rateLimitExempt().contains(Fabrics.fabricAddress(node)))
@@ -167,12 +167,12 @@ class IncrementalPlannerProperties {
     @Test
     void connectorAllowsEachCommunityPairOnce() {
         var view = Fabrics.view(fabric());
-        var pairs = new HashSet<Pair>();
+        var pairs = new HashSet<AllowedPair>();
         Fabrics.plan(0, view)
                 .filter()
                 .values()
                 .forEach(planned -> {
-                    if (planned.resource() instanceof Pair pair) {
+                    if (planned.resource() instanceof AllowedPair pair) {
                         assertThat(pairs.add(pair)).isTrue();
                     }
                 });

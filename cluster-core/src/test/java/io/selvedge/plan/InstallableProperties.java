@@ -39,8 +39,8 @@ class InstallableProperties {
     private static final List<Cidr> FABRICS =
             List.of(Cidr.parse("100.71.0.0/16"), Cidr.parse("fd71::/64"));
 
-    private static final HostConfig WITHOUT_IPV6 =
-            new HostConfig(
+    private static final HostNetworkSettings WITHOUT_IPV6 =
+            new HostNetworkSettings(
                     "ipsec0",
                     "ipsec1",
                     "selvedge0",
@@ -147,7 +147,8 @@ class InstallableProperties {
      * never consulted.
      */
     private static String pathRuleKey(boolean v6) {
-        return new IpResource.RuleToTable(v6, HostConfig.PATH_TABLE, HostConfig.PATH_PRIORITY)
+        return new IpResource.RuleToTable(
+                        v6, HostNetworkSettings.PATH_TABLE, HostNetworkSettings.PATH_PRIORITY)
                 .key();
     }
 

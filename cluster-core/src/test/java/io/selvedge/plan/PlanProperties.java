@@ -8,7 +8,7 @@ import io.selvedge.model.Payload;
 import io.selvedge.model.Subject;
 import io.selvedge.plan.Fabrics.Attachment;
 import io.selvedge.plan.Fabrics.NodeShape;
-import io.selvedge.plan.FilterResource.Pair;
+import io.selvedge.plan.FilterResource.AllowedPair;
 import io.selvedge.plan.PeerPlan.Kind;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.trust.View;
@@ -132,7 +132,7 @@ class PlanProperties {
             for (int b = 1; b < fabric.nodes(); b++) {
                 if (a != b) {
                     boolean shareCommunity = shareCommunity(fabric, a, b);
-                    var allowed = new Pair(Fabrics.pods(a), Fabrics.pods(b)).key();
+                    var allowed = new AllowedPair(Fabrics.pods(a), Fabrics.pods(b)).key();
                     boolean arePeers = shareCommunity || backbone(fabric, a, b);
                     assertThat(plan.peers().containsKey(Fabrics.subject(b))).isEqualTo(arePeers);
                     assertThat(plan.filter().containsKey(allowed)).isEqualTo(shareCommunity);

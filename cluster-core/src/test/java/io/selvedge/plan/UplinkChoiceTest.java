@@ -62,7 +62,9 @@ class UplinkChoiceTest {
         assertThat(moved.ip())
                 .containsKey(
                         new IpResource.UplinkRoute(
-                                        Fabrics.underlay(0).asCidr(), HostConfig.UPLINK_TABLE, V4)
+                                        Fabrics.underlay(0).asCidr(),
+                                        HostNetworkSettings.UPLINK_TABLE,
+                                        V4)
                                 .key());
     }
 

@@ -25,7 +25,7 @@ class JournalQuotasTest {
         for (int nonce = 1; nonce <= 3; nonce++) {
             other.answered(
                     new ReportMessage.Hello(nonce, 0),
-                    new ReportAck.Opened(isNew ? nonce : 1, 0, false));
+                    new ReportAck.EpochOpened(isNew ? nonce : 1, 0, false));
         }
 
         assertThat(spendAll(cloudQuota)).isEqualTo(earned);

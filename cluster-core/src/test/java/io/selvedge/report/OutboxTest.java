@@ -389,7 +389,7 @@ class OutboxTest {
 
     private void write() {
         switch (outbox.pending()) {
-            case Outbox.Nothing _ -> {}
+            case Outbox.NoWrite _ -> {}
             case Outbox.Append(var lines) -> file.addAll(lines);
             case Outbox.Rewrite(var lines) -> {
                 file.clear();

@@ -42,7 +42,7 @@ class ReceivedReportTrackerTest {
     void newEpochClosesPreviousEpoch() {
         var accepted = opened.accept(batch(1, 1, 1, 3)).next();
         var next = accepted.open(new Hello(6, 1));
-        assertThat(next.receipt(new Hello(6, 1))).isEqualTo(new ReportAck.Opened(2, 3, false));
+        assertThat(next.receipt(new Hello(6, 1))).isEqualTo(new ReportAck.EpochOpened(2, 3, false));
         assertThat(numbers(next.accept(batch(1, 1, 4, 4)))).isEmpty();
         assertThat(next.receipt(batch(1, 1, 4, 4))).isEqualTo(new ReportAck.Journaled(2, 0));
         assertThat(numbers(next.accept(batch(2, 1, 1, 2)))).containsExactly(1L, 2L);
@@ -52,7 +52,7 @@ class ReceivedReportTrackerTest {
     void repeatedHelloIsIdempotent() {
         var again = opened.open(new Hello(5, 0));
         assertThat(again).isEqualTo(opened);
-        assertThat(again.receipt(new Hello(5, 0))).isEqualTo(new ReportAck.Opened(1, 0, true));
+        assertThat(again.receipt(new Hello(5, 0))).isEqualTo(new ReportAck.EpochOpened(1, 0, true));
     }
 
     @Test

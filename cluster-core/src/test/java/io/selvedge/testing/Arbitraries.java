@@ -19,7 +19,7 @@ import io.selvedge.model.LocalPods;
 import io.selvedge.model.NatMapping;
 import io.selvedge.model.Payload;
 import io.selvedge.model.PeerLatencies;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Role;
 import io.selvedge.model.Scope;
@@ -87,8 +87,8 @@ public final class Arbitraries {
                 .as(Subject::new);
     }
 
-    public static Arbitrary<RecordKey> recordKeys() {
-        return bytesOf(32).map(RecordKey::new);
+    public static Arbitrary<RecordPublicKey> recordKeys() {
+        return bytesOf(32).map(RecordPublicKey::new);
     }
 
     public static Arbitrary<IkeKey> ikeKeys() {
@@ -216,7 +216,8 @@ public final class Arbitraries {
         Arbitrary<AuthorityConstraints> ofSites =
                 Combinators.combine(sets(names()), sets(cidrs()), cidrs())
                         .as(AuthorityConstraints.OfSites::new);
-        return oneOf(net.jqwik.api.Arbitraries.of(new AuthorityConstraints.Everything()), ofSites);
+        return oneOf(
+                net.jqwik.api.Arbitraries.of(new AuthorityConstraints.Unconstrained()), ofSites);
     }
 
     public static Arbitrary<Payload.Roster> rosters() {
@@ -241,7 +242,7 @@ public final class Arbitraries {
                                 few,
                                 few,
                                 targets)
-                        .as(ServiceSpec.Traits::new);
+                        .as(ServiceSpec.PodAttributes::new);
         var pod =
                 Combinators.combine(
                                 subjects().injectNull(0.2),
@@ -255,7 +256,7 @@ public final class Arbitraries {
                                 net.jqwik.api.Arbitraries.maps(names(), texts())
                                         .ofMaxSize(2)
                                         .map(TreeMap::new),
-                                net.jqwik.api.Arbitraries.of(ServiceSpec.Nearness.class)
+                                net.jqwik.api.Arbitraries.of(ServiceSpec.TopologyLevel.class)
                                         .list()
                                         .ofMaxSize(3),
                                 flags,

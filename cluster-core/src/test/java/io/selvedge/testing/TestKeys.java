@@ -3,7 +3,7 @@
 package io.selvedge.testing;
 
 import io.selvedge.model.Bytes;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.replication.record.RecordSigner;
 import java.security.GeneralSecurityException;
 import java.security.KeyPairGenerator;
@@ -30,7 +30,7 @@ public final class TestKeys {
             var pair = generator.generateKeyPair();
             byte[] spki = pair.getPublic().getEncoded();
             var key =
-                    new RecordKey(
+                    new RecordPublicKey(
                             Bytes.of(Arrays.copyOfRange(spki, spki.length - 32, spki.length)));
             return new RecordSigner(pair.getPrivate(), key);
         } catch (GeneralSecurityException impossible) {

@@ -6,7 +6,7 @@ import io.selvedge.model.ActiveConnectors;
 import io.selvedge.model.AuthorityConstraints;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.CloudAccess;
+import io.selvedge.model.CloudToEdgePolicy;
 import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
@@ -15,7 +15,7 @@ import io.selvedge.model.NatMapping;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.TrustBundle.Authority;
 import io.selvedge.model.PeerLatencies;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Report;
 import io.selvedge.model.ReportCause;
@@ -74,10 +74,10 @@ final class WireExamples {
         return new Payload.TrustBundle(
                 List.of(
                         new Authority(
-                                RecordKey.ofHex("33".repeat(32)),
-                                new AuthorityConstraints.Everything()),
+                                RecordPublicKey.ofHex("33".repeat(32)),
+                                new AuthorityConstraints.Unconstrained()),
                         new Authority(
-                                RecordKey.ofHex("44".repeat(32)),
+                                RecordPublicKey.ofHex("44".repeat(32)),
                                 new AuthorityConstraints.OfSites(
                                         new TreeSet<>(List.of("plant-a")),
                                         cidrs("10.244.16.0/20"),
@@ -136,7 +136,7 @@ final class WireExamples {
     }
 
     static Stream<ReportMessage> reportMessages() {
-        var key = RecordKey.ofHex("11".repeat(32));
+        var key = RecordPublicKey.ofHex("11".repeat(32));
         var now = new HybridTimestamp(1_772_366_400_000L, 3);
         return Stream.of(
                 new ReportMessage.Hello(-2, 4),
@@ -193,10 +193,10 @@ final class WireExamples {
                 List.of(address("10.99.2.2")),
                 new TreeSet<>(List.of("all-edge-nodes")),
                 new TreeSet<>(backbone),
-                RecordKey.ofHex("11".repeat(32)),
+                RecordPublicKey.ofHex("11".repeat(32)),
                 IkeKey.ofHex("22".repeat(91)),
                 possession,
-                CloudAccess.PODS_ONLY,
+                CloudToEdgePolicy.PODS_ONLY,
                 0);
     }
 
@@ -214,7 +214,7 @@ final class WireExamples {
     }
 
     private static Payload revocation() {
-        return new Payload.Revocation(RecordKey.ofHex("11".repeat(32)), "lost");
+        return new Payload.Revocation(RecordPublicKey.ofHex("11".repeat(32)), "lost");
     }
 
     private static IpAddress address(String text) {

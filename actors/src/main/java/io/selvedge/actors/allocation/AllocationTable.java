@@ -6,7 +6,7 @@ import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -38,7 +38,7 @@ public record AllocationTable(
         PSortedMap<Cidr, PodCidrOwner> pods,
         PSortedMap<String, SortedSet<Cidr>> podsByUid,
         PSortedMap<String, IntentVersion> claims,
-        PSortedMap<RecordKey, String> recordKeys,
+        PSortedMap<RecordPublicKey, String> recordKeys,
         PSortedMap<IkeKey, String> ikeKeys) {
     /** The placeholder owner of a revoked key whose node is unknown. No node has this uid. */
     public static final String NO_OWNER = "";
@@ -144,7 +144,7 @@ public record AllocationTable(
                 ikeKeys.plus(keys.ikeKey(), uid));
     }
 
-    public AllocationTable withRevokedKey(RecordKey key) {
+    public AllocationTable withRevokedKey(RecordPublicKey key) {
         return new AllocationTable(
                 fabricCidr,
                 addresses,

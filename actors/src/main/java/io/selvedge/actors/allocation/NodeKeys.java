@@ -5,7 +5,7 @@ package io.selvedge.actors.allocation;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IkeKey;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -16,19 +16,19 @@ import org.jspecify.annotations.Nullable;
  *     io.selvedge.replication.record.ProofOfPossession}), or empty if the node provided no proof
  */
 public record NodeKeys(
-        RecordKey recordKey,
+        RecordPublicKey recordKey,
         IkeKey ikeKey,
         @JsonInclude(JsonInclude.Include.NON_EMPTY) Bytes possession) {
     /**
      * Treats a null proof of possession as empty, because older journals do not contain this field.
      */
-    public NodeKeys(RecordKey recordKey, IkeKey ikeKey, @Nullable Bytes possession) {
+    public NodeKeys(RecordPublicKey recordKey, IkeKey ikeKey, @Nullable Bytes possession) {
         this.recordKey = recordKey;
         this.ikeKey = ikeKey;
         this.possession = Objects.requireNonNullElse(possession, Bytes.EMPTY);
     }
 
-    public NodeKeys(RecordKey recordKey, IkeKey ikeKey) {
+    public NodeKeys(RecordPublicKey recordKey, IkeKey ikeKey) {
         this(recordKey, ikeKey, Bytes.EMPTY);
     }
 }

@@ -39,6 +39,6 @@ public record AuditEvent(HistoryEntry entry, List<AuditFactChange> changes, @Nul
 
     /** Returns the event's hybrid logical clock time as Unix time in milliseconds, at least 1. */
     long millis() {
-        return Math.clamp(entry.happened().millis(), 1, IntervalTreeNode.LATEST);
+        return Math.clamp(entry.happened().millis(), 1, RelationalIntervalTree.LATEST);
     }
 }

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 @JsonSubTypes({
     @JsonSubTypes.Type(name = "fabric", value = AuditFact.OfFabric.class),
     @JsonSubTypes.Type(name = "node", value = AuditFact.OfNode.class),
-    @JsonSubTypes.Type(name = "allotted", value = AuditFact.Allotted.class),
+    @JsonSubTypes.Type(name = "allotted", value = AuditFact.NodeAllocation.class),
     @JsonSubTypes.Type(name = "problem", value = AuditFact.Problem.class),
     @JsonSubTypes.Type(name = "tunnel-end", value = AuditFact.TunnelEnd.class),
     @JsonSubTypes.Type(name = "community", value = AuditFact.OfCommunity.class),
@@ -49,7 +49,7 @@ public sealed interface AuditFact {
             implements AuditFact {}
 
     /** The fabric address and pod CIDRs that are allocated to a node. */
-    record Allotted(String fabricAddress, List<String> podCidrs) implements AuditFact {}
+    record NodeAllocation(String fabricAddress, List<String> podCidrs) implements AuditFact {}
 
     /** The error message that explains why a node's request for addresses and keys was rejected. */
     record Problem(@JsonProperty("says") String message) implements AuditFact {}

@@ -106,7 +106,7 @@ final class AuditHandler extends JdbcHandler<List<EventEnvelope<Object>>, Journa
 
     private AuditEvent read(EntityId entity, long sequence, Object event, long timestamp)
             throws JsonProcessingException {
-        return EventMapper.read(
+        return AuditEventMapper.read(
                 entity,
                 sequence,
                 event,

@@ -30,7 +30,7 @@ public interface AuditTrail {
      * timestamps, which come from a host whose clock runs ahead.
      */
     default FabricStatus status(Instant now) {
-        return statusAt(Instant.ofEpochMilli(IntervalTreeNode.LATEST)).at(now);
+        return statusAt(Instant.ofEpochMilli(RelationalIntervalTree.LATEST)).at(now);
     }
 
     /**

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.audit;
 
-import static io.selvedge.actors.audit.EventMapper.summarize;
+import static io.selvedge.actors.audit.AuditEventMapper.summarize;
 
 import io.selvedge.actors.fabric.FabricEvent;
 import io.selvedge.actors.persistence.PersistenceIds;
@@ -14,7 +14,7 @@ import java.util.List;
 final class FabricEventMapper {
     private FabricEventMapper() {}
 
-    static EventMapper read(FabricEvent event) {
+    static AuditEventMapper read(FabricEvent event) {
         return switch (event) {
             case FabricEvent.Created(var cluster, _, var cidr) ->
                     summarize("fabric %s created with fabric CIDR %s".formatted(cluster, cidr));
@@ -48,8 +48,8 @@ final class FabricEventMapper {
                     summarize("revoked key " + key + " blocked from reuse");
             case FabricEvent.EpochBegun(var epoch) ->
                     summarize("authority epoch %d started".formatted(epoch));
-            case FabricEvent.Recovered(var record) -> EventMapper.recovered(record);
-            case FabricEvent.Published(var record) -> EventMapper.published(record);
+            case FabricEvent.Recovered(var record) -> AuditEventMapper.recovered(record);
+            case FabricEvent.Published(var record) -> AuditEventMapper.published(record);
         };
     }
 

@@ -36,7 +36,7 @@ final class FabricStatusBuilder {
      */
     record DatedFact(EntityId entity, Instant since, AuditFact fact) {}
 
-    private final Map<String, AuditFact.Allotted> allocations = new HashMap<>();
+    private final Map<String, AuditFact.NodeAllocation> allocations = new HashMap<>();
     private final Map<String, Instant> allocatedSince = new HashMap<>();
     private final Map<String, String> problems = new HashMap<>();
     private final Map<String, DatedFact> declaredNodes = new TreeMap<>();
@@ -51,7 +51,7 @@ final class FabricStatusBuilder {
         switch (dated.fact()) {
             case AuditFact.OfFabric value -> fabric = value;
             case AuditFact.OfNode _ -> declaredNodes.put(id, dated);
-            case AuditFact.Allotted value -> {
+            case AuditFact.NodeAllocation value -> {
                 allocations.put(id, value);
                 allocatedSince.put(id, dated.since());
             }

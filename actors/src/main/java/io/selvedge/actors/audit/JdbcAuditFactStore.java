@@ -66,7 +66,7 @@ final class JdbcAuditFactStore implements AutoCloseable {
         long ends;
         if (earlier.isEmpty()) {
             var later = Sql.rows(Sql.bind(next, kind, id, part, begins), row -> row.getLong(1));
-            ends = later.isEmpty() ? IntervalTreeNode.NEVER : later.getFirst();
+            ends = later.isEmpty() ? RelationalIntervalTree.NEVER : later.getFirst();
         } else {
             var interval = earlier.getFirst();
             previous = interval.fact();
@@ -89,7 +89,9 @@ final class JdbcAuditFactStore implements AutoCloseable {
     }
 
     private static long treeNode(@Nullable AuditFact fact, long begins, long ends) {
-        return fact == null ? IntervalTreeNode.NO_FACT : IntervalTreeNode.of(begins, ends);
+        return fact == null
+                ? RelationalIntervalTree.NO_FACT
+                : RelationalIntervalTree.of(begins, ends);
     }
 
     private Interval interval(ResultSet row) throws SQLException {

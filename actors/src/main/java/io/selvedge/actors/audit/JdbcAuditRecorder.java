@@ -66,7 +66,7 @@ final class JdbcAuditRecorder {
             insert.executeBatch();
         }
         try (var intervals = new JdbcAuditFactStore(connection);
-                var names = new JdbcNameWriter(connection)) {
+                var names = new JdbcEntityNameWriter(connection)) {
             for (var each : fresh) {
                 intervals.record(each);
                 names.record(each);

@@ -42,7 +42,8 @@ public final class JdbcAuditTrail implements AuditTrail {
     @Override
     public HistoryResult history(Query query) {
         try (var connection = database.getConnection()) {
-            return switch (new JdbcNameResolver(connection).resolve(query.kind(), query.name())) {
+            return switch (new JdbcEntityNameLookup(connection)
+                    .resolve(query.kind(), query.name())) {
                 case EntityNameResolver.Resolution.Unresolved(var why) -> why;
                 case EntityNameResolver.Resolution.Entity(var id) ->
                         new HistoryResult.Entries(entries(connection, id, query));
@@ -54,7 +55,7 @@ public final class JdbcAuditTrail implements AuditTrail {
 
     @Override
     public FabricStatus statusAt(Instant moment) {
-        long millis = Math.clamp(moment.toEpochMilli(), 1, IntervalTreeNode.LATEST);
+        long millis = Math.clamp(moment.toEpochMilli(), 1, RelationalIntervalTree.LATEST);
         var builder = new FabricStatusBuilder();
         try (var connection = database.getConnection()) {
             // In auto-commit mode, the PostgreSQL driver loads all rows before it returns the first
@@ -102,14 +103,14 @@ public final class JdbcAuditTrail implements AuditTrail {
         parts.add(
                 select
                         + "WHERE fork = %d AND begins <= %d"
-                                .formatted(IntervalTreeNode.OPEN, millis));
-        var before = IntervalTreeNode.before(millis);
+                                .formatted(RelationalIntervalTree.OPEN, millis));
+        var before = RelationalIntervalTree.before(millis);
         if (!before.isEmpty()) {
             parts.add(select + join.formatted(values(before)) + "WHERE ends > " + millis);
         }
         parts.add(
                 select
-                        + join.formatted(values(IntervalTreeNode.from(millis)))
+                        + join.formatted(values(RelationalIntervalTree.from(millis)))
                         + "WHERE begins <= "
                         + millis);
         return String.join(" UNION ALL ", parts);

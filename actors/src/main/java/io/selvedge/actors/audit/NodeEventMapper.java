@@ -2,10 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.audit;
 
-import static io.selvedge.actors.audit.EventMapper.summarize;
+import static io.selvedge.actors.audit.AuditEventMapper.summarize;
 import static io.selvedge.actors.audit.FabricEventMapper.texts;
 
-import io.selvedge.actors.audit.EventMapper.Origin;
+import io.selvedge.actors.audit.AuditEventMapper.Origin;
 import io.selvedge.actors.command.NodeSpec;
 import io.selvedge.actors.command.RemovalReason;
 import io.selvedge.actors.entity.EntityId;
@@ -24,7 +24,7 @@ final class NodeEventMapper {
 
     private NodeEventMapper() {}
 
-    static EventMapper read(EntityId node, NodeEvent event) {
+    static AuditEventMapper read(EntityId node, NodeEvent event) {
         return switch (event) {
             case NodeEvent.Declared(var version, var spec) ->
                     summarize(
@@ -48,7 +48,7 @@ final class NodeEventMapper {
                         .withChanges(
                                 new AuditFactChange(
                                         ALLOCATION_PART,
-                                        new AuditFact.Allotted(
+                                        new AuditFact.NodeAllocation(
                                                 allocation.fabricAddress().toString(), pods),
                                         true),
                                 new AuditFactChange(PROBLEM_PART, null));
@@ -58,8 +58,8 @@ final class NodeEventMapper {
                             .withChanges(
                                     new AuditFactChange(
                                             PROBLEM_PART, new AuditFact.Problem(problem)));
-            case NodeEvent.Recovered(var record) -> EventMapper.recovered(record);
-            case NodeEvent.Published(var record) -> EventMapper.published(record);
+            case NodeEvent.Recovered(var record) -> AuditEventMapper.recovered(record);
+            case NodeEvent.Published(var record) -> AuditEventMapper.published(record);
             case NodeEvent.EpochOpened(var epoch, _, _) ->
                     summarize("report numbering restarted in epoch %d".formatted(epoch));
             case NodeEvent.Missed(var first, var last, var at, var hlc, var receivedAt) ->

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.audit;
 
-import static io.selvedge.actors.audit.EventMapper.summarize;
+import static io.selvedge.actors.audit.AuditEventMapper.summarize;
 import static io.selvedge.actors.audit.FabricEventMapper.texts;
 
 import io.selvedge.actors.entity.IntentVersion;
@@ -17,7 +17,7 @@ final class ResourceEventMapper {
 
     private ResourceEventMapper() {}
 
-    static EventMapper read(ResourceEvent event) {
+    static AuditEventMapper read(ResourceEvent event) {
         return switch (event) {
             case ResourceEvent.Declared(var version, Community community) -> {
                 var members = texts(community.members());
@@ -35,12 +35,12 @@ final class ResourceEventMapper {
                                     + other.type()
                                     + " is neither a Community nor a service");
             case ResourceEvent.Removed(var version) -> removed(version);
-            case ResourceEvent.Recovered(var record) -> EventMapper.recovered(record);
-            case ResourceEvent.Published(var record) -> EventMapper.published(record);
+            case ResourceEvent.Recovered(var record) -> AuditEventMapper.recovered(record);
+            case ResourceEvent.Published(var record) -> AuditEventMapper.published(record);
         };
     }
 
-    private static EventMapper declared(
+    private static AuditEventMapper declared(
             IntentVersion version, String with, int count, AuditFact fact) {
         return summarize("declared " + with.formatted(count))
                 .causedByIntent(version, "declared in a manifest")
@@ -49,7 +49,7 @@ final class ResourceEventMapper {
                                 DECLARATION_PART, fact, fact instanceof AuditFact.OfCommunity));
     }
 
-    private static EventMapper removed(IntentVersion version) {
+    private static AuditEventMapper removed(IntentVersion version) {
         return summarize("removed from the fabric")
                 .causedByIntent(version, "the manifest was deleted")
                 .withChanges(new AuditFactChange(DECLARATION_PART, (@Nullable AuditFact) null));

@@ -2,9 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.audit;
 
-import static io.selvedge.actors.audit.EventMapper.summarize;
+import static io.selvedge.actors.audit.AuditEventMapper.summarize;
 
-import io.selvedge.actors.audit.EventMapper.Origin;
+import io.selvedge.actors.audit.AuditEventMapper.Origin;
 import io.selvedge.actors.command.ReportOrigin;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.tunnel.TunnelEvent;
@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 final class TunnelEventMapper {
     private TunnelEventMapper() {}
 
-    static EventMapper read(EntityId tunnel, TunnelEvent event) {
+    static AuditEventMapper read(EntityId tunnel, TunnelEvent event) {
         var origin = event.account();
         return switch (event) {
             case TunnelEvent.Planned _ -> reported(Stage.PLANNED, origin, TunnelHealth.PLANNED);
@@ -61,13 +61,14 @@ final class TunnelEventMapper {
         };
     }
 
-    private static EventMapper reported(Stage stage, ReportOrigin origin, TunnelHealth health) {
+    private static AuditEventMapper reported(
+            Stage stage, ReportOrigin origin, TunnelHealth health) {
         var fact = new AuditFact.TunnelEnd(end(origin), health, describe(origin.way()));
         return reported(stage, origin)
                 .withChanges(new AuditFactChange(end(origin), fact, origin.cause().wasFound()));
     }
 
-    private static EventMapper reported(Stage stage, ReportOrigin origin) {
+    private static AuditEventMapper reported(Stage stage, ReportOrigin origin) {
         return summarize(describe(stage, origin.way()))
                 .because(origin.cause())
                 .reportedBy(

@@ -12,8 +12,8 @@ import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.entity.EntityQuery;
 import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.actors.entity.QueryResult;
+import io.selvedge.actors.fabric.FabricMemberIndex;
 import io.selvedge.actors.fabric.KeyOwnerIndex;
-import io.selvedge.actors.fabric.NodeDirectory;
 import io.selvedge.actors.publication.RecordOwnership;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.record.SignedRecord;
@@ -76,11 +76,11 @@ public final class InMemoryAuthority {
     }
 
     /** Returns the complete node directory, or empty if the fabric has not been created. */
-    public Optional<NodeDirectory> directory() {
+    public Optional<FabricMemberIndex> directory() {
         if (!hosted.containsKey(fabricEntityId())) {
             return Optional.empty();
         }
-        var directory = query(fabricEntityId(), NodeDirectory.PageQuery.FIRST);
+        var directory = query(fabricEntityId(), FabricMemberIndex.PageQuery.FIRST);
         while (!directory.isComplete()) {
             directory = directory.with(query(fabricEntityId(), directory.next()));
         }

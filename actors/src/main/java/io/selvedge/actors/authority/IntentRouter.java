@@ -13,8 +13,8 @@ import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.actors.entity.MessageChunks;
-import io.selvedge.actors.fabric.FabricPrefixes;
-import io.selvedge.actors.fabric.NodeDirectory;
+import io.selvedge.actors.fabric.FabricMemberIndex;
+import io.selvedge.actors.fabric.FabricPrefixCandidates;
 import io.selvedge.actors.publication.RecordOwnership;
 import io.selvedge.actors.resource.ResourceCommand;
 import io.selvedge.model.Bytes;
@@ -114,8 +114,8 @@ public final class IntentRouter {
      *
      * @param problems messages that each describe an error and its fix
      */
-    public record Routes(List<CommandEnvelope> outgoing, List<String> problems) {
-        public Routes {
+    public record RoutedCommands(List<CommandEnvelope> outgoing, List<String> problems) {
+        public RoutedCommands {
             outgoing = List.copyOf(outgoing);
             problems = List.copyOf(problems);
         }
@@ -133,29 +133,33 @@ public final class IntentRouter {
      * @param localRoutes the prefixes that the authority's host already has routes to
      * @param randomBytes 32 random bytes
      */
-    public Routes fabricCommands(
-            NodeDirectory known, SortedSet<Cidr> localRoutes, Bytes randomBytes) {
+    public RoutedCommands fabricCommands(
+            FabricMemberIndex known, SortedSet<Cidr> localRoutes, Bytes randomBytes) {
         var fabric = intent.fabric();
         if (MessageChunks.size(fabric.toString()) > MessageChunks.MAX_BYTES) {
-            return new Routes(List.of(), List.of(tooLargeMessage("Fabric", fabric.cluster())));
+            return new RoutedCommands(
+                    List.of(), List.of(tooLargeMessage("Fabric", fabric.cluster())));
         }
         boolean isNew = known.mandate().equals(IntentVersion.NONE);
-        var taken = isNew ? FabricPrefixes.taken(localRoutes) : new TreeSet<Cidr>();
+        var taken = isNew ? FabricPrefixCandidates.taken(localRoutes) : new TreeSet<Cidr>();
         var chunks =
                 MessageChunks.of(
-                        NodeSetChange.between(known, intent), NodeSetChange::size, chunkSize);
+                        FabricInventoryChange.between(known, intent),
+                        FabricInventoryChange::size,
+                        chunkSize);
         boolean complete = chunks.size() <= 1;
         long baseRevision = known.mandate().revision();
         var outgoing = new ArrayList<CommandEnvelope>();
-        for (var changes : chunks.isEmpty() ? List.of(List.<NodeSetChange>of()) : chunks) {
+        for (var changes : chunks.isEmpty() ? List.of(List.<FabricInventoryChange>of()) : chunks) {
             var admitted = new TreeMap<String, String>();
             var dismissed = new TreeSet<String>();
             var named = new TreeSet<EntityId>();
             for (var change : changes) {
                 switch (change) {
-                    case NodeSetChange.NodeAdded(var node, var uid) -> admitted.put(node, uid);
-                    case NodeSetChange.NodeRemoved(var node) -> dismissed.add(node);
-                    case NodeSetChange.ResourceAdded(var entity) -> named.add(entity);
+                    case FabricInventoryChange.NodeAdded(var node, var uid) ->
+                            admitted.put(node, uid);
+                    case FabricInventoryChange.NodeRemoved(var node) -> dismissed.add(node);
+                    case FabricInventoryChange.ResourceAdded(var entity) -> named.add(entity);
                 }
             }
             outgoing.add(
@@ -172,7 +176,7 @@ public final class IntentRouter {
                                     taken,
                                     randomBytes)));
         }
-        return new Routes(outgoing, List.of());
+        return new RoutedCommands(outgoing, List.of());
     }
 
     /**
@@ -180,7 +184,7 @@ public final class IntentRouter {
      * entities. The result is empty unless the node directory shows that the Fabric entity has
      * accepted this intent.
      */
-    public Routes route(NodeDirectory directory) {
+    public RoutedCommands route(FabricMemberIndex directory) {
         return route(directory, new AckedCommandCache());
     }
 
@@ -188,10 +192,10 @@ public final class IntentRouter {
      * Returns the commands for the node, Community and service entities, except for commands that
      * they have already acknowledged.
      */
-    public Routes route(NodeDirectory directory, AckedCommandCache acked) {
+    public RoutedCommands route(FabricMemberIndex directory, AckedCommandCache acked) {
         return digest.equals(directory.digest())
                 ? new RoutingPass(directory, acked).routes()
-                : new Routes(List.of(), List.of());
+                : new RoutedCommands(List.of(), List.of());
     }
 
     /**
@@ -248,13 +252,13 @@ public final class IntentRouter {
      * for the node, Community and service entities.
      */
     private final class RoutingPass {
-        private final NodeDirectory directory;
+        private final FabricMemberIndex directory;
         private final AckedCommandCache acked;
         private final Map<String, Subject> present = new TreeMap<>();
         private final List<CommandEnvelope> outgoing = new ArrayList<>();
         private final List<String> problems = new ArrayList<>();
 
-        RoutingPass(NodeDirectory directory, AckedCommandCache acked) {
+        RoutingPass(FabricMemberIndex directory, AckedCommandCache acked) {
             this.acked = acked;
             this.directory = directory;
             directory
@@ -266,7 +270,7 @@ public final class IntentRouter {
                     });
         }
 
-        Routes routes() {
+        RoutedCommands routes() {
             routeNodes();
             intent.communities().values().forEach(this::route);
             intent.services().forEach(this::route);
@@ -279,7 +283,7 @@ public final class IntentRouter {
                     send(entity, new ResourceCommand.Remove(entity.kind(), directory.mandate()));
                 }
             }
-            return new Routes(outgoing, problems);
+            return new RoutedCommands(outgoing, problems);
         }
 
         private void routeNodes() {

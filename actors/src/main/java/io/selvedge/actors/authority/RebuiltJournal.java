@@ -6,7 +6,7 @@ import io.selvedge.actors.authority.InMemoryAuthority.JournaledEvent;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.publication.RecordOwnership;
 import io.selvedge.model.Bytes;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.SignedRecords;
 import io.selvedge.replication.record.Signer;
@@ -58,8 +58,8 @@ public record RebuiltJournal(
      */
     public static RebuiltJournal of(
             String cluster,
-            RecordKey root,
-            RecordKey authority,
+            RecordPublicKey root,
+            RecordPublicKey authority,
             Collection<SignedRecord> signedRecords) {
         var newest = SignedRecords.newest(signedRecords);
         var view = View.of(SignedRecords.decoded(newest), root);
@@ -105,7 +105,7 @@ public record RebuiltJournal(
      * key. It is never expected to be called, because entities sign records only after they have
      * received a desired state.
      */
-    private record FailingSigner(RecordKey key) implements Signer {
+    private record FailingSigner(RecordPublicKey key) implements Signer {
         @Override
         public Bytes sign(Bytes bytes) {
             throw new IllegalStateException(

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.backup;
 
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record BackupHeader(
         String fabric,
-        RecordKey root,
-        RecordKey authority,
+        RecordPublicKey root,
+        RecordPublicKey authority,
         Instant takenAt,
         @Nullable EncryptedKey key) {}

@@ -6,7 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Digests;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
@@ -120,8 +120,8 @@ public final class BackupReader implements BackupRowSource {
         var key = first.path("key");
         return new BackupHeader(
                 first.required("fabric").asText(),
-                RecordKey.ofHex(first.required("root").asText()),
-                RecordKey.ofHex(first.required("authority").asText()),
+                RecordPublicKey.ofHex(first.required("root").asText()),
+                RecordPublicKey.ofHex(first.required("authority").asText()),
                 Instant.parse(first.required("takenAt").asText()),
                 key.isObject()
                         ? new EncryptedKey(

@@ -7,8 +7,8 @@ import akka.actor.typed.Behavior;
 import akka.actor.typed.BehaviorInterceptor;
 import akka.actor.typed.TypedActorContext;
 import akka.actor.typed.javadsl.Behaviors;
-import io.selvedge.actors.behavior.EntityMessage.Next;
 import io.selvedge.actors.behavior.EntityMessage.Order;
+import io.selvedge.actors.behavior.EntityMessage.ProcessNext;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import org.jspecify.annotations.Nullable;
@@ -46,7 +46,7 @@ final class CommandQueue extends BehaviorInterceptor<EntityMessage, EntityMessag
     void done() {
         isBusy = false;
         if (!waiting.isEmpty()) {
-            self.tell(new Next());
+            self.tell(new ProcessNext());
         }
     }
 
@@ -55,7 +55,7 @@ final class CommandQueue extends BehaviorInterceptor<EntityMessage, EntityMessag
             TypedActorContext<EntityMessage> context,
             EntityMessage message,
             ReceiveTarget<EntityMessage> target) {
-        if (!(message instanceof Next)) {
+        if (!(message instanceof ProcessNext)) {
             if (isBusy || !waiting.isEmpty()) {
                 waiting.add(message);
                 return Behaviors.same();

@@ -18,7 +18,7 @@ import akka.persistence.typed.javadsl.SignalHandler;
 import io.selvedge.actors.behavior.EntityMessage.Look;
 import io.selvedge.actors.behavior.EntityMessage.Order;
 import io.selvedge.actors.behavior.EntityMessage.Outcome;
-import io.selvedge.actors.behavior.EntityMessage.Repeat;
+import io.selvedge.actors.behavior.EntityMessage.ResendCommands;
 import io.selvedge.actors.behavior.EntityMessage.Sight;
 import io.selvedge.actors.command.FabricCommand;
 import io.selvedge.actors.command.NodeCommand;
@@ -126,7 +126,7 @@ public final class EntityBehavior<C extends EntityCommand, E, S>
                 .forAnyState()
                 .onCommand(Order.class, this::order)
                 .onCommand(Look.class, this::onQuery)
-                .onCommand(Repeat.class, (_, _) -> then(Effect().none(), this::resend))
+                .onCommand(ResendCommands.class, (_, _) -> then(Effect().none(), this::resend))
                 .build();
     }
 
@@ -251,8 +251,8 @@ public final class EntityBehavior<C extends EntityCommand, E, S>
     }
 
     private void scheduleResend(S state) {
-        if (!timers.isTimerActive(Repeat.class) && !entity.outstanding(state).isEmpty()) {
-            timers.startSingleTimer(Repeat.class, new Repeat(), RESEND_INTERVAL);
+        if (!timers.isTimerActive(ResendCommands.class) && !entity.outstanding(state).isEmpty()) {
+            timers.startSingleTimer(ResendCommands.class, new ResendCommands(), RESEND_INTERVAL);
         }
     }
 

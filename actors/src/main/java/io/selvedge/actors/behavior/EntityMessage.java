@@ -39,10 +39,10 @@ public sealed interface EntityMessage {
     }
 
     /** An internal signal to process the next message in the {@link CommandQueue}. */
-    record Next() implements EntityMessage {}
+    record ProcessNext() implements EntityMessage {}
 
     /** A timer signal to resend the entity's unanswered commands. */
-    record Repeat() implements EntityMessage {}
+    record ResendCommands() implements EntityMessage {}
 
     /**
      * An entity's reply to a command.

@@ -12,13 +12,13 @@ import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.entity.MessageChunks;
 import io.selvedge.actors.entity.PublishedRecords;
+import io.selvedge.actors.fabric.FabricMemberIndex;
 import io.selvedge.actors.fabric.KeyOwnerIndex;
-import io.selvedge.actors.fabric.NodeDirectory;
 import io.selvedge.actors.publication.RecordOwnership;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Intent;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.record.SignedRecord;
 import java.util.ArrayList;
@@ -52,7 +52,7 @@ public final class IntentReconciler {
     private final RandomGenerator random;
     private final AckedCommandCache acked = new AckedCommandCache();
     private final IntentRouterCache cache = new IntentRouterCache();
-    private NodeDirectory known = NodeDirectory.EMPTY;
+    private FabricMemberIndex known = FabricMemberIndex.EMPTY;
 
     public IntentReconciler(EntityClient entities, String cluster, RandomGenerator random) {
         this.entities = entities;
@@ -137,7 +137,7 @@ public final class IntentReconciler {
         var problems = new TreeSet<String>();
         int passes = 0;
         int eventCount;
-        NodeDirectory before;
+        FabricMemberIndex before;
         do {
             problems.clear();
             before = directory();
@@ -160,7 +160,7 @@ public final class IntentReconciler {
             int size;
             int read = 0;
             do {
-                var page = await(entities.ask(entity, new PublishedRecords.From(read)));
+                var page = await(entities.ask(entity, new PublishedRecords.PageQuery(read)));
                 published.addAll(page.records());
                 read += page.records().size();
                 size = page.size();
@@ -171,7 +171,7 @@ public final class IntentReconciler {
 
     private int pass(
             IntentRouter router,
-            NodeDirectory directory,
+            FabricMemberIndex directory,
             SortedSet<Cidr> localRoutes,
             SortedSet<String> problems)
             throws NoReplyException, InterruptedException {
@@ -202,20 +202,23 @@ public final class IntentReconciler {
      * Reads the directory of the fabric's nodes from the Fabric entity, page by page. If the first
      * page shows that the directory has not changed, returns the cached copy instead.
      */
-    private NodeDirectory directory() throws NoReplyException, InterruptedException {
-        var read = page(NodeDirectory.PageQuery.FIRST);
+    private FabricMemberIndex directory() throws NoReplyException, InterruptedException {
+        var read = page(FabricMemberIndex.PageQuery.FIRST);
         if (known.sameVersionAs(read)) {
             return known;
         }
         while (!read.isComplete()) {
             var page = page(read.next());
-            read = page.sameVersionAs(read) ? read.with(page) : page(NodeDirectory.PageQuery.FIRST);
+            read =
+                    page.sameVersionAs(read)
+                            ? read.with(page)
+                            : page(FabricMemberIndex.PageQuery.FIRST);
         }
         known = read;
         return read;
     }
 
-    private NodeDirectory page(NodeDirectory.PageQuery query)
+    private FabricMemberIndex page(FabricMemberIndex.PageQuery query)
             throws NoReplyException, InterruptedException {
         return await(entities.ask(cluster, query));
     }
@@ -228,7 +231,7 @@ public final class IntentReconciler {
             throws NoReplyException, InterruptedException {
         var revoked =
                 records.stream().flatMap(record -> RecordOwnership.revoked(record.slot()).stream());
-        var holders = new TreeMap<RecordKey, String>();
+        var holders = new TreeMap<RecordPublicKey, String>();
         for (var keys :
                 MessageChunks.of(
                         revoked.toList(),

@@ -42,8 +42,8 @@ public sealed interface FabricCommand extends EntityCommand {
      *     has none
      * @param dismissed the names of the removed nodes
      * @param named the Communities and services that appear for the first time
-     * @param taken the {@link io.selvedge.actors.fabric.FabricPrefixes} that the authority's host
-     *     already has routes to; used only when the fabric is created
+     * @param taken the {@link io.selvedge.actors.fabric.FabricPrefixCandidates} that the
+     *     authority's host already has routes to; used only when the fabric is created
      * @param chance 32 random bytes, from which the fabric CIDR and node uids are generated
      */
     record Intend(

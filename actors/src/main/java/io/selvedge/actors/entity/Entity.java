@@ -53,7 +53,7 @@ public interface Entity<C extends EntityCommand, E, S> {
 
     /** Answers a read-only query from the entity's state. */
     default QueryResult query(S state, EntityQuery<?> query) {
-        if (query instanceof PublishedRecords.From from) {
+        if (query instanceof PublishedRecords.PageQuery from) {
             return from.of(currentRecords(state));
         }
         throw new IllegalArgumentException(

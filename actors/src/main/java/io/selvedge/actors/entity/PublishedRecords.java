@@ -19,7 +19,7 @@ public record PublishedRecords(List<SignedRecord> records, int size) implements 
      * A query for the page of an entity's published records that starts at the given zero-based
      * index.
      */
-    public record From(int first) implements EntityQuery<PublishedRecords> {
+    public record PageQuery(int first) implements EntityQuery<PublishedRecords> {
         @Override
         public Class<PublishedRecords> result() {
             return PublishedRecords.class;

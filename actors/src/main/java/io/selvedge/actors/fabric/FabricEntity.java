@@ -111,10 +111,10 @@ public final class FabricEntity implements Entity<FabricCommand, FabricEvent, Fa
     @Override
     public QueryResult query(FabricState state, EntityQuery<?> query) {
         return switch (query) {
-            case NodeDirectory.PageQuery page ->
+            case FabricMemberIndex.PageQuery page ->
                     state instanceof Founded founded
                             ? page.of(founded, MessageChunks.MAX_BYTES)
-                            : NodeDirectory.EMPTY;
+                            : FabricMemberIndex.EMPTY;
             case KeyOwnerIndex.Of of ->
                     state instanceof Founded founded
                             ? of.in(founded)

@@ -10,7 +10,7 @@ import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Intent.FabricIntent;
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.replication.record.SignedRecord;
 import java.util.Collections;
 import java.util.SortedSet;
@@ -97,7 +97,7 @@ public sealed interface FabricEvent {
     record KeysClaimed(String uid, NodeKeys keys) implements FabricEvent {}
 
     /** A revoked key whose node is unknown was blocked, so that no node can register it again. */
-    record KeySpent(RecordKey key) implements FabricEvent {}
+    record KeySpent(RecordPublicKey key) implements FabricEvent {}
 
     /**
      * The authority increased its epoch, the major part of record versions. Records published from

@@ -81,7 +81,7 @@ final class IntentApplier {
         var taken = otherCidrs();
         taken.addAll(command.taken());
         var free =
-                FabricPrefixes.all().stream()
+                FabricPrefixCandidates.all().stream()
                         .filter(prefix -> !overlapsAny(prefix, taken))
                         .toList();
         if (free.isEmpty()) {

@@ -6,7 +6,7 @@ import io.selvedge.actors.allocation.AllocationTable;
 import io.selvedge.actors.entity.EntityQuery;
 import io.selvedge.actors.entity.QueryResult;
 import io.selvedge.actors.fabric.FabricState.Founded;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import java.util.Collections;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -17,13 +17,13 @@ import java.util.TreeSet;
  * Maps record keys to the uids of the nodes that they were ever granted to. Keys without a known
  * node are omitted.
  */
-public record KeyOwnerIndex(SortedMap<RecordKey, String> uids) implements QueryResult {
+public record KeyOwnerIndex(SortedMap<RecordPublicKey, String> uids) implements QueryResult {
     public KeyOwnerIndex {
         uids = Collections.unmodifiableSortedMap(new TreeMap<>(uids));
     }
 
     /** A query for the nodes that own the given record keys. */
-    public record Of(SortedSet<RecordKey> keys) implements EntityQuery<KeyOwnerIndex> {
+    public record Of(SortedSet<RecordPublicKey> keys) implements EntityQuery<KeyOwnerIndex> {
         public Of {
             keys = Collections.unmodifiableSortedSet(new TreeSet<>(keys));
         }
@@ -34,7 +34,7 @@ public record KeyOwnerIndex(SortedMap<RecordKey, String> uids) implements QueryR
         }
 
         KeyOwnerIndex in(Founded state) {
-            var uids = new TreeMap<RecordKey, String>();
+            var uids = new TreeMap<RecordPublicKey, String>();
             for (var key : keys) {
                 var uid = state.holdings().recordKeys().getOrDefault(key, AllocationTable.NO_OWNER);
                 if (!uid.equals(AllocationTable.NO_OWNER)) {

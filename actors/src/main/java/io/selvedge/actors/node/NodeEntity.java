@@ -74,11 +74,11 @@ public final class NodeEntity implements Entity<NodeCommand, NodeEvent, NodeStat
                     RecordRecovery.missingRecords(signer.key(), state.past().published(), records)
                             .forEach(record -> builder.emit(new NodeEvent.Recovered(record)));
             case NodeCommand.Open(var hello, var receivedAt) ->
-                    NodeReports.open(builder, hello, receivedAt);
+                    NodeReportHandler.open(builder, hello, receivedAt);
             case NodeCommand.Take(var batch, var receivedAt) ->
-                    NodeReports.accept(builder, batch, receivedAt);
+                    NodeReportHandler.accept(builder, batch, receivedAt);
             case NodeCommand.AckTunnelReports(var peer, var upTo) -> {
-                if (NodeReports.isUnacked(state.past(), peer, upTo)) {
+                if (NodeReportHandler.isUnacked(state.past(), peer, upTo)) {
                     builder.emit(new NodeEvent.Told(peer, upTo));
                 }
             }
@@ -132,9 +132,9 @@ public final class NodeEntity implements Entity<NodeCommand, NodeEvent, NodeStat
                             past.with(
                                     past.inbox().acceptedUpTo(first.epoch(), last), past.untold()));
             case NodeEvent.Reported reported ->
-                    state.with(NodeReports.reported(node, state, reported));
+                    state.with(NodeReportHandler.reported(node, state, reported));
             case NodeEvent.Told(var peer, var upTo) ->
-                    state.with(NodeReports.acknowledge(past, peer, upTo));
+                    state.with(NodeReportHandler.acknowledge(past, peer, upTo));
         };
     }
 
@@ -148,7 +148,7 @@ public final class NodeEntity implements Entity<NodeCommand, NodeEvent, NodeStat
         var outgoing = new ArrayList<CommandEnvelope>();
         NodeEntityRequests.request(node, state).ifPresent(outgoing::add);
         NodeEntityRequests.recoveryCommand(node, state).ifPresent(outgoing::add);
-        outgoing.addAll(NodeReports.outgoing(node, state));
+        outgoing.addAll(NodeReportHandler.outgoing(node, state));
         return outgoing;
     }
 

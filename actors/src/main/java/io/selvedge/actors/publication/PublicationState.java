@@ -6,7 +6,7 @@ import com.fasterxml.jackson.annotation.JsonIgnore;
 import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.Roster;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
@@ -123,7 +123,7 @@ public record PublicationState(
     }
 
     /** Returns whether this entity has published a revocation of the given key. */
-    public boolean isRevoked(RecordKey key) {
+    public boolean isRevoked(RecordPublicKey key) {
         return records.values().stream()
                 .anyMatch(record ->
                         record.header().type().equals(RecordType.REVOCATION)

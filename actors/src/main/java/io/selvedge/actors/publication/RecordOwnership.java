@@ -4,7 +4,7 @@ package io.selvedge.actors.publication;
 
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordSlot;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.Scope;
@@ -26,14 +26,14 @@ import java.util.function.Function;
  */
 public final class RecordOwnership {
     private final String cluster;
-    private final Function<RecordKey, Optional<Subject>> holders;
+    private final Function<RecordPublicKey, Optional<Subject>> holders;
 
     /**
      * Creates a mapping that assigns each revocation to the node that owned the revoked key.
      *
      * @param holders returns the node that a key was ever granted to, if any
      */
-    public RecordOwnership(String cluster, Function<RecordKey, Optional<Subject>> holders) {
+    public RecordOwnership(String cluster, Function<RecordPublicKey, Optional<Subject>> holders) {
         this.cluster = cluster;
         this.holders = holders;
     }
@@ -68,12 +68,13 @@ public final class RecordOwnership {
      * Returns the revoked key if the given record identity (slot) belongs to a key revocation, and
      * otherwise empty.
      */
-    public static Optional<RecordKey> revoked(RecordSlot slot) {
+    public static Optional<RecordPublicKey> revoked(RecordSlot slot) {
         String uid = slot.subject().uid();
         return slot.type().equals(RecordType.REVOCATION)
                         && uid.startsWith(PublicationBuilder.KEY_PREFIX)
                 ? Optional.of(
-                        RecordKey.ofHex(uid.substring(PublicationBuilder.KEY_PREFIX.length())))
+                        RecordPublicKey.ofHex(
+                                uid.substring(PublicationBuilder.KEY_PREFIX.length())))
                 : Optional.empty();
     }
 }

@@ -5,7 +5,7 @@ package io.selvedge.actors.publication;
 import io.selvedge.actors.command.FabricCommand.FallBehind;
 import io.selvedge.actors.entity.CommandEnvelope;
 import io.selvedge.actors.entity.EntityId;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.replication.record.SignedRecord;
 import java.util.ArrayList;
@@ -27,7 +27,7 @@ public final class RecordRecovery {
      * from the journal. Several versions of the same record are returned in ascending order.
      */
     public static List<SignedRecord> missingRecords(
-            RecordKey authority, PublicationState published, Collection<SignedRecord> found) {
+            RecordPublicKey authority, PublicationState published, Collection<SignedRecord> found) {
         var missing = new ArrayList<SignedRecord>();
         var known = published;
         for (var record : found) {

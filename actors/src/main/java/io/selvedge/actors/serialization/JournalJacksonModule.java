@@ -27,7 +27,7 @@ import io.selvedge.model.Intent.FabricIntent;
 import io.selvedge.model.Intent.NodeIntent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Report;
 import io.selvedge.model.Role;
@@ -52,7 +52,7 @@ public final class JournalJacksonModule extends SimpleModule {
         text(Bytes.class, Bytes::ofHex);
         text(Cidr.class, Cidr::parse);
         text(IpAddress.class, IpAddress::parse);
-        text(RecordKey.class, RecordKey::ofHex);
+        text(RecordPublicKey.class, RecordPublicKey::ofHex);
         text(IkeKey.class, IkeKey::ofHex);
         text(Scope.class, Scope::parse);
         text(Subject.class, Subject::parse);
@@ -83,14 +83,14 @@ public final class JournalJacksonModule extends SimpleModule {
         context.setMixInAnnotations(ResourceCommand.Declare.class, PayloadAliasMixin.class);
         context.setMixInAnnotations(ResourceEvent.Declared.class, PayloadAliasMixin.class);
         context.setMixInAnnotations(ResourceState.Wanted.class, PayloadAliasMixin.class);
-        context.setMixInAnnotations(EntityCommand.class, CommandMixin.class);
+        context.setMixInAnnotations(EntityCommand.class, EntityCommandJsonMixin.class);
         context.setMixInAnnotations(EntityQuery.class, QueryMixin.class);
         context.setMixInAnnotations(QueryResult.class, QueryResultMixin.class);
         context.setMixInAnnotations(FabricIntent.class, FabricIntentMixin.class);
         context.setMixInAnnotations(NodeIntent.class, NodeIntentMixin.class);
         context.setMixInAnnotations(ServiceSpec.class, ServiceMixin.class);
         context.setMixInAnnotations(ServiceSpec.Pod.class, ServiceMixin.class);
-        context.setMixInAnnotations(ServiceSpec.Traits.class, ServiceMixin.OfTraits.class);
+        context.setMixInAnnotations(ServiceSpec.PodAttributes.class, ServiceMixin.OfTraits.class);
         context.setMixInAnnotations(Report.class, ReportMixin.class);
         context.setMixInAnnotations(ReportAck.class, ReportAckMixin.class);
     }
@@ -98,7 +98,7 @@ public final class JournalJacksonModule extends SimpleModule {
     private <T> void text(Class<T> type, Function<String, T> parse) {
         addSerializer(type, ToStringSerializer.instance);
         addKeySerializer(type, new TextKey());
-        addDeserializer(type, new Text<>(type, parse));
+        addDeserializer(type, new TextDeserializer<>(type, parse));
         addKeyDeserializer(
                 type,
                 new KeyDeserializer() {
@@ -127,10 +127,10 @@ public final class JournalJacksonModule extends SimpleModule {
         }
     }
 
-    private static final class Text<T> extends FromStringDeserializer<T> {
+    private static final class TextDeserializer<T> extends FromStringDeserializer<T> {
         private final transient Function<String, T> parse;
 
-        Text(Class<T> type, Function<String, T> parse) {
+        TextDeserializer(Class<T> type, Function<String, T> parse) {
             super(type);
             this.parse = parse;
         }

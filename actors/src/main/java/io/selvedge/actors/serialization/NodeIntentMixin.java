@@ -6,7 +6,7 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonSetter;
 import com.fasterxml.jackson.annotation.Nulls;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.CloudAccess;
+import io.selvedge.model.CloudToEdgePolicy;
 import java.util.SortedSet;
 
 /** A Jackson mix-in that omits rarely used node fields from events unless they are set. */
@@ -16,7 +16,7 @@ interface NodeIntentMixin {
     SortedSet<Cidr> blocks();
 
     @JsonInclude(JsonInclude.Include.NON_NULL)
-    CloudAccess access();
+    CloudToEdgePolicy access();
 
     @JsonInclude(JsonInclude.Include.NON_DEFAULT)
     int publicPort();

@@ -5,14 +5,14 @@ package io.selvedge.actors.serialization;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.selvedge.actors.entity.PublishedRecords;
+import io.selvedge.actors.fabric.FabricMemberIndex;
 import io.selvedge.actors.fabric.KeyOwnerIndex;
-import io.selvedge.actors.fabric.NodeDirectory;
 
 /** Defines the JSON type names of the entity queries that cloud nodes exchange. */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "query")
 @JsonSubTypes({
-    @JsonSubTypes.Type(name = "standing", value = PublishedRecords.From.class),
-    @JsonSubTypes.Type(name = "directory", value = NodeDirectory.PageQuery.class),
+    @JsonSubTypes.Type(name = "standing", value = PublishedRecords.PageQuery.class),
+    @JsonSubTypes.Type(name = "directory", value = FabricMemberIndex.PageQuery.class),
     @JsonSubTypes.Type(name = "key-holders", value = KeyOwnerIndex.Of.class)
 })
 interface QueryMixin {}

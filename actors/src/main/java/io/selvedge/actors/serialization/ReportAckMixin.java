@@ -9,7 +9,7 @@ import io.selvedge.report.ReportAck;
 /** Defines the JSON type names of the report receipts that cloud nodes exchange. */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "receipt")
 @JsonSubTypes({
-    @JsonSubTypes.Type(name = "opened", value = ReportAck.Opened.class),
+    @JsonSubTypes.Type(name = "opened", value = ReportAck.EpochOpened.class),
     @JsonSubTypes.Type(name = "journaled", value = ReportAck.Journaled.class)
 })
 interface ReportAckMixin {}

@@ -21,7 +21,7 @@ import java.time.Duration;
  * minute.
  */
 final class PassivationInterceptor<M> extends BehaviorInterceptor<Object, M> {
-    private enum Notice {
+    private enum TimeoutSignal {
         IDLE,
         OVERDUE
     }
@@ -54,7 +54,7 @@ final class PassivationInterceptor<M> extends BehaviorInterceptor<Object, M> {
     @Override
     public Behavior<M> aroundStart(TypedActorContext<Object> context, PreStartTarget<M> target) {
         if (retention instanceof Retention.UntilIdle(var idle)) {
-            context.asJava().setReceiveTimeout(idle, Notice.IDLE);
+            context.asJava().setReceiveTimeout(idle, TimeoutSignal.IDLE);
         }
         return target.start(context);
     }
@@ -62,11 +62,11 @@ final class PassivationInterceptor<M> extends BehaviorInterceptor<Object, M> {
     @Override
     public Behavior<M> aroundReceive(
             TypedActorContext<Object> context, Object message, ReceiveTarget<M> target) {
-        if (message.equals(Notice.IDLE)) {
+        if (message.equals(TimeoutSignal.IDLE)) {
             shard.tell(new Passivate<>(context.asJava().getSelf()));
             return Behaviors.same();
         }
-        if (message.equals(Notice.OVERDUE)) {
+        if (message.equals(TimeoutSignal.OVERDUE)) {
             context.asJava()
                     .getLog()
                     .warn("entity did not stop within the timeout; stopping it by force");
@@ -83,7 +83,7 @@ final class PassivationInterceptor<M> extends BehaviorInterceptor<Object, M> {
         if (signal instanceof PoisonPill) {
             var self = context.asJava();
             self.cancelReceiveTimeout();
-            var _ = self.scheduleOnce(stopTimeout, self.getSelf(), Notice.OVERDUE);
+            var _ = self.scheduleOnce(stopTimeout, self.getSelf(), TimeoutSignal.OVERDUE);
         }
         return target.apply(context, signal);
     }

@@ -132,7 +132,7 @@ final class AuditEventFactory {
 
     private AuditEvent toAuditEvent(EntityId entity, Object event, double writtenAt) {
         long sequence = sequenceNumbers.merge(entity, 1L, Long::sum);
-        return EventMapper.read(entity, sequence, event, minute(writtenAt), "{}");
+        return AuditEventMapper.read(entity, sequence, event, minute(writtenAt), "{}");
     }
 
     /**

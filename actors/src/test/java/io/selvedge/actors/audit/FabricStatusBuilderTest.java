@@ -34,7 +34,7 @@ class FabricStatusBuilderTest {
 
     @Test
     void datesNodeFromAddressAllocationDespiteLaterUpdates() {
-        add(EntityKind.NODE, "a", new AuditFact.Allotted("100.71.0.1", List.of()));
+        add(EntityKind.NODE, "a", new AuditFact.NodeAllocation("100.71.0.1", List.of()));
         var later = Instant.EPOCH.plusSeconds(9);
         builder.add(
                 new DatedFact(

@@ -10,7 +10,7 @@ import io.selvedge.actors.entity.CommandEnvelope;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.MessageChunks;
 import io.selvedge.actors.fabric.FabricEvent;
-import io.selvedge.actors.fabric.NodeDirectory;
+import io.selvedge.actors.fabric.FabricMemberIndex;
 import io.selvedge.actors.node.NodeEvent;
 import io.selvedge.actors.publication.RecordOwnership;
 import io.selvedge.actors.resource.ResourceEvent;
@@ -124,7 +124,7 @@ final class AuthorityHarness {
     private void pass(IntentRouter router, DesiredState desired) {
         var randomBytes = new byte[32];
         random.nextBytes(randomBytes);
-        var known = authority.directory().orElse(NodeDirectory.EMPTY);
+        var known = authority.directory().orElse(FabricMemberIndex.EMPTY);
         router.fabricCommands(known, desired.localRoutes(), Bytes.of(randomBytes))
                 .outgoing()
                 .forEach(this::send);

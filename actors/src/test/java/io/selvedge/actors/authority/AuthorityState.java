@@ -6,7 +6,7 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.Revocation;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
@@ -50,8 +50,8 @@ public sealed interface AuthorityState {
             publications = Collections.unmodifiableSortedMap(new TreeMap<>(publications));
         }
 
-        public SortedSet<RecordKey> revoked() {
-            var keys = new TreeSet<RecordKey>();
+        public SortedSet<RecordPublicKey> revoked() {
+            var keys = new TreeSet<RecordPublicKey>();
             for (var payload : published.values()) {
                 if (payload instanceof Revocation(var key, _, _)) {
                     keys.add(key);

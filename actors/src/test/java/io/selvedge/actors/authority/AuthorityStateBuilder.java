@@ -13,7 +13,7 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Payload.Revocation;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
@@ -35,7 +35,7 @@ public final class AuthorityStateBuilder {
     private final TreeMap<Scope, Long> publications = new TreeMap<>();
     private final Set<String> knownUids = new HashSet<>();
     private final Set<IpAddress> knownAddresses = new HashSet<>();
-    private final Set<RecordKey> revoked = new HashSet<>();
+    private final Set<RecordPublicKey> revoked = new HashSet<>();
     private @Nullable FabricCreated creation;
     private RecordVersion last = new RecordVersion(0, 0);
 
@@ -110,7 +110,7 @@ public final class AuthorityStateBuilder {
         return addresses.size();
     }
 
-    boolean isRevoked(RecordKey key) {
+    boolean isRevoked(RecordPublicKey key) {
         return revoked.contains(key);
     }
 

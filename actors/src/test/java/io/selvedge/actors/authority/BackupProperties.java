@@ -21,7 +21,7 @@ import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Payload.Revocation;
 import io.selvedge.model.Payload.TrustBundle;
 import io.selvedge.model.RecordHeader;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
@@ -48,9 +48,9 @@ import net.jqwik.api.Property;
 class BackupProperties {
     private static final int TRIES = 60;
     private static final int STEPS = 6;
-    private static final RecordKey AUTHORITY = FabricFixture.keys(99, 0).recordKey();
-    private static final RecordKey NEW_AUTHORITY = FabricFixture.keys(98, 0).recordKey();
-    private static final RecordKey ROOT = FabricFixture.keys(97, 0).recordKey();
+    private static final RecordPublicKey AUTHORITY = FabricFixture.keys(99, 0).recordKey();
+    private static final RecordPublicKey NEW_AUTHORITY = FabricFixture.keys(98, 0).recordKey();
+    private static final RecordPublicKey ROOT = FabricFixture.keys(97, 0).recordKey();
 
     /**
      * Any prefix of the journal serves as the backup. The nodes still store all records that were
@@ -166,8 +166,9 @@ class BackupProperties {
     void republishesSameStateWithNewAuthorityKey(@ForAll long seed) {
         var random = new Random(seed);
         var scenario = new Scenario(random);
-        var old = new TrustBundle.Authority(AUTHORITY, new AuthorityConstraints.Everything());
-        var next = new TrustBundle.Authority(NEW_AUTHORITY, new AuthorityConstraints.Everything());
+        var old = new TrustBundle.Authority(AUTHORITY, new AuthorityConstraints.Unconstrained());
+        var next =
+                new TrustBundle.Authority(NEW_AUTHORITY, new AuthorityConstraints.Unconstrained());
         var first = root(1, new TrustBundle(List.of(old)));
         var before = view(scenario.published(), first);
 
@@ -307,7 +308,7 @@ class BackupProperties {
                 CloudNetwork.NONE);
     }
 
-    private static SortedSet<RecordKey> revoked(View view) {
+    private static SortedSet<RecordPublicKey> revoked(View view) {
         var keys = new TreeSet<>(List.of(AUTHORITY, NEW_AUTHORITY));
         for (int node = 0; node < 6; node++) {
             for (int generation = 0; generation < 3; generation++) {

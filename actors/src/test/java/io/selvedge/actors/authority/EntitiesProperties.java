@@ -17,7 +17,7 @@ import io.selvedge.actors.publication.RecordOwnership;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.RecordHeader;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordSlot;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.replication.record.DecodedRecord;
@@ -36,7 +36,7 @@ import net.jqwik.api.Property;
 class EntitiesProperties {
     private static final int TRIES = 60;
     private static final int STEPS = 8;
-    private static final RecordKey AUTHORITY = FabricFixture.keys(99, 0).recordKey();
+    private static final RecordPublicKey AUTHORITY = FabricFixture.keys(99, 0).recordKey();
 
     @Property(tries = TRIES)
     void publishesSameStateAsReferenceAuthority(@ForAll long seed) {

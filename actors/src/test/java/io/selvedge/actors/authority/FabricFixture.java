@@ -11,7 +11,7 @@ import io.selvedge.model.Intent.CommunityIntent;
 import io.selvedge.model.Intent.FabricIntent;
 import io.selvedge.model.Intent.NodeIntent;
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.Role;
 import io.selvedge.replication.record.RecordSigner;
 import java.security.GeneralSecurityException;
@@ -137,7 +137,7 @@ public record FabricFixture(
         record[1] = (byte) generation;
         record[2] = 1;
         byte[] ike = Arrays.copyOf(record, 91);
-        return new Registration(new RecordKey(Bytes.of(record)), new IkeKey(Bytes.of(ike)));
+        return new Registration(new RecordPublicKey(Bytes.of(record)), new IkeKey(Bytes.of(ike)));
     }
 
     public static TreeSet<Cidr> cidrs(String... texts) {
@@ -153,7 +153,7 @@ public record FabricFixture(
             var pair = KeyPairGenerator.getInstance("Ed25519").generateKeyPair();
             byte[] spki = ((EdECPublicKey) pair.getPublic()).getEncoded();
             byte[] raw = Arrays.copyOfRange(spki, spki.length - 32, spki.length);
-            return new RecordSigner(pair.getPrivate(), new RecordKey(Bytes.of(raw)));
+            return new RecordSigner(pair.getPrivate(), new RecordPublicKey(Bytes.of(raw)));
         } catch (GeneralSecurityException impossible) {
             throw new AssertionError(impossible);
         }

@@ -5,7 +5,7 @@ package io.selvedge.actors.authority;
 import io.selvedge.actors.authority.AuthorityState.Created;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.Payload.NodeGrant;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.SortedMap;
@@ -24,8 +24,8 @@ final class GrantableKeys {
     record None(String problem) implements Choice {}
 
     private final SortedMap<String, Registration> registrations;
-    private final SortedSet<RecordKey> revoked;
-    private final Map<RecordKey, String> recordKeys = new HashMap<>();
+    private final SortedSet<RecordPublicKey> revoked;
+    private final Map<RecordPublicKey, String> recordKeys = new HashMap<>();
     private final Map<IkeKey, String> ikeKeys = new HashMap<>();
 
     GrantableKeys(Created state, SortedMap<String, Registration> registrations) {

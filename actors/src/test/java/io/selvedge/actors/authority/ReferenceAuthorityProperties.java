@@ -11,7 +11,7 @@ import io.selvedge.actors.authority.AuthorityState.Created;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Payload.Revocation;
 import io.selvedge.model.RecordHeader;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordSlot;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.replication.record.DecodedRecord;
@@ -27,7 +27,7 @@ import net.jqwik.api.Property;
 /** Checks the invariants of the reference authority over random sequences of desired states. */
 class ReferenceAuthorityProperties {
     private static final int STEPS = 12;
-    private static final RecordKey AUTHORITY = FabricFixture.keys(99, 0).recordKey();
+    private static final RecordPublicKey AUTHORITY = FabricFixture.keys(99, 0).recordKey();
 
     @Property(tries = 200)
     void decidesNothingWhenDesiredStateIsUnchanged(@ForAll long seed) {
@@ -68,7 +68,7 @@ class ReferenceAuthorityProperties {
 
     @Property(tries = 200)
     void neverGrantsRevokedKey(@ForAll long seed) {
-        var revoked = new TreeSet<RecordKey>();
+        var revoked = new TreeSet<RecordPublicKey>();
         for (var event : history(new Random(seed))) {
             if (event instanceof Published published) {
                 switch (published.payload()) {

@@ -19,7 +19,7 @@ import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Payload.Revocation;
 import io.selvedge.model.Payload.Roster;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
@@ -314,7 +314,7 @@ class ReferenceAuthorityTest {
         return decision;
     }
 
-    private static RecordKey key(int node, int generation) {
+    private static RecordPublicKey key(int node, int generation) {
         return FabricFixture.keys(node, generation).recordKey();
     }
 

@@ -8,7 +8,7 @@ import io.selvedge.actors.authority.AuthorityState.Created;
 import io.selvedge.actors.authority.ReferenceAuthority.Decision;
 import io.selvedge.actors.authority.ReferenceAuthority.DesiredState;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.CloudAccess;
+import io.selvedge.model.CloudToEdgePolicy;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Intent.NodeIntent;
 import io.selvedge.model.IpAddress;
@@ -16,7 +16,7 @@ import io.selvedge.model.Payload.Community;
 import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Payload.Revocation;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
 import java.util.ArrayList;
@@ -133,7 +133,7 @@ final class ReferencePublisher {
                 });
     }
 
-    private void revoke(RecordKey key, String reason) {
+    private void revoke(RecordPublicKey key, String reason) {
         if (!builder.isRevoked(key)) {
             publications.revoke(subject("key:" + key.hex()), new Revocation(key, reason));
         }
@@ -211,7 +211,7 @@ final class ReferencePublisher {
                 keys.recordKey(),
                 keys.ikeKey(),
                 keys.possession(),
-                CloudAccess.PODS_ONLY,
+                CloudToEdgePolicy.PODS_ONLY,
                 0);
     }
 

@@ -4,7 +4,7 @@ package io.selvedge.actors.authority;
 
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IkeKey;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.replication.record.ProofOfPossession;
 import io.selvedge.replication.record.RecordVerifier;
 
@@ -14,15 +14,15 @@ import io.selvedge.replication.record.RecordVerifier;
  * @param possession the node's {@link ProofOfPossession} for the authority, or empty if there is
  *     none
  */
-public record Registration(RecordKey recordKey, IkeKey ikeKey, Bytes possession) {
-    public Registration(RecordKey recordKey, IkeKey ikeKey) {
+public record Registration(RecordPublicKey recordKey, IkeKey ikeKey, Bytes possession) {
+    public Registration(RecordPublicKey recordKey, IkeKey ikeKey) {
         this(recordKey, ikeKey, Bytes.EMPTY);
     }
 
     /**
      * Returns whether the proof of possession is either absent or valid for the given authority.
      */
-    boolean hasNoInvalidProof(RecordKey authority) {
+    boolean hasNoInvalidProof(RecordPublicKey authority) {
         return possession.size() == 0
                 || ProofOfPossession.verify(
                         authority, recordKey, ikeKey, possession, new RecordVerifier());

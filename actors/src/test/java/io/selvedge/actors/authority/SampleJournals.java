@@ -79,7 +79,7 @@ public final class SampleJournals {
     private static DesiredState withService(DesiredState desired) {
         var pods = new TreeMap<String, SortedSet<ServiceSpec.Pod>>();
         var traits =
-                ServiceSpec.Traits.DEFAULT
+                ServiceSpec.PodAttributes.DEFAULT
                         .withCondition(ServiceSpec.Condition.DRAINING)
                         .withHints(List.of("node1"), List.of());
         pods.put(

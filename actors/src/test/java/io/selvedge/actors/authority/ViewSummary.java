@@ -4,7 +4,7 @@ package io.selvedge.actors.authority;
 
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Payload.Revocation;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordSlot;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.record.DecodedRecord;
@@ -22,10 +22,10 @@ record ViewSummary(
         String settings,
         SortedMap<String, String> grants,
         SortedMap<String, String> communities,
-        TreeSet<RecordKey> revoked) {
-    static ViewSummary of(Collection<DecodedRecord> all, RecordKey authority) {
+        TreeSet<RecordPublicKey> revoked) {
+    static ViewSummary of(Collection<DecodedRecord> all, RecordPublicKey authority) {
         var latest = new TreeMap<RecordSlot, DecodedRecord>();
-        var revoked = new TreeSet<RecordKey>();
+        var revoked = new TreeSet<RecordPublicKey>();
         for (var decoded : all) {
             latest.merge(decoded.header().slot(), decoded, ViewSummary::newer);
             if (decoded.payload() instanceof Revocation(var key, _, _)) {

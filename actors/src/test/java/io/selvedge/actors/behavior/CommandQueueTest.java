@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import akka.actor.testkit.typed.javadsl.BehaviorTestKit;
 import akka.actor.typed.javadsl.Behaviors;
-import io.selvedge.actors.behavior.EntityMessage.Next;
 import io.selvedge.actors.behavior.EntityMessage.Order;
+import io.selvedge.actors.behavior.EntityMessage.ProcessNext;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.actors.resource.ResourceCommand;
@@ -43,8 +43,8 @@ class CommandQueueTest {
 
         for (int turn = 2; turn <= 3; turn++) {
             queue.get().done();
-            entity.selfInbox().expectMessage(new Next());
-            entity.run(new Next());
+            entity.selfInbox().expectMessage(new ProcessNext());
+            entity.run(new ProcessNext());
             assertThat(received).hasSize(turn).endsWith(order(turn));
         }
         queue.get().done();

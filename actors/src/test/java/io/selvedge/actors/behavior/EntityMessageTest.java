@@ -81,7 +81,7 @@ class EntityMessageTest {
     }
 
     static Stream<ReportAck> receipts() {
-        return Stream.of(new ReportAck.Opened(2, 7, true), new ReportAck.Journaled(2, 7));
+        return Stream.of(new ReportAck.EpochOpened(2, 7, true), new ReportAck.Journaled(2, 7));
     }
 
     @ParameterizedTest

@@ -28,7 +28,7 @@ import io.selvedge.model.Intent.FabricIntent;
 import io.selvedge.model.Intent.NodeIntent;
 import io.selvedge.model.Intent.PodPool;
 import io.selvedge.model.Intent.ServiceIntent;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.Report;
 import io.selvedge.model.Report.Stage;
 import io.selvedge.model.Report.Way;
@@ -71,7 +71,8 @@ class MessageSizeTest {
     private static final int ENVELOPE_BYTES = 4 * 1024;
 
     private static final EntityFactory ENTITY_FACTORY =
-            new EntityFactory("beijing", new CheapSigner(new RecordKey(Bytes.of(new byte[32]))));
+            new EntityFactory(
+                    "beijing", new CheapSigner(new RecordPublicKey(Bytes.of(new byte[32]))));
     private static final ActorTestKit KIT =
             ActorTestKit.create(
                     ConfigFactory.parseString("selvedge.sharding.seal-key = \"5e5e\"")
@@ -254,6 +255,6 @@ class MessageSizeTest {
     private static NodeKeys keys(int node) {
         var record = Sha256.of(Bytes.of(uid(node).getBytes(StandardCharsets.UTF_8)));
         var ike = Bytes.of(Arrays.copyOf(record.toArray(), 91));
-        return new NodeKeys(new RecordKey(record), new IkeKey(ike));
+        return new NodeKeys(new RecordPublicKey(record), new IkeKey(ike));
     }
 }

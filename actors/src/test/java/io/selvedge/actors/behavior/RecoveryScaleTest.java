@@ -13,7 +13,7 @@ import io.selvedge.actors.backup.BackupRow;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.entity.PublishedRecords;
-import io.selvedge.actors.fabric.NodeDirectory;
+import io.selvedge.actors.fabric.FabricMemberIndex;
 import io.selvedge.actors.persistence.Journal;
 import io.selvedge.actors.persistence.JournalBackups;
 import io.selvedge.actors.persistence.JournalSettings;
@@ -28,7 +28,7 @@ import io.selvedge.model.Intent;
 import io.selvedge.model.Intent.FabricIntent;
 import io.selvedge.model.Intent.NodeIntent;
 import io.selvedge.model.Intent.PodPool;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.Role;
 import io.selvedge.model.Subject;
@@ -64,7 +64,7 @@ class RecoveryScaleTest {
     private static final Duration TIMEOUT = Duration.ofMinutes(5);
     private static final int MAX_IN_FLIGHT = 64;
     private static final CheapSigner SIGNER =
-            new CheapSigner(new RecordKey(Bytes.of(new byte[32])));
+            new CheapSigner(new RecordPublicKey(Bytes.of(new byte[32])));
 
     @RegisterExtension static final PostgresExtension POSTGRES = new PostgresExtension();
 
@@ -134,7 +134,7 @@ class RecoveryScaleTest {
 
     private static CompletableFuture<?> query(EntityClient entities, int node) {
         var id = new EntityId(EntityKind.NODE, new Subject("beijing", "u" + node).toString());
-        return entities.ask(id, new PublishedRecords.From(0)).toCompletableFuture();
+        return entities.ask(id, new PublishedRecords.PageQuery(0)).toCompletableFuture();
     }
 
     /**
@@ -167,7 +167,7 @@ class RecoveryScaleTest {
         int before;
         do {
             before = authority.eventCount();
-            var known = authority.directory().orElse(NodeDirectory.EMPTY);
+            var known = authority.directory().orElse(FabricMemberIndex.EMPTY);
             for (var envelope :
                     router.fabricCommands(known, new TreeSet<>(), Bytes.of(new byte[32]))
                             .outgoing()) {
@@ -221,6 +221,6 @@ class RecoveryScaleTest {
         key[1] = (byte) (node >> 8);
         key[2] = (byte) node;
         var record = java.util.Arrays.copyOf(key, 32);
-        return new NodeKeys(new RecordKey(Bytes.of(record)), new IkeKey(Bytes.of(key)));
+        return new NodeKeys(new RecordPublicKey(Bytes.of(record)), new IkeKey(Bytes.of(key)));
     }
 }

@@ -8,7 +8,7 @@ import static org.awaitility.Awaitility.await;
 import io.selvedge.actors.failover.CloudMain.ControlCommand;
 import io.selvedge.actors.persistence.TestJournals;
 import io.selvedge.actors.sharding.CloudNodeLocation;
-import io.selvedge.pki.RecordKeys;
+import io.selvedge.pki.RecordKeyPair;
 import io.selvedge.postgres.PostgresExtension;
 import io.selvedge.postgres.TestDatabase;
 import java.nio.file.Files;
@@ -92,7 +92,7 @@ class AuthorityFailoverIT {
     }
 
     private void start(String journal) throws Exception {
-        var key = RecordKeys.generate(new SecureRandom()).toPem();
+        var key = RecordKeyPair.generate(new SecureRandom()).toPem();
         for (var location : CloudNodeLocation.onLoopback("127.0.78.", 3, directory)) {
             Files.writeString(
                     directory.resolve(location.address() + "/" + CloudMain.KEY_FILE), key);

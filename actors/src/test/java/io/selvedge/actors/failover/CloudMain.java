@@ -11,7 +11,7 @@ import io.selvedge.actors.sharding.CloudNode;
 import io.selvedge.actors.sharding.CloudNodeLocation;
 import io.selvedge.membership.TlsStores;
 import io.selvedge.model.IpAddress;
-import io.selvedge.pki.RecordKeys;
+import io.selvedge.pki.RecordKeyPair;
 import io.selvedge.replication.record.RecordSigner;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -74,7 +74,7 @@ final class CloudMain {
                         Integer.parseInt(arguments[2]),
                         TlsStores.in(directory));
         var journal = open(JournalSettings.parse(arguments[3], arguments[4], directory), location);
-        var keys = RecordKeys.fromPem(Files.readString(directory.resolve(KEY_FILE)));
+        var keys = RecordKeyPair.fromPem(Files.readString(directory.resolve(KEY_FILE)));
         var entities =
                 new ShardedEntities(
                         journal,

@@ -13,7 +13,7 @@ import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.NodeGrant;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.Subject;
 import io.selvedge.pki.IkeKeys;
 import io.selvedge.replication.record.DecodedRecord;
@@ -54,7 +54,7 @@ class GrantedPossessionTest {
                         "node node1 has a proof of key possession for a different authority, so its grant omits the proof; register its keys again");
     }
 
-    private static NodeKeys keys(RecordKey authorityKey) {
+    private static NodeKeys keys(RecordPublicKey authorityKey) {
         var ike = IkeKeys.generate(new SecureRandom());
         var node = FabricFixture.signer();
         var proof = ProofOfPossession.prove(node, ike.ikeKey(), ike.privateKey(), authorityKey);

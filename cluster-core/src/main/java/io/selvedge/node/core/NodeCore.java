@@ -13,10 +13,10 @@ import io.selvedge.model.Subject;
 import io.selvedge.paths.PathHealth;
 import io.selvedge.paths.PeerReachability;
 import io.selvedge.plan.HostNetwork;
+import io.selvedge.plan.IkeWorkerBypassRewriter;
 import io.selvedge.plan.Plan;
-import io.selvedge.plan.TcpFallbackPlan;
+import io.selvedge.plan.TcpFallbackPlanRewriter;
 import io.selvedge.plan.UplinkChoice;
-import io.selvedge.plan.WorkerBypassPlan;
 import io.selvedge.plan.service.FlapDamping;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.service.TrustedServices;
@@ -213,9 +213,9 @@ public final class NodeCore {
 
     private void plan(View newView) {
         try {
-            var byUdp = WorkerBypassPlan.of(planner.apply(newView), bypassedWorkers);
+            var byUdp = IkeWorkerBypassRewriter.of(planner.apply(newView), bypassedWorkers);
             var withTransport =
-                    TcpFallbackPlan.of(uplinkChoice.applyTo(byUdp, underlay), udpBlocked);
+                    TcpFallbackPlanRewriter.of(uplinkChoice.applyTo(byUdp, underlay), udpBlocked);
             var plan =
                     underlay.withEdgeRoutes(
                             underlay.withOverlapExceptions(withTransport, newView), unresponsive);
@@ -255,7 +255,7 @@ public final class NodeCore {
         updateServices();
         if (plan.ownAddress() != null) {
             boundAddress = plan.ownAddress();
-            effects.add(new NodeEffect.Bind(plan.ownAddress()));
+            effects.add(new NodeEffect.BindFabricAddress(plan.ownAddress()));
             join();
         }
     }
@@ -306,7 +306,7 @@ public final class NodeCore {
             effects.add(new NodeEffect.UpdatePaths(scheduler.applied()));
         }
         if (boundAddress != null) {
-            effects.add(new NodeEffect.Bind(boundAddress));
+            effects.add(new NodeEffect.BindFabricAddress(boundAddress));
         }
         if (view != null) {
             effects.add(new NodeEffect.UpdateView(view));

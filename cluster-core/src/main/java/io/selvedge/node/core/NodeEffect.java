@@ -33,10 +33,10 @@ public sealed interface NodeEffect {
      * NodeInput.PlanApplied}, {@link NodeInput.PlanPartlyApplied} or {@link
      * NodeInput.ReconcileFailed}, and no other pass starts before then.
      */
-    record Reconcile(Plan plan, Pass kind) implements NodeEffect {}
+    record Reconcile(Plan plan, ReconcileKind kind) implements NodeEffect {}
 
     /** The purpose of a reconcile pass. */
-    enum Pass {
+    enum ReconcileKind {
         /** Applies a plan that has not been fully applied to the host yet. */
         CHANGE,
         /**
@@ -122,7 +122,7 @@ public sealed interface NodeEffect {
      * Notifies the gossip and reporting components that the host has its fabric address, so that
      * they can bind their sockets to it.
      */
-    record Bind(IpAddress address) implements NodeEffect {}
+    record BindFabricAddress(IpAddress address) implements NodeEffect {}
 
     /** Gives gossip and reporting the set of peers that are currently reachable. */
     record SetReachablePeers(SortedSet<Subject> peers) implements NodeEffect {

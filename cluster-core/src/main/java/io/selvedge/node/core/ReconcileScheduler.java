@@ -3,7 +3,7 @@
 package io.selvedge.node.core;
 
 import io.selvedge.model.Backoff;
-import io.selvedge.node.core.NodeEffect.Pass;
+import io.selvedge.node.core.NodeEffect.ReconcileKind;
 import io.selvedge.plan.Plan;
 import java.time.Duration;
 import java.util.function.Consumer;
@@ -28,7 +28,7 @@ final class ReconcileScheduler {
     private @Nullable Plan fullyApplied;
 
     /** The kind of the running pass, or null if no pass is running. */
-    private @Nullable Pass pass;
+    private @Nullable ReconcileKind pass;
 
     private boolean driftSuspected;
     private boolean passQueued;
@@ -68,8 +68,8 @@ final class ReconcileScheduler {
         }
         pass =
                 fullyApplied == null || !plan.hasSameResources(fullyApplied)
-                        ? Pass.CHANGE
-                        : driftSuspected ? Pass.DRIFT : Pass.REASONS_ONLY;
+                        ? ReconcileKind.CHANGE
+                        : driftSuspected ? ReconcileKind.DRIFT : ReconcileKind.REASONS_ONLY;
         driftSuspected = false;
         effects.accept(new NodeEffect.Reconcile(plan, pass));
     }
@@ -107,12 +107,12 @@ final class ReconcileScheduler {
 
     private void finishPass(Duration delay) {
         // A pass that did not inspect the host must not postpone the next drift check.
-        boolean inspected = pass != Pass.REASONS_ONLY || fullyApplied == null;
+        boolean inspected = pass != ReconcileKind.REASONS_ONLY || fullyApplied == null;
         pass = null;
         if (passQueued) {
             startPass();
         }
-        if (inspected && (pass == null || pass == Pass.REASONS_ONLY)) {
+        if (inspected && (pass == null || pass == ReconcileKind.REASONS_ONLY)) {
             effects.accept(new NodeEffect.ScheduleResync(delay));
         }
     }

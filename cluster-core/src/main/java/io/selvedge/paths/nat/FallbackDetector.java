@@ -42,9 +42,9 @@ public abstract class FallbackDetector {
     final Map<Subject, Long> suspectSince = new HashMap<>();
 
     private final Set<Subject> suspects = new HashSet<>();
-    private final Map<IkeEndpoint, Series> replies = new HashMap<>();
+    private final Map<IkeEndpoint, ProbeSeries> replies = new HashMap<>();
 
-    private record Series(int count, long firstAt, long lastAt) {}
+    private record ProbeSeries(int count, long firstAt, long lastAt) {}
 
     /** Discards the subclass's results of the previous step. */
     abstract void startStep();
@@ -92,8 +92,8 @@ public abstract class FallbackDetector {
             replies.put(
                     target,
                     series == null
-                            ? new Series(1, now, now)
-                            : new Series(series.count() + 1, series.firstAt(), now));
+                            ? new ProbeSeries(1, now, now)
+                            : new ProbeSeries(series.count() + 1, series.firstAt(), now));
         }
     }
 
@@ -119,7 +119,7 @@ public abstract class FallbackDetector {
                 && series.lastAt() - series.firstAt() >= spanMillis;
     }
 
-    private @Nullable Series currentSeries(IkeEndpoint target, long now) {
+    private @Nullable ProbeSeries currentSeries(IkeEndpoint target, long now) {
         var series = replies.get(target);
         return series == null || now - series.lastAt() > MAX_GAP_MILLIS ? null : series;
     }

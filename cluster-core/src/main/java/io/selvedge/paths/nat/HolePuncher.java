@@ -53,7 +53,8 @@ public final class HolePuncher {
      * @param backoff the duration of the last backoff; zero before the first backoff
      * @param due the time at which the responder sends its next datagram
      */
-    private record Attempt(AlternatePaths.Punch punch, long since, long backoff, long due) {}
+    private record Attempt(
+            AlternatePaths.HolePunchMappings punch, long since, long backoff, long due) {}
 
     /**
      * Advances all hole punching attempts and returns the endpoints to which a datagram must be

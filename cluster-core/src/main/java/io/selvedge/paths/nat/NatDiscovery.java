@@ -158,7 +158,7 @@ public final class NatDiscovery {
 
     /** Returns whether the responder of the tunnel to this peer has a public address. */
     private static boolean hasPublicResponder(PeerPlan peer) {
-        return peer.via() == PeerPlan.Via.DIRECT && peer.alternates().punch() == null;
+        return peer.via() == PeerPlan.PathType.DIRECT && peer.alternates().punch() == null;
     }
 
     /** Returns this node's NAT mapping, or null if it is not known yet. */

@@ -8,7 +8,7 @@ import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.paths.ObservedPaths;
 import io.selvedge.paths.PeerSas;
 import io.selvedge.plan.PeerPlan;
-import io.selvedge.plan.TcpFallbackPlan;
+import io.selvedge.plan.TcpFallbackPlanRewriter;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -58,7 +58,10 @@ public final class TcpFallback extends FallbackDetector {
                 connection.remotePorts().stream()
                         .map(port -> new IkeEndpoint(address, port))
                         .toList();
-        var tcp = new IkeEndpoint(TcpFallbackPlan.loopbackAddress(peer), TcpFallbackPlan.PORT);
+        var tcp =
+                new IkeEndpoint(
+                        TcpFallbackPlanRewriter.loopbackAddress(peer),
+                        TcpFallbackPlanRewriter.PORT);
         tcpForwards.put(tcp, new IkeEndpoint(address, peer.alternates().tcpPort()));
         if (connection.localAddress() != null) {
             uplinks.add(connection.localAddress());
@@ -93,7 +96,8 @@ public final class TcpFallback extends FallbackDetector {
         if (since != null
                 && !isResponsive(
                         new IkeEndpoint(
-                                TcpFallbackPlan.loopbackAddress(peer), TcpFallbackPlan.PORT),
+                                TcpFallbackPlanRewriter.loopbackAddress(peer),
+                                TcpFallbackPlanRewriter.PORT),
                         now)) {
             addressIndexes.put(peer.peer(), (now - since) / ROTATION_MILLIS);
         }

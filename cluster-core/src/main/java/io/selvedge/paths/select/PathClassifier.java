@@ -11,7 +11,7 @@ import io.selvedge.paths.PeerPath.State;
 import io.selvedge.paths.PeerSas;
 import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.PeerPlan.Daemon;
-import io.selvedge.plan.TcpFallbackPlan;
+import io.selvedge.plan.TcpFallbackPlanRewriter;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -55,7 +55,7 @@ final class PathClassifier {
                 && PeerSas.with(nextHop, observed).current().stream()
                         .anyMatch(each ->
                                 each.remoteAddress()
-                                        .equals(TcpFallbackPlan.loopbackAddress(nextHop)));
+                                        .equals(TcpFallbackPlanRewriter.loopbackAddress(nextHop)));
     }
 
     private static PathType typeOf(
@@ -64,7 +64,7 @@ final class PathClassifier {
             case RELAY -> established ? PathType.DIRECT : PathType.NONE;
             case DIRECT -> {
                 if (directHealthy) {
-                    yield peer.via() == PeerPlan.Via.LAN ? PathType.LAN : PathType.DIRECT;
+                    yield peer.via() == PeerPlan.PathType.LAN ? PathType.LAN : PathType.DIRECT;
                 }
                 yield relayUp ? PathType.RELAY : PathType.NONE;
             }

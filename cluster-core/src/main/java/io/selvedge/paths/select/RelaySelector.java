@@ -7,8 +7,8 @@ import io.selvedge.paths.IkeSa;
 import io.selvedge.paths.ObservedPaths;
 import io.selvedge.paths.PathAction;
 import io.selvedge.paths.PeerSas;
-import io.selvedge.paths.sa.ConnectorHandover;
-import io.selvedge.plan.ConnectorSelection;
+import io.selvedge.paths.sa.ConnectorSaManager;
+import io.selvedge.plan.ConnectorRanker;
 import io.selvedge.plan.IpsecResource;
 import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.PeerPlan.Daemon;
@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class RelaySelector {
     private final ConnectorFailover failover = new ConnectorFailover();
-    private final ConnectorHandover handover = new ConnectorHandover();
+    private final ConnectorSaManager handover = new ConnectorSaManager();
 
     private List<PeerPlan> connectors = List.of();
     private @Nullable PeerPlan connector;
@@ -54,7 +54,7 @@ final class RelaySelector {
                             .map(PeerPlan::peer)
                             .toList();
             connectors =
-                    ConnectorSelection.preferred(plan.self(), all).stream()
+                    ConnectorRanker.preferred(plan.self(), all).stream()
                             .map(each -> Objects.requireNonNull(plan.peers().get(each)))
                             .toList();
         }

@@ -112,13 +112,13 @@ public record EndpointCandidate(
                         .filter(pod -> pod.name().equals(entry.pod()))
                         .findFirst()
                         .map(ServiceSpec.Pod::traits)
-                        .orElse(ServiceSpec.Traits.DEFAULT);
+                        .orElse(ServiceSpec.PodAttributes.DEFAULT);
         boolean forNodes = spec.pods().stream().anyMatch(pod -> !pod.traits().forNodes().isEmpty());
         boolean forZones =
                 !grant.zone().isEmpty()
                         && spec.pods().stream().anyMatch(pod -> !pod.traits().forZones().isEmpty());
         var traits =
-                new ServiceSpec.Traits(
+                new ServiceSpec.PodAttributes(
                         ServiceSpec.Condition.READY,
                         grant.zone(),
                         template.hostname(),

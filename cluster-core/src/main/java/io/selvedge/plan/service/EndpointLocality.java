@@ -5,9 +5,9 @@ package io.selvedge.plan.service;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.NodeGrant;
-import io.selvedge.model.ServiceSpec.Nearness;
+import io.selvedge.model.ServiceSpec.TopologyLevel;
 import io.selvedge.model.Subject;
-import io.selvedge.plan.ConnectorSelection;
+import io.selvedge.plan.ConnectorRanker;
 import io.selvedge.plan.FilterResource;
 import io.selvedge.plan.Plan;
 import io.selvedge.replication.trust.View;
@@ -29,7 +29,7 @@ public final class EndpointLocality {
     private final View view;
     private final Plan plan;
     private final NodeGrant own;
-    private final ServiceBaseConfig baseConfig;
+    private final LoadBalancerNodeConfig baseConfig;
     private final Map<Subject, PeerLink> links;
     private final NavigableSet<Cidr> reachablePrefixes;
     private final @Nullable Subject connector;
@@ -38,7 +38,7 @@ public final class EndpointLocality {
             View view,
             Plan plan,
             NodeGrant own,
-            ServiceBaseConfig baseConfig,
+            LoadBalancerNodeConfig baseConfig,
             Map<Subject, PeerLink> links,
             NavigableSet<Cidr> reachablePrefixes) {
         this.view = view;
@@ -50,14 +50,14 @@ public final class EndpointLocality {
         this.connector =
                 own.isConnector()
                         ? null
-                        : ConnectorSelection.forReaching(plan.self(), view).stream()
+                        : ConnectorRanker.forReaching(plan.self(), view).stream()
                                 .filter(each -> plan.peers().containsKey(each))
                                 .findFirst()
                                 .orElse(null);
     }
 
     /** The ways in which packets can reach an endpoint. */
-    public enum Reach {
+    public enum Reachability {
         LOCAL,
         TUNNEL,
         /**
@@ -74,7 +74,7 @@ public final class EndpointLocality {
      * @param to the destination address for packets; for a host that is reached through a tunnel,
      *     the gateway address of its pod CIDR
      */
-    record Route(Reach reach, IpAddress to, PeerLink link) {}
+    record Route(Reachability reach, IpAddress to, PeerLink link) {}
 
     /**
      * Returns the snapshot for a view and plan, or null if Selvedge does not proxy Services on this
@@ -94,7 +94,7 @@ public final class EndpointLocality {
         var baseConfig =
                 previous != null && previous.plan == plan
                         ? previous.baseConfig
-                        : ServiceBaseConfig.of(plan);
+                        : LoadBalancerNodeConfig.of(plan);
         if (grant == null || baseConfig == null) {
             return null;
         }
@@ -121,18 +121,19 @@ public final class EndpointLocality {
                         view,
                         plan,
                         grant.payload(),
-                        ServiceBaseConfig.OTHER_CNI,
+                        LoadBalancerNodeConfig.OTHER_CNI,
                         links,
                         new TreeSet<>());
     }
 
     /** Returns the prefixes that the packet filter allows local pods to reach. */
-    private static NavigableSet<Cidr> reachablePrefixes(Plan plan, ServiceBaseConfig baseConfig) {
+    private static NavigableSet<Cidr> reachablePrefixes(
+            Plan plan, LoadBalancerNodeConfig baseConfig) {
         var reachablePrefixes = new TreeSet<Cidr>();
         for (var pods : baseConfig.pods()) {
             for (var planned :
                     plan.filter().subMap("pair " + pods + " ", "pair " + pods + "!").values()) {
-                if (planned.resource() instanceof FilterResource.Pair pair) {
+                if (planned.resource() instanceof FilterResource.AllowedPair pair) {
                     reachablePrefixes.add(pair.destination());
                 }
             }
@@ -140,7 +141,7 @@ public final class EndpointLocality {
         return reachablePrefixes;
     }
 
-    public ServiceBaseConfig baseConfig() {
+    public LoadBalancerNodeConfig baseConfig() {
         return baseConfig;
     }
 
@@ -167,26 +168,29 @@ public final class EndpointLocality {
 
     Route route(@Nullable Subject node, IpAddress address) {
         if (isOwnPod(address)) {
-            return new Route(Reach.LOCAL, address, PeerLink.STABLE);
+            return new Route(Reachability.LOCAL, address, PeerLink.STABLE);
         }
         if (isReachable(address) || baseConfig.pods().isEmpty()) {
             return new Route(
-                    Reach.TUNNEL,
+                    Reachability.TUNNEL,
                     address,
                     link(node != null ? node : view.podCidrOwner(address.asCidr())));
         }
         if (isOverlayAddress(address) || !address.isRoutable()) {
-            return new Route(Reach.NONE, address, PeerLink.STABLE);
+            return new Route(Reachability.NONE, address, PeerLink.STABLE);
         }
         if (self().equals(node)) {
-            return new Route(Reach.LOCAL, address, PeerLink.STABLE);
+            return new Route(Reachability.LOCAL, address, PeerLink.STABLE);
         }
         var gateway = gateway(node, address);
         // Never contact a remote node's address outside a tunnel: an unrelated host on the local
         // LAN could have the same address.
         return gateway == null
-                ? new Route(node == null ? Reach.UNDERLAY : Reach.NONE, address, PeerLink.STABLE)
-                : new Route(Reach.TUNNEL, gateway, link(node));
+                ? new Route(
+                        node == null ? Reachability.UNDERLAY : Reachability.NONE,
+                        address,
+                        PeerLink.STABLE)
+                : new Route(Reachability.TUNNEL, gateway, link(node));
     }
 
     /**
@@ -244,7 +248,7 @@ public final class EndpointLocality {
      *
      * @param zone the endpoint's zone, used if its node is unknown
      */
-    boolean shares(Nearness level, @Nullable Subject node, String zone) {
+    boolean shares(TopologyLevel level, @Nullable Subject node, String zone) {
         var there = grant(node);
         return switch (level) {
             case NODE -> self().equals(node);

@@ -6,8 +6,8 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.ServiceSpec.Condition;
 import io.selvedge.model.ServiceSpec.Distribution;
-import io.selvedge.model.ServiceSpec.Nearness;
-import io.selvedge.plan.service.EndpointLocality.Reach;
+import io.selvedge.model.ServiceSpec.TopologyLevel;
+import io.selvedge.plan.service.EndpointLocality.Reachability;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -77,11 +77,11 @@ public final class EndpointSelector {
      */
     public record Evaluation(
             EndpointCandidate candidate,
-            Reach reach,
+            Reachability reach,
             IpAddress to,
             PeerLink link,
             Verdict verdict) {
-        private ServiceSpec.Traits traits() {
+        private ServiceSpec.PodAttributes traits() {
             return candidate.pod().traits();
         }
     }
@@ -107,8 +107,8 @@ public final class EndpointSelector {
         var ready = remaining.stream().filter(EndpointSelector::isReady).toList();
         require(each -> !each.candidate().isGone(), Verdict.STALE);
         require(each -> each.traits().condition() != Condition.UNREADY, Verdict.UNREADY);
-        require(each -> each.reach() != Reach.NONE, Verdict.NOT_ALLOWED);
-        require(each -> !local || each.reach() == Reach.LOCAL, Verdict.NOT_LOCAL);
+        require(each -> each.reach() != Reachability.NONE, Verdict.NOT_ALLOWED);
+        require(each -> !local || each.reach() == Reachability.LOCAL, Verdict.NOT_LOCAL);
         boolean nearest = spec.distribution() == Distribution.NEAREST && !local;
         require(
                 each -> !nearest || levels().stream().anyMatch(level -> shares(level, each)),
@@ -116,7 +116,7 @@ public final class EndpointSelector {
         require(each -> each.link().state() != PeerLink.State.DOWN, Verdict.DOWN);
         prefer(each -> each.link().state() != PeerLink.State.INTERRUPTED, Verdict.DOWN);
         prefer(EndpointSelector::isReady, Verdict.DRAINING);
-        prefer(each -> each.reach() != Reach.UNDERLAY, Verdict.UNENCRYPTED);
+        prefer(each -> each.reach() != Reachability.UNDERLAY, Verdict.UNENCRYPTED);
         prefer(each -> each.link().state() == PeerLink.State.STABLE, Verdict.FLAPPING);
         if (local) {
             rule = Rule.LOCAL_POLICY;
@@ -137,9 +137,9 @@ public final class EndpointSelector {
         return Collections.unmodifiableList(evaluations);
     }
 
-    private List<Nearness> levels() {
+    private List<TopologyLevel> levels() {
         var levels = spec.options().nearness();
-        return levels.isEmpty() ? List.of(Nearness.values()) : levels;
+        return levels.isEmpty() ? List.of(TopologyLevel.values()) : levels;
     }
 
     private void preferNearest() {
@@ -175,7 +175,7 @@ public final class EndpointSelector {
         prefer(each -> each.link().distance() < nearest + FAR, Verdict.FAR);
     }
 
-    private boolean shares(Nearness level, Evaluation each) {
+    private boolean shares(TopologyLevel level, Evaluation each) {
         return locality.shares(level, each.candidate().pod().node(), each.traits().zone());
     }
 

@@ -110,7 +110,7 @@ public final class LocalPodReporter {
         boolean disconnected = millis < switchAt ? reported.unheard() : cutOff;
         due = millis < switchAt && disconnected != cutOff ? switchAt : Long.MAX_VALUE;
         findRelevantServices(now, running);
-        var round = new Round(running, pods, disconnected, millis, seconds);
+        var round = new Evaluation(running, pods, disconnected, millis, seconds);
         relevantServices.removeIf(service -> !round.evaluate(now.get(service)));
         seenAt = round.seen;
         var entries = fitting(round.entries, round.confirmed);
@@ -172,7 +172,7 @@ public final class LocalPodReporter {
     }
 
     /** One evaluation of all Services that involve this node. */
-    private final class Round {
+    private final class Evaluation {
         private final SortedSet<Entry> entries = new TreeSet<>(Entry.BY_POD);
         private final Set<Entry> confirmed = new TreeSet<>(Entry.BY_POD);
         private final Map<Entry, Entry> previousEntries = new TreeMap<>(Entry.BY_POD);
@@ -183,7 +183,7 @@ public final class LocalPodReporter {
         private final long millis;
         private final long seconds;
 
-        Round(
+        Evaluation(
                 List<RunningPod> running,
                 Collection<Cidr> pods,
                 boolean disconnected,

@@ -24,9 +24,9 @@ public record ServiceDnsSnapshot(
      * Builds the frontend table for this snapshot, or returns null if the node has no grant. The
      * cost grows with the size of the fabric.
      */
-    public @Nullable FrontendTable frontendTable() {
+    public @Nullable ServiceFrontendPlanner frontendTable() {
         var locality = EndpointLocality.forDns(view, plan, links);
-        return locality == null ? null : new FrontendTable(services, locality);
+        return locality == null ? null : new ServiceFrontendPlanner(services, locality);
     }
 
     /**

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record ServiceFrontend(
         String service,
-        Entry entry,
+        MatchKey entry,
         List<Backend> backends,
         List<Backend> lingering,
         int affinitySeconds,
@@ -87,7 +87,7 @@ public record ServiceFrontend(
      * @param address the destination address; for a NodePort, the node's gateway address of the
      *     same IP family
      */
-    public record Entry(Kind kind, IpAddress address, Protocol protocol, int port) {}
+    public record MatchKey(Kind kind, IpAddress address, Protocol protocol, int port) {}
 
     /** The address and port to which a Service connection is forwarded. */
     public record Backend(IpAddress address, int port) implements Comparable<Backend> {

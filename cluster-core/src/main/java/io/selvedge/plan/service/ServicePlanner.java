@@ -8,8 +8,8 @@ import io.selvedge.model.LocalPods;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.Subject;
 import io.selvedge.plan.service.ServiceFrontend.Backend;
-import io.selvedge.plan.service.ServiceFrontend.Entry;
 import io.selvedge.plan.service.ServiceFrontend.Kind;
+import io.selvedge.plan.service.ServiceFrontend.MatchKey;
 import io.selvedge.plan.service.ServiceFrontend.Protocol;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -38,7 +38,7 @@ public final class ServicePlanner {
     }
 
     /** A frontend of the Service with the endpoints selected for it. */
-    public record Selection(Entry entry, ServiceSpec.Port port, EndpointSelector selector) {}
+    public record Selection(MatchKey entry, ServiceSpec.Port port, EndpointSelector selector) {}
 
     public ServiceSpec spec() {
         return spec;
@@ -49,10 +49,10 @@ public final class ServicePlanner {
      *
      * @param nearest whether to list nearby endpoints first even if the Service does not request it
      */
-    public List<DnsEndpoint> dnsEndpoints(boolean nearest) {
+    public List<DnsRankedEndpoint> dnsEndpoints(boolean nearest) {
         return candidates.stream()
-                .map(each -> DnsEndpoint.of(each, spec, nearest, locality))
-                .sorted(DnsEndpoint.ORDER)
+                .map(each -> DnsRankedEndpoint.of(each, spec, nearest, locality))
+                .sorted(DnsRankedEndpoint.ORDER)
                 .toList();
     }
 
@@ -77,14 +77,14 @@ public final class ServicePlanner {
                                 .toList();
                 all.add(
                         new Selection(
-                                new Entry(Kind.CLUSTER_IP, address, protocol, port.port()),
+                                new MatchKey(Kind.CLUSTER_IP, address, protocol, port.port()),
                                 port,
                                 new EndpointSelector(
                                         spec, eligible, spec.options().internalLocal(), locality)));
                 for (var kind : nodePorts(port)) {
                     all.add(
                             new Selection(
-                                    new Entry(kind, gateway, protocol, port.nodePort()),
+                                    new MatchKey(kind, gateway, protocol, port.nodePort()),
                                     port,
                                     new EndpointSelector(
                                             spec, eligible, kind != Kind.NODE_PORT, locality)));
@@ -151,13 +151,13 @@ public final class ServicePlanner {
      * Returns the forwarding rules that send connections from peers, addressed to this node's
      * gateway, to backends in the host network.
      */
-    Map<Entry, Backend> hostPorts() {
-        var ports = new HashMap<Entry, Backend>();
+    Map<MatchKey, Backend> hostPorts() {
+        var ports = new HashMap<MatchKey, Backend>();
         for (var each : candidates) {
             if (locality.self().equals(each.pod().node())
                     && !locality.isOwnPod(each.address())
                     && locality.route(locality.self(), each.address()).reach()
-                            == EndpointLocality.Reach.LOCAL) {
+                            == EndpointLocality.Reachability.LOCAL) {
                 var gateway =
                         Cidr.gatewayFor(each.address(), locality.baseConfig().pods()).orElse(null);
                 for (var port : spec.ports()) {
@@ -165,7 +165,7 @@ public final class ServicePlanner {
                     int target = each.pod().target(port);
                     if (gateway != null && protocol != null && target != 0) {
                         ports.put(
-                                new Entry(Kind.HOST_PORT, gateway, protocol, target),
+                                new MatchKey(Kind.HOST_PORT, gateway, protocol, target),
                                 new Backend(each.address(), target));
                     }
                 }

@@ -53,7 +53,7 @@ final class AntiEntropy {
 
     private final RecordSet records;
     private final ReplicatedScopes replicated;
-    private final NeighbourTable neighbourhood;
+    private final GossipNeighbours neighbourhood;
     private final RejectedRecords rejected;
     private long exchangesTick = -1;
     private int exchanges;
@@ -62,7 +62,7 @@ final class AntiEntropy {
     AntiEntropy(
             RecordSet records,
             ReplicatedScopes replicated,
-            NeighbourTable neighbourhood,
+            GossipNeighbours neighbourhood,
             RejectedRecords rejected) {
         this.records = records;
         this.replicated = replicated;

@@ -19,13 +19,13 @@ final class EagerPush {
     private final TokenBucket services = new TokenBucket(FloodLimits.SERVICE_PUSH, Instant.EPOCH);
     private final RecordSet records;
     private final ReplicatedScopes replicated;
-    private final NeighbourTable neighbourhood;
+    private final GossipNeighbours neighbourhood;
     private final GossipSettings settings;
 
     EagerPush(
             RecordSet records,
             ReplicatedScopes replicated,
-            NeighbourTable neighbourhood,
+            GossipNeighbours neighbourhood,
             GossipSettings settings) {
         this.records = records;
         this.replicated = replicated;
@@ -64,7 +64,7 @@ final class EagerPush {
                         .filter(each -> urgent || !neighbourhood.isEcho(from, each, effects.now))
                         .toList();
         var chosen =
-                FanOut.of(settings, urgent, replicated.all(), neighbourhood.site())
+                GossipTargetSelector.of(settings, urgent, replicated.all(), neighbourhood.site())
                         .choose(subscribers, from, effects.random);
         if (from == null || replicated.all()) {
             neighbourhood.scheduleConfirmation(chosen);

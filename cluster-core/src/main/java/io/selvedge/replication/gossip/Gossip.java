@@ -3,7 +3,7 @@
 package io.selvedge.replication.gossip;
 
 import io.selvedge.model.Bytes;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
@@ -49,10 +49,10 @@ public final class Gossip {
     private static final int POLLS_PER_TICK = 2;
 
     private final RecordSet records;
-    private final Reader reader;
-    private final Map<RecordKey, RecordVersion> own = new HashMap<>();
+    private final RecordParser reader;
+    private final Map<RecordPublicKey, RecordVersion> own = new HashMap<>();
     private final ReplicatedScopes replicated = new ReplicatedScopes();
-    private final NeighbourTable neighbourhood;
+    private final GossipNeighbours neighbourhood;
     private final RejectedRecords rejected;
     private final WriterQuotas quotas;
     private final RecordAdmission admission;
@@ -106,7 +106,7 @@ public final class Gossip {
      * Sets the function that returns each writer's quota, or null for an unknown writer. Initially
      * all writers are unknown. Send this input again whenever the function's results change.
      */
-    public record QuotasChanged(Function<RecordKey, @Nullable RecordQuota> quotas)
+    public record QuotasChanged(Function<RecordPublicKey, @Nullable RecordQuota> quotas)
             implements Input {}
 
     /**
@@ -166,11 +166,12 @@ public final class Gossip {
      * newer than or conflicts with this node's own. Either this node lost its disk, or a second
      * node uses the same key. This node's next version must be higher.
      */
-    public record OwnVersionConflict(RecordKey writer, RecordVersion version) implements Effect {}
+    public record OwnVersionConflict(RecordPublicKey writer, RecordVersion version)
+            implements Effect {}
 
     /** Parses the bytes of a record. Production code uses {@link SignedRecord#parse}. */
     @FunctionalInterface
-    public interface Reader {
+    public interface RecordParser {
         SignedRecord read(Bytes record) throws MalformedRecord;
     }
 
@@ -184,7 +185,7 @@ public final class Gossip {
      * @param verifier checks the signature of a record
      */
     public Gossip(
-            Set<RecordKey> own,
+            Set<RecordPublicKey> own,
             RecordSet records,
             Predicate<SignedRecord> verifier,
             GossipSettings settings) {
@@ -196,14 +197,14 @@ public final class Gossip {
      * share parsed records.
      */
     public Gossip(
-            Set<RecordKey> own,
+            Set<RecordPublicKey> own,
             RecordSet records,
-            Reader reader,
+            RecordParser reader,
             Predicate<SignedRecord> verifier,
             GossipSettings settings) {
         this.records = records;
         this.reader = reader;
-        this.neighbourhood = new NeighbourTable(records, replicated, settings);
+        this.neighbourhood = new GossipNeighbours(records, replicated, settings);
         this.rejected = new RejectedRecords(settings.maxRejectedRecords());
         this.quotas = new WriterQuotas(records);
         this.admission = new RecordAdmission(records, verifier, quotas, settings.maxStoredBytes());

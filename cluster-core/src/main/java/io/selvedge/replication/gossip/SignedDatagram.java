@@ -3,10 +3,10 @@
 package io.selvedge.replication.gossip;
 
 import io.selvedge.model.Bytes;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
+import io.selvedge.replication.record.SignatureVerifier;
 import io.selvedge.replication.record.SignedEnvelope;
 import io.selvedge.replication.record.Signer;
-import io.selvedge.replication.record.Verifier;
 import io.selvedge.wire.GossipCodec;
 import io.selvedge.wire.GossipMessage;
 import io.selvedge.wire.MalformedRecord;
@@ -47,12 +47,12 @@ public final class SignedDatagram {
         return new SignedDatagram(SignedEnvelope.parse(SignedEnvelope.Kind.GOSSIP, datagram));
     }
 
-    public RecordKey sender() {
+    public RecordPublicKey sender() {
         return envelope.sender();
     }
 
     /** Verifies the signature and decodes the message. Returns null if the signature is invalid. */
-    public @Nullable GossipMessage message(Verifier verifier) throws MalformedRecord {
+    public @Nullable GossipMessage message(SignatureVerifier verifier) throws MalformedRecord {
         var body = envelope.open(verifier);
         return body == null ? null : GossipCodec.decode(body);
     }

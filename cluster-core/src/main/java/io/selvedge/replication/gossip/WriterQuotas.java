@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.replication.gossip;
 
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.ratelimit.FloodLimits;
 import io.selvedge.ratelimit.RecordQuota;
 import io.selvedge.ratelimit.TokenBucket;
@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 final class WriterQuotas {
     private final RecordSet records;
     private final Map<RateKey, TokenBucket> rates = new HashMap<>();
-    private Function<RecordKey, @Nullable RecordQuota> quotaOf = _ -> null;
+    private Function<RecordPublicKey, @Nullable RecordQuota> quotaOf = _ -> null;
     private final TokenBucket unknownRate =
             new TokenBucket(RecordQuota.UNKNOWN_WRITER.rate(), Instant.EPOCH);
     private long unknownBytes;
@@ -34,13 +34,13 @@ final class WriterQuotas {
      * The key of a rate limiter. It includes the quota, because a node that becomes a connector has
      * the same key but a new rate.
      */
-    private record RateKey(RecordKey writer, RecordQuota quota) {}
+    private record RateKey(RecordPublicKey writer, RecordQuota quota) {}
 
     WriterQuotas(RecordSet records) {
         this.records = records;
     }
 
-    void update(Function<RecordKey, @Nullable RecordQuota> quotas) {
+    void update(Function<RecordPublicKey, @Nullable RecordQuota> quotas) {
         quotaOf = quotas;
         countedRevision = -1;
         rates.keySet().removeIf(each -> !each.quota().equals(quotas.apply(each.writer())));
@@ -73,7 +73,7 @@ final class WriterQuotas {
      * Returns whether the writer is an authority. Its records are accepted even if the store is
      * full, so that a full store cannot block a revocation.
      */
-    boolean isAuthority(RecordKey writer) {
+    boolean isAuthority(RecordPublicKey writer) {
         return RecordQuota.AUTHORITY.equals(quotaOf.apply(writer));
     }
 
@@ -82,11 +82,11 @@ final class WriterQuotas {
      * costs two tokens instead of one. Such updates use no extra storage, so only the rate limit
      * restricts them.
      */
-    void charge(RecordKey writer, boolean replaces, Instant now) {
+    void charge(RecordPublicKey writer, boolean replaces, Instant now) {
         rate(writer, quotaOf.apply(writer), now).take(replaces ? 2 : 1);
     }
 
-    private TokenBucket rate(RecordKey writer, @Nullable RecordQuota assigned, Instant now) {
+    private TokenBucket rate(RecordPublicKey writer, @Nullable RecordQuota assigned, Instant now) {
         return assigned == null
                 ? unknownRate
                 : rates.computeIfAbsent(

@@ -3,7 +3,7 @@
 package io.selvedge.replication.index;
 
 import io.selvedge.model.Bytes;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.replication.record.SignedRecord;
 import java.nio.ByteBuffer;
@@ -16,7 +16,13 @@ import java.nio.ByteBuffer;
  * @param size the {@link SignedRecord#size}
  */
 public record IndexEntry(
-        Bytes slotHash, Bytes hash, RecordKey writer, long epoch, long sequence, int type, int size)
+        Bytes slotHash,
+        Bytes hash,
+        RecordPublicKey writer,
+        long epoch,
+        long sequence,
+        int type,
+        int size)
         implements Comparable<IndexEntry> {
     public static IndexEntry of(SignedRecord record) {
         var header = record.header();
@@ -36,7 +42,7 @@ public record IndexEntry(
      */
     @SuppressWarnings("ReferenceEquality") // the purpose is to replace an equal but distinct key
     // object
-    IndexEntry withSharedKey(RecordKey key) {
+    IndexEntry withSharedKey(RecordPublicKey key) {
         return key == writer
                 ? this
                 : new IndexEntry(slotHash, hash, key, epoch, sequence, type, size);

@@ -4,7 +4,7 @@ package io.selvedge.replication.index;
 
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Digests;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordSlot;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.RecordVersion;
@@ -13,7 +13,7 @@ import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.Sha256;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.RecordGcRules;
-import io.selvedge.replication.trust.Revocations;
+import io.selvedge.replication.trust.RevokedKeyExtractor;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -50,7 +50,7 @@ public final class RecordSet {
                     .thenComparing(record -> record.header().writer())
                     .thenComparing(SignedRecord::hash);
 
-    private final @Nullable RecordBodies bodies;
+    private final @Nullable RecordBodyReader bodies;
     private final ScopeIndexes indexes;
     private final WriterStorageUsage writers;
     private Map<Bytes, SignedRecord> bodiesOnHeap = new HashMap<>();
@@ -84,12 +84,12 @@ public final class RecordSet {
     }
 
     /** Creates an empty set that reads evicted record bodies from the given storage. */
-    public RecordSet(RecordBodies bodies) {
+    public RecordSet(RecordBodyReader bodies) {
         this(bodies, new ScopeIndexes(), new WriterStorageUsage(), new CorruptRecords());
     }
 
     private RecordSet(
-            @Nullable RecordBodies bodies,
+            @Nullable RecordBodyReader bodies,
             ScopeIndexes indexes,
             WriterStorageUsage writers,
             CorruptRecords losses) {
@@ -142,7 +142,7 @@ public final class RecordSet {
 
     /**
      * Evicts record bodies from the heap. Call this only when all records can be read through
-     * {@link RecordBodies}. Has no effect on an in-memory set.
+     * {@link RecordBodyReader}. Has no effect on an in-memory set.
      */
     public void evictBodies() {
         if (bodies != null && !bodiesOnHeap.isEmpty()) {
@@ -184,7 +184,7 @@ public final class RecordSet {
     }
 
     /** Returns the records of one writer, without reading the bodies of other records. */
-    public List<SignedRecord> recordsOf(RecordKey writer) {
+    public List<SignedRecord> recordsOf(RecordPublicKey writer) {
         if (writers.of(writer).records() == 0) {
             return List.of();
         }
@@ -197,7 +197,7 @@ public final class RecordSet {
      * Returns the highest stored version from a writer, or null if there is none. Does not read
      * record bodies.
      */
-    public @Nullable RecordVersion highestVersion(RecordKey writer) {
+    public @Nullable RecordVersion highestVersion(RecordPublicKey writer) {
         if (writers.of(writer).records() == 0) {
             return null;
         }
@@ -214,7 +214,7 @@ public final class RecordSet {
         return writers.all();
     }
 
-    public WriterStorageUsage.Usage usage(RecordKey writer) {
+    public WriterStorageUsage.Usage usage(RecordPublicKey writer) {
         return writers.of(writer);
     }
 
@@ -234,7 +234,7 @@ public final class RecordSet {
                 .flatMap(entry -> entry.entries().stream())
                 .flatMap(indexed -> body(scope, indexed).stream())
                 .sorted(BY_SLOT)
-                .flatMap(record -> Revocations.decode(record).stream())
+                .flatMap(record -> RevokedKeyExtractor.decode(record).stream())
                 .toList();
     }
 

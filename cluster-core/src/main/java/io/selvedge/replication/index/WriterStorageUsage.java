@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.replication.index;
 
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
@@ -10,16 +10,16 @@ import java.util.Map;
 
 /** Tracks the number and total size of the stored records per writer. Not thread-safe. */
 public final class WriterStorageUsage {
-    private final Map<RecordKey, Usage> usages = new HashMap<>();
+    private final Map<RecordPublicKey, Usage> usages = new HashMap<>();
 
     /** The number and total size of one writer's stored records. */
-    public record Usage(RecordKey writer, int records, long bytes) {
+    public record Usage(RecordPublicKey writer, int records, long bytes) {
         private Usage plus(IndexEntry entry, int sign) {
             return new Usage(writer, records + sign, bytes + sign * (long) entry.size());
         }
     }
 
-    Usage of(RecordKey writer) {
+    Usage of(RecordPublicKey writer) {
         return usages.getOrDefault(writer, new Usage(writer, 0, 0));
     }
 
@@ -32,7 +32,7 @@ public final class WriterStorageUsage {
      * Adds a record to its writer's usage. Returns the canonical instance of the writer's key,
      * which all its index entries share.
      */
-    RecordKey add(IndexEntry entry) {
+    RecordPublicKey add(IndexEntry entry) {
         var usage = of(entry.writer()).plus(entry, 1);
         usages.put(usage.writer(), usage);
         return usage.writer();

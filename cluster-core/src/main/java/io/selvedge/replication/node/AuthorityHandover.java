@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.replication.node;
 
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.record.SignedRecord;
@@ -29,12 +29,12 @@ final class AuthorityHandover {
     static final int TIMEOUT_TICKS = 1_200;
 
     private final Subject self;
-    private final RecordKey root;
+    private final RecordPublicKey root;
     private int ticksLeft = TIMEOUT_TICKS;
     private boolean deferring;
     private boolean evaluated;
 
-    AuthorityHandover(Subject self, RecordKey root) {
+    AuthorityHandover(Subject self, RecordPublicKey root) {
         this.self = self;
         this.root = root;
     }

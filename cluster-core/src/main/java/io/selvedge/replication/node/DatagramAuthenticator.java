@@ -12,8 +12,8 @@ import io.selvedge.replication.gossip.GossipRateLimitTier;
 import io.selvedge.replication.gossip.GossipSettings;
 import io.selvedge.replication.gossip.RejectionReason;
 import io.selvedge.replication.gossip.SignedDatagram;
+import io.selvedge.replication.record.SignatureVerifier;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.record.Verifier;
 import io.selvedge.replication.trust.View;
 import io.selvedge.wire.GossipMessage;
 import io.selvedge.wire.MalformedRecord;
@@ -43,7 +43,7 @@ final class DatagramAuthenticator {
     private static final int PENALTY_DATAGRAMS = 5;
 
     /** A verifier that accepts everything, used for datagrams that were already verified. */
-    private static final Verifier SKIP_VERIFICATION = (_, _, _) -> true;
+    private static final SignatureVerifier SKIP_VERIFICATION = (_, _, _) -> true;
 
     /**
      * Recently verified datagrams. Neighbours that are in sync repeatedly send identical datagrams,
@@ -51,7 +51,7 @@ final class DatagramAuthenticator {
      */
     private final BoundedCache<Bytes, Boolean> verified = new BoundedCache<>(VERIFIED_CACHE_SIZE);
 
-    private final Verifier verifier;
+    private final SignatureVerifier verifier;
     private final KeyedLimiter<Subject> byteRates;
 
     /** Limits the datagrams of nodes that must throttle their traffic to this node. */
@@ -60,7 +60,7 @@ final class DatagramAuthenticator {
 
     private final Subject self;
 
-    DatagramAuthenticator(Subject self, Verifier verifier, GossipSettings settings) {
+    DatagramAuthenticator(Subject self, SignatureVerifier verifier, GossipSettings settings) {
         this.self = self;
         this.verifier = verifier;
         this.byteRates = new KeyedLimiter<>(settings.receiveRate());

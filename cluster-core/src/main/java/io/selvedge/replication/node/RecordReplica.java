@@ -4,7 +4,7 @@ package io.selvedge.replication.node;
 
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
@@ -18,9 +18,9 @@ import io.selvedge.replication.gossip.SignedDatagram;
 import io.selvedge.replication.index.RecordSet;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.Sha256;
+import io.selvedge.replication.record.SignatureVerifier;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.Signer;
-import io.selvedge.replication.record.Verifier;
 import io.selvedge.replication.service.ServiceReader;
 import io.selvedge.replication.trust.View;
 import io.selvedge.wire.GossipMessage;
@@ -61,12 +61,12 @@ public final class RecordReplica {
     private static final int SIGNED_CACHE_SIZE = 64;
 
     private final Identity self;
-    private final Verifier verifier;
+    private final SignatureVerifier verifier;
     private final Gossip gossip;
     private final DatagramAuthenticator gate;
     private final LocalRecordPublisher own;
     private final LocalRecordSource localRecords;
-    private final DuplicateKeyGuard duplicateKeyGuard = new DuplicateKeyGuard();
+    private final SigningKeyCloneDetector duplicateKeyGuard = new SigningKeyCloneDetector();
     private final AuthorityHandover handover;
     private final ServiceReader services = new ServiceReader();
     private final RejectionCounts rejections = new RejectionCounts();
@@ -96,19 +96,19 @@ public final class RecordReplica {
      * @param signer signs with the node's record key
      * @param root the root key, which is the trust anchor of the fabric
      */
-    public record Identity(Subject subject, Signer signer, RecordKey root) {}
+    public record Identity(Subject subject, Signer signer, RecordPublicKey root) {}
 
     /**
      * Restores a replica from the records on disk.
      *
      * @param reserved the highest record version that an earlier run of the node reserved with
-     *     {@link ReplicaEffect.Reserve}, or (1, 0) on the first run
+     *     {@link ReplicaEffect.ReserveVersions}, or (1, 0) on the first run
      */
     public RecordReplica(
             Identity self,
             RecordSet stored,
             RecordVersion reserved,
-            Verifier verifier,
+            SignatureVerifier verifier,
             GossipSettings settings) {
         this.self = self;
         this.verifier = verifier;
@@ -120,7 +120,8 @@ public final class RecordReplica {
                 new LocalRecordPublisher(
                         self.signer(),
                         new RecordVersionAllocator(
-                                above, upTo -> effects.add(new ReplicaEffect.Reserve(upTo))));
+                                above,
+                                upTo -> effects.add(new ReplicaEffect.ReserveVersions(upTo))));
         this.localRecords = new LocalRecordSource(own, self.subject());
         this.handover = new AuthorityHandover(self.subject(), self.root());
         this.view =
@@ -245,10 +246,10 @@ public final class RecordReplica {
         }
         gossip(new Gossip.Tick(), now, random);
         switch (duplicateKeyGuard.tick()) {
-            case DuplicateKeyGuard.Wait _ -> {}
-            case DuplicateKeyGuard.Republish(var seen) ->
+            case SigningKeyCloneDetector.Wait _ -> {}
+            case SigningKeyCloneDetector.Republish(var seen) ->
                     gossip(new Gossip.Published(own.supersede(records(), seen)), now, random);
-            case DuplicateKeyGuard.StopPublishing(var seen) ->
+            case SigningKeyCloneDetector.StopPublishing(var seen) ->
                     effects.add(new ReplicaEffect.DuplicateIdentity(seen));
         }
         writeOwn(now, random);
@@ -276,14 +277,14 @@ public final class RecordReplica {
     }
 
     private void receiveAnnouncement(Bytes announcement, Instant now, RandomGenerator random) {
-        switch (LanAnnouncement.parse(announcement)) {
-            case LanAnnouncement.Invalid(var detail) -> {
+        switch (LanAnnouncementCodec.parse(announcement)) {
+            case LanAnnouncementCodec.Invalid(var detail) -> {
                 if (tryCountAnnouncement()) {
                     reject("lan", RejectionReason.MALFORMED, detail);
                 }
             }
-            case LanAnnouncement.Parsed(var node, _) when node.equals(self.subject()) -> {}
-            case LanAnnouncement.Parsed(var node, var records) -> {
+            case LanAnnouncementCodec.Parsed(var node, _) when node.equals(self.subject()) -> {}
+            case LanAnnouncementCodec.Parsed(var node, var records) -> {
                 var newRecords =
                         records.stream().filter(this::isNew).map(SignedRecord::bytes).toList();
                 if (!newRecords.isEmpty() && tryCountAnnouncement()) {
@@ -419,7 +420,7 @@ public final class RecordReplica {
 
     private void announce() {
         var announcement =
-                LanAnnouncement.of(records().records(new Scope.OfNode(self.subject())), view);
+                LanAnnouncementCodec.of(records().records(new Scope.OfNode(self.subject())), view);
         if (announcement != null) {
             effects.add(new ReplicaEffect.Announce(announcement));
         }
@@ -468,7 +469,7 @@ public final class RecordReplica {
         return decodedRecords;
     }
 
-    private @Nullable RecordQuota quota(RecordKey writer) {
+    private @Nullable RecordQuota quota(RecordPublicKey writer) {
         if (writer.equals(self.root()) || view.isAuthority(writer)) {
             return RecordQuota.AUTHORITY;
         }

@@ -18,7 +18,7 @@ public sealed interface ReplicaEffect {
      * Persists the highest record version that this node may use, so that no version is reused
      * after a crash. This must complete before any later effect is executed.
      */
-    record Reserve(RecordVersion upTo) implements ReplicaEffect {}
+    record ReserveVersions(RecordVersion upTo) implements ReplicaEffect {}
 
     /** Persists newly accepted records. This must complete before anything is sent. */
     record Store(List<SignedRecord> records) implements ReplicaEffect {}

@@ -5,7 +5,7 @@ package io.selvedge.replication.record;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.Payload.NodeGrant;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordType;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -41,7 +41,8 @@ public final class ProofOfPossession {
      *
      * @throws IllegalArgumentException if {@code ikePrivate} is not an EC key
      */
-    public static Bytes prove(Signer node, IkeKey ike, PrivateKey ikePrivate, RecordKey authority) {
+    public static Bytes prove(
+            Signer node, IkeKey ike, PrivateKey ikePrivate, RecordPublicKey authority) {
         var signingInput = signingInput(authority, node.key(), ike);
         try {
             var signature = Signature.getInstance("SHA256withECDSA");
@@ -65,7 +66,11 @@ public final class ProofOfPossession {
      * them.
      */
     public static boolean verify(
-            RecordKey authority, RecordKey node, IkeKey ike, Bytes proof, Verifier verifier) {
+            RecordPublicKey authority,
+            RecordPublicKey node,
+            IkeKey ike,
+            Bytes proof,
+            SignatureVerifier verifier) {
         if (proof.size() <= RECORD_SIGNATURE_SIZE) {
             return false;
         }
@@ -81,7 +86,7 @@ public final class ProofOfPossession {
      * Returns false if the record is a grant with an invalid proof of possession, and true
      * otherwise.
      */
-    static boolean isValidOrAbsent(SignedRecord record, Verifier verifier) {
+    static boolean isValidOrAbsent(SignedRecord record, SignatureVerifier verifier) {
         if (!record.header().type().equals(RecordType.NODE_GRANT)) {
             return true;
         }
@@ -111,7 +116,7 @@ public final class ProofOfPossession {
         }
     }
 
-    private static Bytes signingInput(RecordKey authority, RecordKey node, IkeKey ike) {
+    private static Bytes signingInput(RecordPublicKey authority, RecordPublicKey node, IkeKey ike) {
         var spki = ike.spki().toArray();
         return Bytes.of(
                 ByteBuffer.allocate(CONTEXT.length + 64 + spki.length)

@@ -3,7 +3,7 @@
 package io.selvedge.replication.record;
 
 import io.selvedge.model.Bytes;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import java.security.PrivateKey;
 import java.security.interfaces.EdECPrivateKey;
 import org.bouncycastle.math.ec.rfc8032.Ed25519;
@@ -11,14 +11,14 @@ import org.bouncycastle.math.ec.rfc8032.Ed25519;
 /** The production {@link Signer}, which signs with an Ed25519 key pair (RFC 8032). Thread-safe. */
 public final class RecordSigner implements Signer {
     private final byte[] secret;
-    private final RecordKey key;
+    private final RecordPublicKey key;
 
     /**
      * Creates a signer from a private key and its public key.
      *
      * @throws IllegalArgumentException if the private key is not an Ed25519 key
      */
-    public RecordSigner(PrivateKey privateKey, RecordKey key) {
+    public RecordSigner(PrivateKey privateKey, RecordPublicKey key) {
         this.secret = secretOf(privateKey);
         this.key = key;
     }
@@ -33,7 +33,7 @@ public final class RecordSigner implements Signer {
     }
 
     @Override
-    public RecordKey key() {
+    public RecordPublicKey key() {
         return key;
     }
 

@@ -3,7 +3,7 @@
 package io.selvedge.replication.record;
 
 import io.selvedge.model.Bytes;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import java.util.LinkedHashMap;
 import java.util.function.Predicate;
 import org.bouncycastle.math.ec.rfc8032.Ed25519;
@@ -14,10 +14,11 @@ import org.jspecify.annotations.Nullable;
  * Verifies the Ed25519 signatures (RFC 8032) of records. It does not check whether the writer is
  * authorized. Not thread-safe, because it caches a bounded number of parsed keys.
  */
-public final class RecordVerifier implements Verifier, Predicate<SignedRecord> {
+public final class RecordVerifier implements SignatureVerifier, Predicate<SignedRecord> {
     private static final int KEYS_MAX = 1_024;
 
-    private final LinkedHashMap<RecordKey, PublicPoint> keys = new LinkedHashMap<>(16, 0.75f, true);
+    private final LinkedHashMap<RecordPublicKey, PublicPoint> keys =
+            new LinkedHashMap<>(16, 0.75f, true);
 
     @Override
     public boolean test(SignedRecord record) {
@@ -29,7 +30,7 @@ public final class RecordVerifier implements Verifier, Predicate<SignedRecord> {
      * point.
      */
     @Override
-    public boolean verify(RecordKey key, Bytes bytes, Bytes signature) {
+    public boolean verify(RecordPublicKey key, Bytes bytes, Bytes signature) {
         var point = signature.size() == Ed25519.SIGNATURE_SIZE ? point(key) : null;
         if (point == null) {
             return false;
@@ -38,7 +39,7 @@ public final class RecordVerifier implements Verifier, Predicate<SignedRecord> {
         return Ed25519.verify(signature.toArray(), 0, point, message, 0, message.length);
     }
 
-    private @Nullable PublicPoint point(RecordKey key) {
+    private @Nullable PublicPoint point(RecordPublicKey key) {
         var known = keys.get(key);
         if (known == null) {
             known = Ed25519.validatePublicKeyPartialExport(key.bytes().toArray(), 0);

@@ -3,7 +3,7 @@
 package io.selvedge.replication.record;
 
 import io.selvedge.model.Bytes;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.wire.GossipCodec;
 import io.selvedge.wire.MalformedRecord;
 import io.selvedge.wire.RecordCodec;
@@ -73,19 +73,19 @@ public final class SignedEnvelope {
         return new SignedEnvelope(kind, GossipCodec.decodeDatagram(datagram));
     }
 
-    public RecordKey sender() {
+    public RecordPublicKey sender() {
         return parts.sender();
     }
 
     /** Verifies the signature and returns the message body, or null if the signature is invalid. */
-    public @Nullable Bytes open(Verifier verifier) {
+    public @Nullable Bytes open(SignatureVerifier verifier) {
         var body = parts.body();
         return verifier.verify(sender(), signingInput(kind, sender(), body), parts.signature())
                 ? body
                 : null;
     }
 
-    private static Bytes signingInput(Kind kind, RecordKey sender, Bytes body) {
+    private static Bytes signingInput(Kind kind, RecordPublicKey sender, Bytes body) {
         byte[] context = kind.context.getBytes(StandardCharsets.US_ASCII);
         var bytes = ByteBuffer.allocate(context.length + 32 + body.size());
         bytes.put(context).put(sender.bytes().toArray()).put(body.toArray());

@@ -5,7 +5,7 @@ package io.selvedge.replication.record;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Payload;
 import io.selvedge.model.RecordHeader;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
@@ -18,7 +18,7 @@ import io.selvedge.wire.RecordCodec;
  * version, even after a crash, because other nodes would then trust neither record.
  */
 public interface Signer {
-    RecordKey key();
+    RecordPublicKey key();
 
     /** Returns the deterministic 64-byte signature of the given bytes. */
     Bytes sign(Bytes bytes);

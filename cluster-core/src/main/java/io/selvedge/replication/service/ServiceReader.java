@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.replication.service;
 
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordSlot;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.RecordVersion;
@@ -31,7 +31,7 @@ public final class ServiceReader {
 
     private final Set<Subject> changed = new HashSet<>();
     private TrustedServices services = TrustedServices.NONE;
-    private @Nullable List<RecordKey> writers;
+    private @Nullable List<RecordPublicKey> writers;
 
     /** Marks a service record as changed after it was stored or removed. */
     public void markChanged(SignedRecord record) {
@@ -63,7 +63,7 @@ public final class ServiceReader {
     private static void apply(
             Subject subject,
             RecordSet stored,
-            List<RecordKey> authorities,
+            List<RecordPublicKey> authorities,
             TrustedServices.Builder change) {
         var part = ServiceRecordSplitter.of(subject);
         if (part != null) {
@@ -87,7 +87,7 @@ public final class ServiceReader {
      */
     private static void apply(
             List<SignedRecord> records,
-            List<RecordKey> authorities,
+            List<RecordPublicKey> authorities,
             TrustedServices.Builder change) {
         for (var writer : authorities.reversed()) {
             var bySlot =

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.replication.trust;
 
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import java.util.Comparator;
 
 /**
@@ -12,14 +12,14 @@ import java.util.Comparator;
  * @param hasProof whether the record is a grant with a {@link
  *     io.selvedge.replication.record.ProofOfPossession}
  */
-record AuthorityPriority(Level level, boolean hasProof, RecordKey writer)
+record AuthorityPriority(Level level, boolean hasProof, RecordPublicKey writer)
         implements Comparable<AuthorityPriority> {
     private static final Comparator<AuthorityPriority> ORDER =
             Comparator.comparing(AuthorityPriority::level)
                     .thenComparing(AuthorityPriority::hasProof, Comparator.reverseOrder())
                     .thenComparing(AuthorityPriority::writer);
 
-    AuthorityPriority(Level level, RecordKey writer) {
+    AuthorityPriority(Level level, RecordPublicKey writer) {
         this(level, false, writer);
     }
 

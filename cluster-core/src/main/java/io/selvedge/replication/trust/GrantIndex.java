@@ -6,7 +6,7 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.NodeGrant;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.trust.View.Trusted;
 import java.util.ArrayList;
@@ -29,11 +29,11 @@ import org.jspecify.annotations.Nullable;
  * after it is shared.
  */
 final class GrantIndex {
-    private final Map<Subject, AuthorityRecord<NodeGrant>> claims;
-    private final Map<Subject, AuthorityRecord<NodeGrant>> rejected;
+    private final Map<Subject, AuthorizedPayload<NodeGrant>> claims;
+    private final Map<Subject, AuthorizedPayload<NodeGrant>> rejected;
     private final TreeMap<Subject, Trusted<NodeGrant>> trusted;
     private final Map<IpAddress, Subject> addresses;
-    private final Map<RecordKey, Subject> recordKeys;
+    private final Map<RecordPublicKey, Subject> recordKeys;
     private final Map<IkeKey, Subject> ikeKeys;
 
     /**
@@ -66,7 +66,7 @@ final class GrantIndex {
      * Builds the index from published grants, at most one per node. If two grants conflict, only
      * the one with the higher priority is trusted.
      */
-    static GrantIndex of(Collection<AuthorityRecord<NodeGrant>> claims) {
+    static GrantIndex of(Collection<AuthorizedPayload<NodeGrant>> claims) {
         var grants = new GrantIndex();
         claims.stream()
                 .sorted()
@@ -85,7 +85,7 @@ final class GrantIndex {
      * Returns a new index after the published grants of some nodes changed. Usually there are no
      * conflicts, and only those entries are replaced. Otherwise the whole index is rebuilt.
      */
-    GrantIndex with(Map<Subject, Optional<AuthorityRecord<NodeGrant>>> changes) {
+    GrantIndex with(Map<Subject, Optional<AuthorizedPayload<NodeGrant>>> changes) {
         var next = new GrantIndex(this);
         for (var change : changes.entrySet()) {
             var claim = change.getValue().orElse(null);
@@ -105,7 +105,7 @@ final class GrantIndex {
         return SortedMapDiff.differing(before.trusted, trusted);
     }
 
-    @Nullable AuthorityRecord<NodeGrant> claim(Subject node) {
+    @Nullable AuthorizedPayload<NodeGrant> claim(Subject node) {
         return claims.get(node);
     }
 
@@ -148,7 +148,7 @@ final class GrantIndex {
         return only;
     }
 
-    @Nullable Subject writerOf(RecordKey key) {
+    @Nullable Subject writerOf(RecordPublicKey key) {
         return recordKeys.get(key);
     }
 
@@ -156,7 +156,7 @@ final class GrantIndex {
      * Replaces the published grant of a node. Returns false if the old or new grant conflicts with
      * another node's grant, in which case the whole index must be rebuilt.
      */
-    private boolean tryReplace(Subject subject, @Nullable AuthorityRecord<NodeGrant> now) {
+    private boolean tryReplace(Subject subject, @Nullable AuthorizedPayload<NodeGrant> now) {
         var before = claims.get(subject);
         if (Objects.equals(before, now)) {
             return true;
@@ -178,7 +178,7 @@ final class GrantIndex {
      * Removes a published grant. Returns false if it had displaced a conflicting grant, which may
      * now be acceptable, so that the whole index must be rebuilt.
      */
-    private boolean tryRemove(AuthorityRecord<NodeGrant> claim) {
+    private boolean tryRemove(AuthorizedPayload<NodeGrant> claim) {
         var subject = claim.subject();
         claims.remove(subject);
         if (rejected.remove(subject) != null) {
@@ -193,7 +193,7 @@ final class GrantIndex {
         return !conflictsWithRejected(claim);
     }
 
-    private void accept(AuthorityRecord<NodeGrant> claim) {
+    private void accept(AuthorizedPayload<NodeGrant> claim) {
         var subject = claim.subject();
         var grant = claim.payload();
         trusted.put(subject, claim.toTrusted());
@@ -203,7 +203,7 @@ final class GrantIndex {
         outermostCidrs(grant).forEach(cidr -> podCidrs.put(cidr, subject));
     }
 
-    private boolean conflictsWithAccepted(AuthorityRecord<NodeGrant> claim) {
+    private boolean conflictsWithAccepted(AuthorizedPayload<NodeGrant> claim) {
         var grant = claim.payload();
         return addresses.containsKey(grant.fabricAddress())
                 || recordKeys.containsKey(grant.recordKey())
@@ -217,7 +217,7 @@ final class GrantIndex {
         return (before != null && before.overlaps(cidr)) || (after != null && after.overlaps(cidr));
     }
 
-    private boolean conflictsWithRejected(AuthorityRecord<NodeGrant> claim) {
+    private boolean conflictsWithRejected(AuthorizedPayload<NodeGrant> claim) {
         return rejected.values().stream()
                 .anyMatch(other -> conflict(claim.payload(), other.payload()));
     }

@@ -38,7 +38,7 @@ public final class RecordGcRules {
         boolean nodeRemoved =
                 scope instanceof Scope.OfNode(var node)
                         && rosters.lookUp(RecordType.NODE_GRANT, node, trust::isActiveAuthority)
-                                == Rosters.Listed.NO
+                                == Rosters.LookupResult.NO
                         && records.stream().noneMatch(each -> isLiveGrant(each, rosters, trust));
         return new RecordGcRules(trust, rosters, nodeRemoved);
     }

@@ -5,7 +5,7 @@ package io.selvedge.replication.trust;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Payload.Roster;
 import io.selvedge.model.RecordHeader;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.record.DecodedRecord;
@@ -27,14 +27,14 @@ import java.util.function.Predicate;
  * in effect, so the previous roster applies until the last slice of a new one arrives.
  */
 public final class Rosters {
-    private final Map<RecordKey, CompleteRoster> complete = new HashMap<>();
+    private final Map<RecordPublicKey, CompleteRoster> complete = new HashMap<>();
 
     private Rosters() {}
 
     private record CompleteRoster(long publication, Set<Bytes> hashes) {}
 
     static Rosters of(Collection<DecodedRecord> scope) {
-        var slices = new HashMap<RecordKey, List<Roster>>();
+        var slices = new HashMap<RecordPublicKey, List<Roster>>();
         for (var record : scope) {
             if (record.payload() instanceof Roster roster) {
                 var writer = record.header().writer();
@@ -72,7 +72,7 @@ public final class Rosters {
      * The result of looking up a record in the rosters of a scope, which are the authorities' lists
      * of live records.
      */
-    enum Listed {
+    enum LookupResult {
         /**
          * No authority's list of live records has arrived in full, so the record's status is
          * unknown.
@@ -91,21 +91,21 @@ public final class Rosters {
      * Returns whether any of the matching writers lists the record as live in its roster,
      * regardless of when the record was published.
      */
-    Listed lookUp(RecordType type, Subject subject, Predicate<RecordKey> writers) {
+    LookupResult lookUp(RecordType type, Subject subject, Predicate<RecordPublicKey> writers) {
         var name = hash(type, subject);
-        var listed = Listed.UNKNOWN;
+        var listed = LookupResult.UNKNOWN;
         for (var roster : complete.entrySet()) {
             if (writers.test(roster.getKey())) {
                 if (roster.getValue().hashes().contains(name)) {
-                    return Listed.YES;
+                    return LookupResult.YES;
                 }
-                listed = Listed.NO;
+                listed = LookupResult.NO;
             }
         }
         return listed;
     }
 
-    private void assemble(RecordKey writer, List<Roster> slices) {
+    private void assemble(RecordPublicKey writer, List<Roster> slices) {
         var publications = new TreeMap<Long, List<Roster>>(Comparator.reverseOrder());
         for (var slice : slices) {
             publications.computeIfAbsent(slice.publication(), _ -> new ArrayList<>()).add(slice);

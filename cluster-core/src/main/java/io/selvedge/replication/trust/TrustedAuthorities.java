@@ -8,7 +8,7 @@ import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Payload.Revocation;
 import io.selvedge.model.Payload.TrustBundle;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
 import io.selvedge.replication.record.DecodedRecord;
@@ -46,17 +46,17 @@ public final class TrustedAuthorities {
                     .reversed()
                     .thenComparing(record -> record.header().subject());
 
-    private final RecordKey root;
-    private final Map<RecordKey, AuthorityConstraints> authorities = new TreeMap<>();
-    private final SortedSet<RecordKey> revoked = new TreeSet<>();
-    private final SortedSet<RecordKey> revokedByAuthority = new TreeSet<>();
-    private final Set<RecordKey> contested = new HashSet<>();
+    private final RecordPublicKey root;
+    private final Map<RecordPublicKey, AuthorityConstraints> authorities = new TreeMap<>();
+    private final SortedSet<RecordPublicKey> revoked = new TreeSet<>();
+    private final SortedSet<RecordPublicKey> revokedByAuthority = new TreeSet<>();
+    private final Set<RecordPublicKey> contested = new HashSet<>();
 
-    private TrustedAuthorities(RecordKey root) {
+    private TrustedAuthorities(RecordPublicKey root) {
         this.root = root;
     }
 
-    static TrustedAuthorities of(RecordKey root, Map<Scope, List<DecodedRecord>> stored) {
+    static TrustedAuthorities of(RecordPublicKey root, Map<Scope, List<DecodedRecord>> stored) {
         var trust = new TrustedAuthorities(root);
         var fabric = stored.getOrDefault(FABRIC, List.of());
         fabric.stream()
@@ -101,11 +101,11 @@ public final class TrustedAuthorities {
         };
     }
 
-    boolean isAuthority(RecordKey key) {
+    boolean isAuthority(RecordPublicKey key) {
         return key.equals(root) || authorities.containsKey(key);
     }
 
-    boolean isRevoked(RecordKey key) {
+    boolean isRevoked(RecordPublicKey key) {
         return revoked.contains(key);
     }
 
@@ -113,7 +113,7 @@ public final class TrustedAuthorities {
      * Returns whether the root or an unconstrained authority revoked the key. This depends only on
      * the {@code fabric} scope.
      */
-    public boolean isRevokedByAuthority(RecordKey key) {
+    public boolean isRevokedByAuthority(RecordPublicKey key) {
         return revokedByAuthority.contains(key);
     }
 
@@ -121,12 +121,12 @@ public final class TrustedAuthorities {
      * Returns whether a site authority published a revocation for the key. The key's grant
      * determines whether that revocation is valid.
      */
-    boolean isContested(RecordKey key) {
+    boolean isContested(RecordPublicKey key) {
         return contested.contains(key);
     }
 
     /** Returns whether the key belongs to the root or to a listed authority that is not revoked. */
-    boolean isActiveAuthority(RecordKey key) {
+    boolean isActiveAuthority(RecordPublicKey key) {
         return isAuthority(key) && !revokedByAuthority.contains(key);
     }
 
@@ -134,7 +134,7 @@ public final class TrustedAuthorities {
      * Returns whether the key belongs to the root or to an unconstrained authority that is not
      * revoked.
      */
-    public boolean isUnconstrained(RecordKey key) {
+    public boolean isUnconstrained(RecordPublicKey key) {
         return unconstrained(key) != null && !isRevoked(key);
     }
 
@@ -142,7 +142,7 @@ public final class TrustedAuthorities {
      * Returns the keys of the root and of all unconstrained, unrevoked authorities, highest
      * priority first.
      */
-    public List<RecordKey> unconstrained() {
+    public List<RecordPublicKey> unconstrained() {
         return Stream.concat(Stream.of(root), authorities.keySet().stream())
                 .filter(this::isUnconstrained)
                 .toList();
@@ -159,7 +159,7 @@ public final class TrustedAuthorities {
      * Returns the keys that the root or an unconstrained authority has revoked since an earlier
      * state.
      */
-    public Set<RecordKey> revokedSince(TrustedAuthorities before) {
+    public Set<RecordPublicKey> revokedSince(TrustedAuthorities before) {
         var since = new TreeSet<>(revokedByAuthority);
         since.removeAll(before.revokedByAuthority);
         return since;
@@ -193,7 +193,7 @@ public final class TrustedAuthorities {
         var constrained = new ArrayList<DecodedRecord>();
         for (var record : fabric) {
             if (record.payload() instanceof Revocation payload) {
-                for (var key : Revocations.keys(record, payload)) {
+                for (var key : RevokedKeyExtractor.keys(record, payload)) {
                     if (!key.equals(root) && !applyRevocation(key, record.header().writer())) {
                         constrained.add(record);
                     }
@@ -207,7 +207,7 @@ public final class TrustedAuthorities {
      * Applies the revocation of a key. Returns false if its validity depends on the constraints of
      * a site authority.
      */
-    private boolean applyRevocation(RecordKey key, RecordKey writer) {
+    private boolean applyRevocation(RecordPublicKey key, RecordPublicKey writer) {
         if (unconstrained(writer) != null) {
             revoked.add(key);
             revokedByAuthority.add(key);
@@ -222,7 +222,7 @@ public final class TrustedAuthorities {
 
     private void applySiteRevocations(
             List<DecodedRecord> revocations, Map<Scope, List<DecodedRecord>> stored) {
-        var holders = new HashMap<RecordKey, AuthorityRecord<NodeGrant>>();
+        var holders = new HashMap<RecordPublicKey, AuthorizedPayload<NodeGrant>>();
         for (var scope : stored.values()) {
             for (var record : scope) {
                 if (record.payload() instanceof NodeGrant grant
@@ -232,7 +232,7 @@ public final class TrustedAuthorities {
                     if (priority != null
                             && header.scope().equals(new Scope.OfNode(header.subject()))) {
                         var claim =
-                                new AuthorityRecord<>(
+                                new AuthorizedPayload<>(
                                         priority, header.subject(), header.version(), grant);
                         holders.merge(
                                 grant.recordKey(), claim, (a, b) -> a.compareTo(b) <= 0 ? a : b);
@@ -243,7 +243,7 @@ public final class TrustedAuthorities {
         for (var record : revocations) {
             var constraints = authorities.get(record.header().writer());
             if (constraints != null && record.payload() instanceof Revocation payload) {
-                for (var key : Revocations.keys(record, payload)) {
+                for (var key : RevokedKeyExtractor.keys(record, payload)) {
                     var holder = holders.get(key);
                     if (holder != null && constraints.permits(holder.payload())) {
                         revoked.add(key);
@@ -253,7 +253,7 @@ public final class TrustedAuthorities {
         }
     }
 
-    private @Nullable AuthorityPriority priority(RecordKey writer, NodeGrant grant) {
+    private @Nullable AuthorityPriority priority(RecordPublicKey writer, NodeGrant grant) {
         var constraints = authorities.get(writer);
         var priority =
                 constraints instanceof AuthorityConstraints.OfSites && constraints.permits(grant)
@@ -264,11 +264,11 @@ public final class TrustedAuthorities {
                 : new AuthorityPriority(priority.level(), grant.possession().size() > 0, writer);
     }
 
-    private @Nullable AuthorityPriority unconstrained(RecordKey writer) {
+    private @Nullable AuthorityPriority unconstrained(RecordPublicKey writer) {
         if (writer.equals(root)) {
             return new AuthorityPriority(AuthorityPriority.Level.ROOT, writer);
         }
-        return authorities.get(writer) instanceof AuthorityConstraints.Everything
+        return authorities.get(writer) instanceof AuthorityConstraints.Unconstrained
                 ? new AuthorityPriority(AuthorityPriority.Level.AUTHORITY, writer)
                 : null;
     }

@@ -13,7 +13,7 @@ import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Payload.Observation;
 import io.selvedge.model.PeerLatencies;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
@@ -46,7 +46,7 @@ import org.jspecify.annotations.Nullable;
 public final class View {
     private static final Scope FABRIC = new Scope.Fabric();
 
-    private final RecordKey root;
+    private final RecordPublicKey root;
     private final Map<Scope, List<DecodedRecord>> stored;
     private final TrustedAuthorities trust;
     private final @Nullable Trusted<FabricSettings> settings;
@@ -55,7 +55,7 @@ public final class View {
     private final PeerEndpoints endpoints;
 
     private View(
-            RecordKey root,
+            RecordPublicKey root,
             Map<Scope, List<DecodedRecord>> stored,
             TrustedAuthorities trust,
             @Nullable Trusted<FabricSettings> settings,
@@ -82,7 +82,7 @@ public final class View {
     }
 
     /** Builds the view from decoded records, with the given root key as the trust anchor. */
-    public static View of(Collection<DecodedRecord> records, RecordKey root) {
+    public static View of(Collection<DecodedRecord> records, RecordPublicKey root) {
         var stored = new HashMap<Scope, List<DecodedRecord>>();
         for (var record : records) {
             stored.computeIfAbsent(record.header().scope(), _ -> new ArrayList<>()).add(record);
@@ -90,18 +90,18 @@ public final class View {
         return of(stored, root);
     }
 
-    private static View of(Map<Scope, List<DecodedRecord>> stored, RecordKey root) {
+    private static View of(Map<Scope, List<DecodedRecord>> stored, RecordPublicKey root) {
         var trust = TrustedAuthorities.of(root, stored);
         var settings =
-                AuthorityRecord.first(
+                AuthorizedPayload.first(
                         FabricSettings.class, stored.getOrDefault(FABRIC, List.of()), trust);
-        var claims = new ArrayList<AuthorityRecord<NodeGrant>>();
+        var claims = new ArrayList<AuthorizedPayload<NodeGrant>>();
         var nodes = new ArrayList<Subject>();
         var communities = new TreeMap<String, Trusted<Community>>();
         stored.forEach((scope, decoded) -> {
             if (scope instanceof Scope.OfNode(var node)) {
                 nodes.add(node);
-                var claim = AuthorityRecord.first(NodeGrant.class, decoded, trust);
+                var claim = AuthorizedPayload.first(NodeGrant.class, decoded, trust);
                 if (claim != null) {
                     claims.add(claim);
                 }
@@ -146,20 +146,20 @@ public final class View {
     /** Returns the view that would result from also storing the given record. */
     public View with(SignedRecord record) {
         var after = new ArrayList<>(stored(record.scope()));
-        Revocations.decode(record).ifPresent(after::add);
+        RevokedKeyExtractor.decode(record).ifPresent(after::add);
         return update(Map.of(record.scope(), after));
     }
 
     /** Recomputes the given node and Community scopes. Trust and settings must be unchanged. */
     private View recompute(Map<Scope, List<DecodedRecord>> now, Set<Scope> changed) {
-        var claims = new TreeMap<Subject, Optional<AuthorityRecord<NodeGrant>>>();
+        var claims = new TreeMap<Subject, Optional<AuthorizedPayload<NodeGrant>>>();
         var nodes = new TreeSet<Subject>();
         var communitiesNow = new TreeMap<>(communities);
         for (var scope : changed) {
             var decoded = now.getOrDefault(scope, List.of());
             if (scope instanceof Scope.OfNode(var node)) {
                 nodes.add(node);
-                var claim = AuthorityRecord.first(NodeGrant.class, decoded, trust);
+                var claim = AuthorizedPayload.first(NodeGrant.class, decoded, trust);
                 if (!Objects.equals(claim, grants.claim(node))) {
                     claims.put(node, Optional.ofNullable(claim));
                 }
@@ -203,7 +203,7 @@ public final class View {
             String name,
             List<DecodedRecord> decoded,
             TrustedAuthorities trust) {
-        var claim = AuthorityRecord.first(Community.class, decoded, trust);
+        var claim = AuthorizedPayload.first(Community.class, decoded, trust);
         if (claim == null) {
             communities.remove(name);
         } else {
@@ -327,16 +327,16 @@ public final class View {
     }
 
     /** Returns the node whose trusted grant has this record key, or null. */
-    public @Nullable Subject writerOf(RecordKey key) {
+    public @Nullable Subject writerOf(RecordPublicKey key) {
         return grants.writerOf(key);
     }
 
     /** Returns whether the key belongs to the root or to a listed authority, even a revoked one. */
-    public boolean isAuthority(RecordKey key) {
+    public boolean isAuthority(RecordPublicKey key) {
         return trust.isAuthority(key);
     }
 
-    public boolean isRevoked(RecordKey key) {
+    public boolean isRevoked(RecordPublicKey key) {
         return trust.isRevoked(key);
     }
 

@@ -11,7 +11,7 @@ import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Report;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
-import io.selvedge.node.core.NodeEffect.Pass;
+import io.selvedge.node.core.NodeEffect.ReconcileKind;
 import io.selvedge.paths.IkeSa;
 import io.selvedge.paths.ObservedPaths;
 import io.selvedge.paths.PeerPath;
@@ -55,7 +55,7 @@ class NodeCoreTest {
     void reconcilesNewPlanWhenViewChanges() {
         assertThat(core.on(new NodeInput.ViewUpdated(pair)))
                 .contains(
-                        new NodeEffect.Reconcile(plan(pair), Pass.CHANGE),
+                        new NodeEffect.Reconcile(plan(pair), ReconcileKind.CHANGE),
                         new NodeEffect.UpdateView(pair));
         assertThat(core.desiredPlan()).isEqualTo(plan(pair));
         assertThat(core.appliedPlan()).isNull();
@@ -75,7 +75,7 @@ class NodeCoreTest {
         assertThat(core.on(new NodeInput.PlanApplied(plan(pair))))
                 .containsExactlyInAnyOrder(
                         new NodeEffect.UpdatePaths(plan(pair)),
-                        new NodeEffect.Bind(Fabrics.fabricAddress(1)),
+                        new NodeEffect.BindFabricAddress(Fabrics.fabricAddress(1)),
                         new NodeEffect.JoinCluster(pair),
                         new NodeEffect.ScheduleResync(INTERVAL));
         assertThat(core.appliedPlan()).isEqualTo(plan(pair));
@@ -96,14 +96,14 @@ class NodeCoreTest {
         assertThat(passes(core.on(new NodeInput.ViewUpdated(pair)))).isEmpty();
         assertThat(passes(core.on(new NodeInput.ViewUpdated(three)))).isEmpty();
         assertThat(passes(core.on(new NodeInput.PlanApplied(plan(alone)))))
-                .containsExactly(new NodeEffect.Reconcile(plan(three), Pass.CHANGE));
+                .containsExactly(new NodeEffect.Reconcile(plan(three), ReconcileKind.CHANGE));
     }
 
     @Test
     void checksAppliedPlanForDriftEveryInterval() {
         applyView(pair);
         assertThat(core.on(new NodeInput.ResyncDue()))
-                .containsExactly(new NodeEffect.Reconcile(plan(pair), Pass.DRIFT));
+                .containsExactly(new NodeEffect.Reconcile(plan(pair), ReconcileKind.DRIFT));
         assertThat(core.on(new NodeInput.PlanApplied(plan(pair))))
                 .containsExactly(new NodeEffect.ScheduleResync(INTERVAL));
     }
@@ -129,10 +129,10 @@ class NodeCoreTest {
         assertThat(core.on(new NodeInput.PlanPartlyApplied(plan(pair))))
                 .contains(
                         new NodeEffect.UpdatePaths(plan(pair)),
-                        new NodeEffect.Bind(Fabrics.fabricAddress(1)),
+                        new NodeEffect.BindFabricAddress(Fabrics.fabricAddress(1)),
                         new NodeEffect.ScheduleResync(SECOND));
         assertThat(core.on(new NodeInput.ResyncDue()))
-                .containsExactly(new NodeEffect.Reconcile(plan(pair), Pass.CHANGE));
+                .containsExactly(new NodeEffect.Reconcile(plan(pair), ReconcileKind.CHANGE));
         assertThat(core.on(new NodeInput.PlanApplied(plan(pair))))
                 .containsExactly(new NodeEffect.ScheduleResync(INTERVAL));
     }
@@ -144,7 +144,7 @@ class NodeCoreTest {
         core.on(new NodeInput.ViewUpdated(three));
         core.on(new NodeInput.ReconcileFailed());
         assertThat(passes(core.on(new NodeInput.ViewUpdated(pair))))
-                .containsExactly(new NodeEffect.Reconcile(plan(pair), Pass.CHANGE));
+                .containsExactly(new NodeEffect.Reconcile(plan(pair), ReconcileKind.CHANGE));
     }
 
     @Test
@@ -154,7 +154,7 @@ class NodeCoreTest {
         assertThat(core.on(new NodeInput.DriftSuspected()))
                 .containsExactly(new NodeEffect.RecheckPaths());
         assertThat(core.on(new NodeInput.PlanApplied(plan(pair))))
-                .containsExactly(new NodeEffect.Reconcile(plan(pair), Pass.DRIFT));
+                .containsExactly(new NodeEffect.Reconcile(plan(pair), ReconcileKind.DRIFT));
         assertThat(core.on(new NodeInput.PlanApplied(plan(pair))))
                 .containsExactly(new NodeEffect.ScheduleResync(INTERVAL));
     }
@@ -190,7 +190,7 @@ class NodeCoreTest {
         assertThat(core.on(new NodeInput.ComponentStarted()))
                 .containsExactlyInAnyOrder(
                         new NodeEffect.UpdatePaths(plan(pair)),
-                        new NodeEffect.Bind(Fabrics.fabricAddress(1)),
+                        new NodeEffect.BindFabricAddress(Fabrics.fabricAddress(1)),
                         new NodeEffect.UpdateView(pair),
                         reach(Fabrics.subject(2)));
     }

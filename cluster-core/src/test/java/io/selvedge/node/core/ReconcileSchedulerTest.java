@@ -5,8 +5,8 @@ package io.selvedge.node.core;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.Backoff;
-import io.selvedge.node.core.NodeEffect.Pass;
 import io.selvedge.node.core.NodeEffect.Reconcile;
+import io.selvedge.node.core.NodeEffect.ReconcileKind;
 import io.selvedge.plan.Fabrics;
 import io.selvedge.plan.Fabrics.Attachment;
 import io.selvedge.plan.Fabrics.NodeShape;
@@ -50,7 +50,7 @@ class ReconcileSchedulerTest {
         scheduler.setDesired(blue);
 
         assertThat(scheduler.onApplied(blue)).isTrue();
-        assertThat(effects).containsExactly(new Reconcile(blue, Pass.REASONS_ONLY));
+        assertThat(effects).containsExactly(new Reconcile(blue, ReconcileKind.REASONS_ONLY));
     }
 
     @Test
@@ -60,7 +60,7 @@ class ReconcileSchedulerTest {
         scheduler.setDesired(red);
         scheduler.onApplied(blue);
 
-        assertThat(effects).endsWith(new Reconcile(red, Pass.DRIFT));
+        assertThat(effects).endsWith(new Reconcile(red, ReconcileKind.DRIFT));
     }
 
     @Test
@@ -79,6 +79,6 @@ class ReconcileSchedulerTest {
         scheduler.onPartlyApplied(red);
         scheduler.setDesired(blue);
 
-        assertThat(effects).endsWith(new Reconcile(blue, Pass.CHANGE));
+        assertThat(effects).endsWith(new Reconcile(blue, ReconcileKind.CHANGE));
     }
 }

@@ -11,8 +11,8 @@ import io.selvedge.paths.ObservedPaths;
 import io.selvedge.paths.PathAction;
 import io.selvedge.paths.liveness.ConnectorMonitor;
 import io.selvedge.paths.liveness.ProbeLog;
-import io.selvedge.paths.sa.ConnectorHandover;
-import io.selvedge.plan.ConnectorSelection;
+import io.selvedge.paths.sa.ConnectorSaManager;
+import io.selvedge.plan.ConnectorRanker;
 import io.selvedge.plan.Fabrics;
 import io.selvedge.plan.Fabrics.Attachment;
 import io.selvedge.plan.Fabrics.NodeShape;
@@ -75,7 +75,7 @@ class ConnectorFailoverTest {
         assertThat(edge.published())
                 .containsExactly(
                         new ActiveConnectors(
-                                ConnectorSelection.preferred(
+                                ConnectorRanker.preferred(
                                         subject(1), List.of(subject(0), subject(SECOND)))));
     }
 
@@ -339,12 +339,12 @@ class ConnectorFailoverTest {
         assertThat(logic.step(failedOver, observe.apply(2), 3_000).actions())
                 .as("the record may be older than the tunnel")
                 .noneMatch(PathAction.Terminate.class::isInstance);
-        logic.step(active, observe.apply(3), ConnectorHandover.RECORD_DELAY_MILLIS);
+        logic.step(active, observe.apply(3), ConnectorSaManager.RECORD_DELAY_MILLIS);
         assertThat(
                         logic.step(
                                         failedOver,
                                         observe.apply(4),
-                                        ConnectorHandover.RECORD_DELAY_MILLIS + 1)
+                                        ConnectorSaManager.RECORD_DELAY_MILLIS + 1)
                                 .actions())
                 .anyMatch(PathAction.Terminate.class::isInstance);
 
@@ -368,7 +368,7 @@ class ConnectorFailoverTest {
                                 .step(
                                         plan,
                                         observed,
-                                        clock.addAndGet(ConnectorHandover.IDLE_MILLIS))
+                                        clock.addAndGet(ConnectorSaManager.IDLE_MILLIS))
                                 .actions()
                                 .stream()
                                 .flatMap(action ->

@@ -10,7 +10,7 @@ import io.selvedge.paths.ObservedPaths;
 import io.selvedge.paths.PathAction;
 import io.selvedge.paths.PathDecision;
 import io.selvedge.paths.liveness.ProbeLog;
-import io.selvedge.plan.ConnectorSelection;
+import io.selvedge.plan.ConnectorRanker;
 import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.Plan;
 import java.time.Duration;
@@ -165,7 +165,7 @@ final class FakeEdge {
         return Objects.requireNonNull(
                         plan.peers()
                                 .get(
-                                        ConnectorSelection.preferred(
+                                        ConnectorRanker.preferred(
                                                         plan.self(), plan.peers().keySet())
                                                 .getFirst()))
                 .name();

@@ -13,13 +13,13 @@ import io.selvedge.paths.liveness.StaleSaDetector;
 import io.selvedge.plan.Fabrics;
 import io.selvedge.plan.Fabrics.Attachment;
 import io.selvedge.plan.Fabrics.NodeShape;
-import io.selvedge.plan.IkeWorker;
+import io.selvedge.plan.IkeWorkerBypassRewriter;
+import io.selvedge.plan.IkeWorkerDaemon;
 import io.selvedge.plan.IpResource.PathRoute;
 import io.selvedge.plan.IpsecResource.Connection;
 import io.selvedge.plan.IpsecResource.Selectors;
 import io.selvedge.plan.Plan;
-import io.selvedge.plan.TcpFallbackPlan;
-import io.selvedge.plan.WorkerBypassPlan;
+import io.selvedge.plan.TcpFallbackPlanRewriter;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -41,7 +41,8 @@ class IkeWorkersTest {
 
     private final Plan connector = plan(0, true);
     private final Plan edge = plan(1, true);
-    private final IkeWorker worker = IkeWorker.of(Objects.requireNonNull(edge.ownAddress()));
+    private final IkeWorkerDaemon worker =
+            IkeWorkerDaemon.of(Objects.requireNonNull(edge.ownAddress()));
     private final PathSelector logic = new PathSelector(new ProbeLog());
     private Plan currentPlan = edge;
     private long now;
@@ -50,12 +51,12 @@ class IkeWorkersTest {
     void eachEdgeConnectsToWorkerThatHasItsConnection() {
         for (int node = 1; node < OTHER_CONNECTOR; node++) {
             var key = connection(connector, node).key();
-            assertThat(IkeWorker.ALL)
+            assertThat(IkeWorkerDaemon.ALL)
                     .filteredOn(each -> each.resources(connector).containsKey(key))
-                    .extracting(IkeWorker::port)
+                    .extracting(IkeWorkerDaemon::port)
                     .containsExactly(connection(plan(node, true), 0).remotePort());
         }
-        assertThat(IkeWorker.ALL)
+        assertThat(IkeWorkerDaemon.ALL)
                 .as("two edge connections and the key")
                 .allMatch(each -> each.resources(connector).size() == 3);
     }
@@ -63,7 +64,7 @@ class IkeWorkersTest {
     @Test
     void workersLeaveMainDaemonUnchangedAndRunOnlyOnConnectors() {
         assertThat(connector.relay().keySet()).isEqualTo(plan(0, false).relay().keySet());
-        assertThat(connection(WorkerBypassPlan.of(edge, Set.of(subject(0))), 0))
+        assertThat(connection(IkeWorkerBypassRewriter.of(edge, Set.of(subject(0))), 0))
                 .isEqualTo(connection(plan(1, false), 0));
         assertThat(worker.resources(plan(0, false))).isEmpty();
         assertThat(worker.resources(edge)).isEmpty();
@@ -111,10 +112,10 @@ class IkeWorkersTest {
 
     @Test
     void edgeSwitchesFromTcpToMainDaemon() {
-        assertThat(ports(20, port -> port == TcpFallbackPlan.PORT))
-                .containsExactly(worker.port(), TcpFallbackPlan.PORT);
+        assertThat(ports(20, port -> port == TcpFallbackPlanRewriter.PORT))
+                .containsExactly(worker.port(), TcpFallbackPlanRewriter.PORT);
         assertThat(ports(20, port -> port != worker.port()))
-                .containsExactly(TcpFallbackPlan.PORT, 500);
+                .containsExactly(TcpFallbackPlanRewriter.PORT, 500);
     }
 
     @Test
@@ -166,8 +167,8 @@ class IkeWorkersTest {
                     .flatMap(probe -> Stream.of(probe, probe))
                     .forEach(probe -> logic.onIkeProbeReply(probe, now));
             currentPlan =
-                    TcpFallbackPlan.of(
-                            WorkerBypassPlan.of(edge, decision.workerBypassed()),
+                    TcpFallbackPlanRewriter.of(
+                            IkeWorkerBypassRewriter.of(edge, decision.workerBypassed()),
                             decision.udpBlocked());
             int port = connection(currentPlan, 0).remotePort();
             if (ports.isEmpty() || ports.getLast() != port) {

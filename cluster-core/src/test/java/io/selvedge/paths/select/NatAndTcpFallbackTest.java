@@ -24,7 +24,7 @@ import io.selvedge.plan.Fabrics.NodeShape;
 import io.selvedge.plan.IpsecResource.Connection;
 import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.Plan;
-import io.selvedge.plan.TcpFallbackPlan;
+import io.selvedge.plan.TcpFallbackPlanRewriter;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -197,7 +197,8 @@ class NatAndTcpFallbackTest {
                         1, Fabrics.view(Fabrics.withConnector(2, Fabrics.of(shapes, Map.of()))));
         var endpoint =
                 new IkeEndpoint(
-                        TcpFallbackPlan.loopbackAddress(peer(plan, 0)), TcpFallbackPlan.PORT);
+                        TcpFallbackPlanRewriter.loopbackAddress(peer(plan, 0)),
+                        TcpFallbackPlanRewriter.PORT);
 
         assertThat(runProbes(plan, 0, _ -> false).udpBlocked())
                 .as("neither UDP nor TCP responds")
@@ -211,7 +212,7 @@ class NatAndTcpFallbackTest {
         assertThat(decision.natTraversal().tcpForwards())
                 .containsEntry(endpoint, new IkeEndpoint(Fabrics.underlay(0), 443));
 
-        var byTcp = TcpFallbackPlan.of(plan, decision.udpBlocked());
+        var byTcp = TcpFallbackPlanRewriter.of(plan, decision.udpBlocked());
         assertThat(peer(byTcp, 0).connection())
                 .returns(List.of(endpoint.address()), Connection::remoteAddresses);
         assertThat(runProbes(byTcp, 30_000, probe -> probe.port() == 500).udpBlocked())
@@ -230,7 +231,8 @@ class NatAndTcpFallbackTest {
                         1, Fabrics.view(Fabrics.withConnector(2, Fabrics.of(shapes, Map.of()))));
         var endpoint =
                 new IkeEndpoint(
-                        TcpFallbackPlan.loopbackAddress(peer(plan, 0)), TcpFallbackPlan.PORT);
+                        TcpFallbackPlanRewriter.loopbackAddress(peer(plan, 0)),
+                        TcpFallbackPlanRewriter.PORT);
         var _ = runProbes(plan, 0, _ -> false);
 
         IntStream.range(0, 2 * FallbackDetector.REQUIRED_REPLIES)

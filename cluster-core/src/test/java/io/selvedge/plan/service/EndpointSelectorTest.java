@@ -13,9 +13,9 @@ import io.selvedge.model.LocalPods.Claim;
 import io.selvedge.model.PeerLatencies;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.ServiceSpec.Condition;
-import io.selvedge.model.ServiceSpec.Nearness;
 import io.selvedge.model.ServiceSpec.Pod;
-import io.selvedge.model.ServiceSpec.Traits;
+import io.selvedge.model.ServiceSpec.PodAttributes;
+import io.selvedge.model.ServiceSpec.TopologyLevel;
 import io.selvedge.plan.service.PeerLink.State;
 import io.selvedge.replication.gossip.TestRecords;
 import java.util.ArrayList;
@@ -29,7 +29,8 @@ import org.junit.jupiter.api.Test;
 
 /** Tests which service endpoints node 1 selects. */
 class EndpointSelectorTest {
-    private static final Traits DRAINING = Traits.DEFAULT.withCondition(Condition.DRAINING);
+    private static final PodAttributes DRAINING =
+            PodAttributes.DEFAULT.withCondition(Condition.DRAINING);
 
     private final ServiceFixture fixture = new ServiceFixture();
 
@@ -51,14 +52,19 @@ class EndpointSelectorTest {
                         "ZONE: 16.7;",
                         "REGION: 17.7;",
                         "ALL: 0.7 18.7")) {
-            assertThat(verdicts(nearest(pods, Nearness.values()))).startsWith(expected);
+            assertThat(verdicts(nearest(pods, TopologyLevel.values()))).startsWith(expected);
             pods.removeFirst();
         }
     }
 
     @Test
     void selectsNothingBeyondLastTopologyLevel() {
-        assertThat(verdicts(nearest(List.of(pod(16), pod(0)), Nearness.NODE, Nearness.SITE)))
+        assertThat(
+                        verdicts(
+                                nearest(
+                                        List.of(pod(16), pod(0)),
+                                        TopologyLevel.NODE,
+                                        TopologyLevel.SITE)))
                 .isEqualTo("ALL: ; 0.7 NOT_NEAREST, 16.7 NOT_NEAREST");
     }
 
@@ -73,7 +79,7 @@ class EndpointSelectorTest {
         assertThat(fixture.planner(till.withFrontend(till.clusterIps(), ports)).frontends())
                 .map(ServiceFrontend::entry)
                 .filteredOn(entry -> entry.kind() != ServiceFrontend.Kind.CLUSTER_IP)
-                .map(ServiceFrontend.Entry::port)
+                .map(ServiceFrontend.MatchKey::port)
                 .containsOnly(443);
     }
 
@@ -86,12 +92,12 @@ class EndpointSelectorTest {
                                         till(
                                                 pod(
                                                         1,
-                                                        Traits.DEFAULT.withCondition(
+                                                        PodAttributes.DEFAULT.withCondition(
                                                                 Condition.UNREADY)),
                                                 pod(2),
                                                 pod(16)))
                                 .dnsEndpoints(true))
-                .filteredOn(DnsEndpoint::isPublished)
+                .filteredOn(DnsRankedEndpoint::isPublished)
                 .map(each -> each.candidate().pod().name())
                 .containsExactly("till-16", "till-2");
     }
@@ -131,14 +137,17 @@ class EndpointSelectorTest {
                                 till(
                                         hinted(2, "", "a"),
                                         hinted(0, "", "z0"),
-                                        pod(16, Traits.DEFAULT.withCondition(Condition.UNREADY)))))
+                                        pod(
+                                                16,
+                                                PodAttributes.DEFAULT.withCondition(
+                                                        Condition.UNREADY)))))
                 .as("only hints of ready endpoints apply")
                 .startsWith("ZONE_HINTS: 2.7;");
     }
 
     @Test
     void skipsNearEndpointThatIsDownFlappingOrSlow() {
-        var service = nearest(List.of(pod(2), pod(16)), Nearness.values());
+        var service = nearest(List.of(pod(2), pod(16)), TopologyLevel.values());
         fixture.link(2, State.INTERRUPTED, 0);
         assertThat(verdicts(service)).isEqualTo("ZONE: 16.7; 2.7 DOWN");
         fixture.link(2, State.FLAPPING, 0);
@@ -165,7 +174,10 @@ class EndpointSelectorTest {
                         verdicts(
                                 till(
                                         pod(1, DRAINING),
-                                        pod(2, Traits.DEFAULT.withCondition(Condition.UNREADY)))))
+                                        pod(
+                                                2,
+                                                PodAttributes.DEFAULT.withCondition(
+                                                        Condition.UNREADY)))))
                 .isEqualTo("ALL: 1.7; 2.7 UNREADY");
         var frontend = fixture.planner(till(pod(1, DRAINING), pod(2))).frontends().getFirst();
         assertThat(frontend.backends()).hasToString("[10.244.2.7:5353]");
@@ -211,7 +223,7 @@ class EndpointSelectorTest {
                                 .hostPorts())
                 .containsExactly(
                         Map.entry(
-                                new ServiceFrontend.Entry(
+                                new ServiceFrontend.MatchKey(
                                         ServiceFrontend.Kind.HOST_PORT,
                                         IpAddress.parse("10.244.1.1"),
                                         ServiceFrontend.Protocol.UDP,
@@ -246,7 +258,10 @@ class EndpointSelectorTest {
                         verdicts(
                                 till(
                                         pod(2),
-                                        pod(16, Traits.DEFAULT.withCondition(Condition.UNREADY)),
+                                        pod(
+                                                16,
+                                                PodAttributes.DEFAULT.withCondition(
+                                                        Condition.UNREADY)),
                                         pod(17))))
                 .isEqualTo("ALL: 16.7 2.8; 2.7 STALE, 17.7 UNREADY");
     }
@@ -277,11 +292,11 @@ class EndpointSelectorTest {
     private static Pod hinted(int node, String forNode, String forZone) {
         return pod(
                 node,
-                Traits.DEFAULT.withHints(
+                PodAttributes.DEFAULT.withHints(
                         forNode.isEmpty() ? List.of() : List.of(forNode), List.of(forZone)));
     }
 
-    private static ServiceSpec nearest(List<Pod> pods, Nearness... levels) {
+    private static ServiceSpec nearest(List<Pod> pods, TopologyLevel... levels) {
         return ServiceFixture.service("till", 5, List.of(levels), false, pods);
     }
 

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Subject;
 import io.selvedge.paths.PathHealth;
-import io.selvedge.paths.liveness.RttEstimator;
+import io.selvedge.paths.liveness.LatencyClassifier;
 import io.selvedge.plan.service.PeerLink.State;
 import io.selvedge.replication.gossip.TestRecords;
 import java.util.ArrayList;
@@ -22,7 +22,7 @@ class FlapDampingTest {
     private static final IpAddress ADDRESS = TestRecords.address(2);
 
     private final FlapDamping damping = new FlapDamping();
-    private final RttEstimator estimator = new RttEstimator();
+    private final LatencyClassifier estimator = new LatencyClassifier();
     private long now;
 
     @Test

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
  */
 class LocalPodReporterTest {
     private static final ServiceSpec.Pod UNREADY =
-            pod(1, ServiceSpec.Traits.DEFAULT.withCondition(Condition.UNREADY));
+            pod(1, ServiceSpec.PodAttributes.DEFAULT.withCondition(Condition.UNREADY));
     private static final List<Cidr> PODS = List.of(Cidr.parse("10.244.1.0/24"));
 
     private final ServiceFixture fixture = new ServiceFixture();

@@ -14,7 +14,7 @@ import io.selvedge.model.Scope;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.ServiceSpec.Pod;
 import io.selvedge.model.Subject;
-import io.selvedge.plan.HostConfig;
+import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.Planner;
 import io.selvedge.replication.gossip.TestRecords;
 import io.selvedge.replication.service.TrustedServices;
@@ -38,8 +38,8 @@ public final class ServiceFixture {
     static final String TILL = "shop/till";
     static final List<Integer> NODES = List.of(0, 1, 2, 3, 16, 17, 18);
 
-    private static final HostConfig DEFAULTS =
-            new HostConfig(
+    private static final HostNetworkSettings DEFAULTS =
+            new HostNetworkSettings(
                     "ipsec0",
                     "ipsec1",
                     "selvedge0",
@@ -127,10 +127,10 @@ public final class ServiceFixture {
 
     /** Returns the pod {@code till-N} on node N. */
     public static Pod pod(int number) {
-        return pod(number, ServiceSpec.Traits.DEFAULT);
+        return pod(number, ServiceSpec.PodAttributes.DEFAULT);
     }
 
-    public static Pod pod(int number, ServiceSpec.Traits traits) {
+    public static Pod pod(int number, ServiceSpec.PodAttributes traits) {
         return new Pod(
                 node(number),
                 "till-" + number,
@@ -145,7 +145,7 @@ public final class ServiceFixture {
     public static ServiceSpec service(
             String name,
             int address,
-            List<ServiceSpec.Nearness> nearness,
+            List<ServiceSpec.TopologyLevel> nearness,
             boolean local,
             Collection<Pod> pods) {
         return new ServiceSpec(
@@ -187,6 +187,6 @@ public final class ServiceFixture {
     ServicePlanner planner(ServiceSpec service) {
         putService(service);
         return Objects.requireNonNull(
-                new FrontendTable(services, locality()).planner(service.id()));
+                new ServiceFrontendPlanner(services, locality()).planner(service.id()));
     }
 }

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Payload;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
@@ -336,7 +336,7 @@ class GossipTest {
     }
 
     private static Gossip newGossip(GossipSettings settings) {
-        Set<RecordKey> own = Set.of(TestKeys.signer(0).key());
+        Set<RecordPublicKey> own = Set.of(TestKeys.signer(0).key());
         var gossip = new Gossip(own, new RecordSet(), new RecordVerifier(), settings);
         on(gossip, new Gossip.Subscribed(ScopeSubscriptions.ALL), 0);
         var near = new Gossip.NeighbourInfo("plant-b", GossipRateLimitTier.EDGE);

@@ -24,9 +24,9 @@ class IdlePollingTest {
     void pollsEdgeLessOftenUntilRecordArrives() {
         node.addSubscriber(1, new NeighbourInfo("s1", GossipRateLimitTier.EDGE));
         assertThat(polledIn(TICKS)).hasSizeGreaterThanOrEqualTo(TICKS / 2);
-        var _ = polledIn(NeighbourTable.IDLE_AFTER_TICKS);
+        var _ = polledIn(GossipNeighbours.IDLE_AFTER_TICKS);
 
-        assertThat(polledIn(TICKS)).hasSize(TICKS / 2 / NeighbourTable.IDLE_POLL_FACTOR);
+        assertThat(polledIn(TICKS)).hasSize(TICKS / 2 / GossipNeighbours.IDLE_POLL_FACTOR);
 
         node.push(TestGossip.peer(1), TestGossip.record(1, 1));
         assertThat(polledIn(TICKS)).hasSizeGreaterThanOrEqualTo(TICKS / 2);
@@ -35,7 +35,7 @@ class IdlePollingTest {
     @Test
     void pollsCloudNodeAtNormalRateWhenIdle() {
         node.addSubscriber(1, new NeighbourInfo("s1", GossipRateLimitTier.AUTHORITY));
-        var _ = polledIn(2 * NeighbourTable.IDLE_AFTER_TICKS);
+        var _ = polledIn(2 * GossipNeighbours.IDLE_AFTER_TICKS);
 
         assertThat(polledIn(TICKS)).hasSize(TICKS / 2);
     }

@@ -4,7 +4,7 @@ package io.selvedge.replication.gossip;
 
 import io.selvedge.model.Bytes;
 import io.selvedge.model.RecordHeader;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
@@ -55,8 +55,8 @@ final class TestGossip {
         return new Subject("beijing", "p%05d".formatted(number));
     }
 
-    static RecordKey writer(int number) {
-        return new RecordKey(Bytes.of(ByteBuffer.allocate(32).putInt(number).array()));
+    static RecordPublicKey writer(int number) {
+        return new RecordPublicKey(Bytes.of(ByteBuffer.allocate(32).putInt(number).array()));
     }
 
     /** Returns a record with an all-zero signature in the fabric scope. */

@@ -11,7 +11,7 @@ import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Payload.TrustBundle.Authority;
 import io.selvedge.model.RecordHeader;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Role;
 import io.selvedge.model.Scope;
@@ -31,17 +31,17 @@ import java.util.stream.Stream;
  * two site authorities.
  */
 public final class TestRecords {
-    public static final RecordKey ROOT = key(1_000_000);
-    public static final RecordKey FIRST = key(1_000_001);
-    public static final RecordKey SECOND = key(1_000_002);
-    public static final RecordKey PLANT = key(1_000_003);
-    public static final RecordKey OTHER_PLANT = key(1_000_004);
+    public static final RecordPublicKey ROOT = key(1_000_000);
+    public static final RecordPublicKey FIRST = key(1_000_001);
+    public static final RecordPublicKey SECOND = key(1_000_002);
+    public static final RecordPublicKey PLANT = key(1_000_003);
+    public static final RecordPublicKey OTHER_PLANT = key(1_000_004);
     public static final Scope FABRIC = new Scope.Fabric();
 
     private TestRecords() {}
 
-    public static RecordKey key(int number) {
-        return new RecordKey(Bytes.ofHex("%064x".formatted(number)));
+    public static RecordPublicKey key(int number) {
+        return new RecordPublicKey(Bytes.ofHex("%064x".formatted(number)));
     }
 
     static IkeKey ikeKey(int number) {
@@ -64,7 +64,7 @@ public final class TestRecords {
         return Cidr.parse("10.244.%d.0/24".formatted(number));
     }
 
-    public static Payload.TrustBundle trust(RecordKey... keys) {
+    public static Payload.TrustBundle trust(RecordPublicKey... keys) {
         return new Payload.TrustBundle(
                 Stream.of(keys).map(key -> new Authority(key, constraints(key))).toList());
     }
@@ -73,13 +73,13 @@ public final class TestRecords {
      * Returns the constraints of an authority. {@code PLANT} may grant nodes 1 to 15, and {@code
      * OTHER_PLANT} may grant nodes 16 to 31.
      */
-    private static AuthorityConstraints constraints(RecordKey key) {
+    private static AuthorityConstraints constraints(RecordPublicKey key) {
         if (key.equals(PLANT)) {
             return plant("plant", "10.244.0.0/20", "100.71.0.0/28");
         }
         return key.equals(OTHER_PLANT)
                 ? plant("other", "10.244.16.0/20", "100.71.0.16/28")
-                : new AuthorityConstraints.Everything();
+                : new AuthorityConstraints.Unconstrained();
     }
 
     private static AuthorityConstraints plant(String site, String pods, String fabric) {
@@ -129,12 +129,12 @@ public final class TestRecords {
     }
 
     public static DecodedRecord writtenBy(
-            RecordKey writer, Subject subject, Scope scope, Payload payload) {
+            RecordPublicKey writer, Subject subject, Scope scope, Payload payload) {
         return writtenBy(writer, subject, scope, 1, 0, payload);
     }
 
     public static DecodedRecord writtenBy(
-            RecordKey writer,
+            RecordPublicKey writer,
             Subject subject,
             Scope scope,
             long sequence,
@@ -146,19 +146,19 @@ public final class TestRecords {
                 payload);
     }
 
-    public static DecodedRecord granted(RecordKey writer, int node, NodeGrant grant) {
+    public static DecodedRecord granted(RecordPublicKey writer, int node, NodeGrant grant) {
         return writtenBy(writer, node(node), scope(node), grant);
     }
 
-    public static DecodedRecord granted(RecordKey writer, int node) {
+    public static DecodedRecord granted(RecordPublicKey writer, int node) {
         return granted(writer, node, grant(node));
     }
 
-    public static DecodedRecord trusted(RecordKey... keys) {
+    public static DecodedRecord trusted(RecordPublicKey... keys) {
         return writtenBy(ROOT, new Subject("beijing", "trust"), FABRIC, trust(keys));
     }
 
-    public static DecodedRecord revoked(RecordKey by, RecordKey key) {
+    public static DecodedRecord revoked(RecordPublicKey by, RecordPublicKey key) {
         var subject = new Subject("beijing", "key:" + key.hex());
         return writtenBy(by, subject, FABRIC, new Payload.Revocation(key, "test"));
     }

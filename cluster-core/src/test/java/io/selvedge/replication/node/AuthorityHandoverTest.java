@@ -226,7 +226,7 @@ class AuthorityHandoverTest {
         var listed =
                 Stream.of(authorities)
                         .map(each ->
-                                new Authority(each.key(), new AuthorityConstraints.Everything()))
+                                new Authority(each.key(), new AuthorityConstraints.Unconstrained()))
                         .toList();
         var subject = new Subject("beijing", "trust");
         return List.of(

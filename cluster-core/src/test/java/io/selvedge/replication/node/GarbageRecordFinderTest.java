@@ -240,7 +240,7 @@ class GarbageRecordFinderTest {
                         Cidr.parse("100.71.0.0/28"));
         return new Payload.TrustBundle(
                 List.of(
-                        new Authority(AUTHORITY.key(), new AuthorityConstraints.Everything()),
+                        new Authority(AUTHORITY.key(), new AuthorityConstraints.Unconstrained()),
                         new Authority(PLANT.key(), plant)));
     }
 

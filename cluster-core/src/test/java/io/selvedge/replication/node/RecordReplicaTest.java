@@ -23,15 +23,15 @@ import io.selvedge.replication.index.ScopeHashes;
 import io.selvedge.replication.node.ReplicaEffect.Announce;
 import io.selvedge.replication.node.ReplicaEffect.DuplicateIdentity;
 import io.selvedge.replication.node.ReplicaEffect.Rejected;
-import io.selvedge.replication.node.ReplicaEffect.Reserve;
+import io.selvedge.replication.node.ReplicaEffect.ReserveVersions;
 import io.selvedge.replication.node.ReplicaEffect.Send;
 import io.selvedge.replication.node.ReplicaEffect.Store;
 import io.selvedge.replication.node.ReplicaEffect.ViewUpdated;
 import io.selvedge.replication.record.RecordVerifier;
+import io.selvedge.replication.record.SignatureVerifier;
 import io.selvedge.replication.record.SignedEnvelope;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.Signer;
-import io.selvedge.replication.record.Verifier;
 import io.selvedge.testing.TestKeys;
 import io.selvedge.wire.GossipCodec;
 import io.selvedge.wire.GossipMessage;
@@ -75,7 +75,7 @@ class RecordReplicaTest {
                                 List.of(
                                         new Authority(
                                                 AUTHORITY.key(),
-                                                new AuthorityConstraints.Everything())))));
+                                                new AuthorityConstraints.Unconstrained())))));
         enrollment.add(
                 publish(AUTHORITY, new Scope.Fabric(), "fabric", TestRecords.settings("beijing")));
         for (int each = 0; each < 3; each++) {
@@ -102,7 +102,7 @@ class RecordReplicaTest {
         var effects = node.on(new ReplicaInput.UnderlayChanged(List.of(UNDERLAY)), NOW, random);
 
         var kinds = effects.stream().<Class<?>>map(Object::getClass).distinct().toList();
-        assertThat(kinds.getFirst()).isEqualTo(Reserve.class);
+        assertThat(kinds.getFirst()).isEqualTo(ReserveVersions.class);
         assertThat(kinds.indexOf(Store.class)).isLessThan(kinds.indexOf(Send.class)).isPositive();
         assertThat(kinds).contains(Send.class, ViewUpdated.class);
     }
@@ -353,7 +353,7 @@ class RecordReplicaTest {
     @Test
     void limitsSignatureChecksPerSender() throws MalformedRecord {
         int[] checked = {0};
-        Verifier counting =
+        SignatureVerifier counting =
                 (key, bytes, signature) -> {
                     checked[0]++;
                     return true;

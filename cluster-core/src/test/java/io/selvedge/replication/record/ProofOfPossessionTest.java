@@ -12,7 +12,7 @@ import static io.selvedge.replication.gossip.TestRecords.view;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.Bytes;
-import io.selvedge.model.CloudAccess;
+import io.selvedge.model.CloudToEdgePolicy;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.pki.IkeKeys;
@@ -114,7 +114,7 @@ class ProofOfPossessionTest {
                         edge.key(),
                         ike.ikeKey(),
                         possession,
-                        CloudAccess.PODS_ONLY,
+                        CloudToEdgePolicy.PODS_ONLY,
                         0);
         return writer.sign(node(2), TestRecords.scope(2), new RecordVersion(1, 1), grant);
     }
@@ -134,7 +134,7 @@ class ProofOfPossessionTest {
                 template.recordKey(),
                 template.ikeKey(),
                 possession,
-                CloudAccess.PODS_ONLY,
+                CloudToEdgePolicy.PODS_ONLY,
                 0);
     }
 }

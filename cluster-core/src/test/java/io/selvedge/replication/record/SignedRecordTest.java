@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Payload;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
@@ -52,7 +52,7 @@ class SignedRecordTest {
 
     @Test
     void rejectsKeyThatIsNotCurvePoint() {
-        var invalidKey = new RecordKey(Bytes.ofHex("ff".repeat(32)));
+        var invalidKey = new RecordPublicKey(Bytes.ofHex("ff".repeat(32)));
 
         assertThat(verifier.verify(invalidKey, Bytes.EMPTY, Bytes.of(new byte[64]))).isFalse();
     }

@@ -123,7 +123,7 @@ class ServiceReaderTest {
                 new Subject("beijing", "%036d".formatted(number)),
                 "node-exporter-7d9f8b6c5d-" + number,
                 Cidr.parse("10.128.0.0/9").address(number),
-                ServiceSpec.Traits.DEFAULT.withHints(
+                ServiceSpec.PodAttributes.DEFAULT.withHints(
                         List.of("edge-plant-line-" + number), List.of("cn-north-1a")));
     }
 

@@ -18,7 +18,7 @@ import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordSlot;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.Scope;
@@ -42,7 +42,7 @@ import net.jqwik.api.Property;
 class ViewProperties {
     private static final int NODES = 6;
     private static final int STEPS = 60;
-    private static final List<RecordKey> AUTHORITIES =
+    private static final List<RecordPublicKey> AUTHORITIES =
             List.of(FIRST, FIRST, FIRST, SECOND, PLANT, PLANT, OTHER_PLANT, ROOT);
 
     @Property(tries = 400)
@@ -156,7 +156,7 @@ class ViewProperties {
             case 0 -> {
                 var keys = new TreeSet<>(AUTHORITIES);
                 keys.removeIf(_ -> random.nextInt(4) == 0);
-                var trust = TestRecords.trust(keys.toArray(RecordKey[]::new));
+                var trust = TestRecords.trust(keys.toArray(RecordPublicKey[]::new));
                 yield writtenBy(ROOT, subject("trust"), FABRIC, step, 0, trust);
             }
             case 1 -> {

@@ -24,7 +24,7 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.NodeGrant;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.Role;
 import io.selvedge.model.Scope;
@@ -104,7 +104,8 @@ class ViewTest {
 
     @ParameterizedTest
     @MethodSource("precedence")
-    void prefersGrantOfHigherPriorityAuthority(List<RecordKey> writers, RecordKey first) {
+    void prefersGrantOfHigherPriorityAuthority(
+            List<RecordPublicKey> writers, RecordPublicKey first) {
         var records = new ArrayList<>(List.of(ALL));
         for (var writer : writers) {
             var grant = grant(2, 2, 2, writer.equals(first) ? 2 : 3);
@@ -129,7 +130,7 @@ class ViewTest {
     @ParameterizedTest(name = "{0}")
     @MethodSource("revocations")
     void acceptsRevocationOnlyWithinConstraints(
-            String description, RecordKey by, RecordKey key, boolean accepted) {
+            String description, RecordPublicKey by, RecordPublicKey key, boolean accepted) {
         var view = view(ALL, granted(FIRST, 2), revoked(by, key));
 
         assertThat(view.isRevoked(key)).as(description).isEqualTo(accepted);
@@ -288,11 +289,11 @@ class ViewTest {
         }
     }
 
-    private static Subject subjectOf(RecordKey key) {
+    private static Subject subjectOf(RecordPublicKey key) {
         return new Subject("beijing", "key:" + key.hex());
     }
 
-    private static Payload.Revocation revocation(RecordKey key) {
+    private static Payload.Revocation revocation(RecordPublicKey key) {
         return new Payload.Revocation(key, "test");
     }
 

@@ -3,7 +3,7 @@
 
 /**
  * DNS messages and their wire format (RFC 1035, RFC 6891). {@link io.selvedge.dns.message.DnsQuery}
- * and {@link io.selvedge.dns.message.ResponseWriter} reuse their buffers, because every query
+ * and {@link io.selvedge.dns.message.DnsResponseWriter} reuse their buffers, because every query
  * passes through them. The package does not depend on zones or sockets.
  */
 @NullMarked

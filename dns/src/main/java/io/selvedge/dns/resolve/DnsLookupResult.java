@@ -4,7 +4,7 @@ package io.selvedge.dns.resolve;
 
 import io.selvedge.dns.message.DnsQuestion;
 import io.selvedge.dns.message.DnsSections;
-import io.selvedge.plan.service.DnsEndpoint;
+import io.selvedge.plan.service.DnsRankedEndpoint;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Map;
@@ -24,5 +24,5 @@ public record DnsLookupResult(
         DnsSections sections,
         DnsResponseSource origin,
         String rule,
-        List<DnsEndpoint> endpoints,
+        List<DnsRankedEndpoint> endpoints,
         Map<InetSocketAddress, UpstreamServers.State> upstreams) {}

@@ -5,10 +5,10 @@ package io.selvedge.dns.resolve;
 import io.selvedge.dns.message.DnsQuery;
 import io.selvedge.dns.message.DnsQuery.Request;
 import io.selvedge.dns.message.DnsQuestion;
+import io.selvedge.dns.message.DnsResponseWriter;
+import io.selvedge.dns.message.DnsResponseWriter.ServerFlags;
 import io.selvedge.dns.message.EncodedDnsAnswer;
 import io.selvedge.dns.message.Rcode;
-import io.selvedge.dns.message.ResponseWriter;
-import io.selvedge.dns.message.ResponseWriter.ServerFlags;
 import io.selvedge.dns.zone.DnsZoneAnswer;
 import io.selvedge.dns.zone.LocalDnsZones;
 import io.selvedge.dns.zone.ZoneSettings;
@@ -38,7 +38,7 @@ public final class DnsResponder {
     private final ResponseRateCounter rates;
     private final QueryLog log;
     private final ZoneAnswerCache zoneCache = new ZoneAnswerCache();
-    private final ResponseWriter writer = new ResponseWriter();
+    private final DnsResponseWriter writer = new DnsResponseWriter();
     private LocalDnsZones zones;
 
     public DnsResponder(
@@ -72,7 +72,7 @@ public final class DnsResponder {
      * Sends at most one response, either immediately or within a few seconds. The caller may reuse
      * the buffer as soon as this method returns.
      */
-    public void respond(DnsQuery query, int size, DnsQuerySender requester) {
+    public void respond(DnsQuery query, int size, DnsQueryOrigin requester) {
         var fault = query.read(size);
         if (fault == null) {
             counts.add(DnsCounters.DropReason.MALFORMED);
@@ -100,7 +100,7 @@ public final class DnsResponder {
      * response. An attacker can exhaust a client's limit by spoofing its address, and the truncated
      * response makes the real client retry over TCP, which is not limited.
      */
-    private boolean isWithinRate(DnsQuery query, DnsQuerySender requester) {
+    private boolean isWithinRate(DnsQuery query, DnsQueryOrigin requester) {
         var client = requester.client();
         int rate = client.local() ? settings.podRate() : settings.externalRate();
         if (rate == 0
@@ -115,7 +115,7 @@ public final class DnsResponder {
         return number <= rate;
     }
 
-    private void lookUp(DnsQuery query, DnsQuerySender requester) {
+    private void lookUp(DnsQuery query, DnsQueryOrigin requester) {
         var request = query.request();
         var localAnswer = answerLocally(request.question());
         if (localAnswer != null && localAnswer.alias() == null) {
@@ -174,14 +174,14 @@ public final class DnsResponder {
 
     private void send(
             DnsQuery query,
-            DnsQuerySender requester,
+            DnsQueryOrigin requester,
             EncodedDnsAnswer answer,
             DnsResponseSource origin) {
         var client = requester.client();
         var cookie = query.cookie();
         int limit =
                 requester.isTcp()
-                        ? ResponseWriter.SIZE_MAX
+                        ? DnsResponseWriter.SIZE_MAX
                         : client.local() || cookies.isValid(cookie, client.address())
                                 ? query.udpLimit()
                                 : query.size();

@@ -54,7 +54,7 @@ public final class QueryLog {
         return entries.stream().filter(each -> each.number() >= number).toList();
     }
 
-    void add(DnsQuery query, DnsQuerySender requester, Rcode rcode, DnsResponseSource origin) {
+    void add(DnsQuery query, DnsQueryOrigin requester, Rcode rcode, DnsResponseSource origin) {
         expire();
         if (watched) {
             entries.addLast(

@@ -23,7 +23,7 @@ final class ResponseRateCounter {
     }
 
     /** Counts one response and returns the client's total for the current second, starting at 1. */
-    int count(DnsQuerySender.Client client) {
+    int count(DnsQueryOrigin.Client client) {
         long now = io.millis() / 1_000;
         if (now != second) {
             second = now;

@@ -11,7 +11,7 @@ import io.netty.channel.epoll.LinuxSocket;
 import io.netty.channel.unix.FileDescriptor;
 import io.netty.channel.unix.Socket;
 import io.selvedge.dns.message.DnsQuery;
-import io.selvedge.dns.resolve.DnsQuerySender;
+import io.selvedge.dns.resolve.DnsQueryOrigin;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -108,7 +108,7 @@ final class BatchUdpHandler implements EpollIoHandle, DnsSockets.Listener {
         stop();
     }
 
-    private final class Sender implements DnsQuerySender {
+    private final class Sender implements DnsQueryOrigin {
         private final byte[] peer;
         private final Client client;
 

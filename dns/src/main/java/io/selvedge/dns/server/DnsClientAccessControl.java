@@ -5,8 +5,8 @@ package io.selvedge.dns.server;
 import io.netty.buffer.ByteBuf;
 import io.selvedge.dns.message.DnsQuery;
 import io.selvedge.dns.resolve.DnsCounters;
-import io.selvedge.dns.resolve.DnsQuerySender;
-import io.selvedge.dns.resolve.DnsQuerySender.Client;
+import io.selvedge.dns.resolve.DnsQueryOrigin;
+import io.selvedge.dns.resolve.DnsQueryOrigin.Client;
 import io.selvedge.dns.resolve.DnsResponder;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
@@ -92,7 +92,7 @@ final class DnsClientAccessControl {
     }
 
     /** Answers the query in the next {@code size} bytes of the buffer. */
-    void answer(ByteBuf bytes, int size, DnsQuerySender requester) {
+    void answer(ByteBuf bytes, int size, DnsQueryOrigin requester) {
         int read = Math.min(size, DnsQuery.SIZE_MAX);
         bytes.getBytes(bytes.readerIndex(), query.bytes(), 0, read);
         answer(read, requester);
@@ -104,7 +104,7 @@ final class DnsClientAccessControl {
     }
 
     /** Answers the query in the first {@code size} bytes of {@link #queryBuffer}. */
-    void answer(int size, DnsQuerySender requester) {
+    void answer(int size, DnsQueryOrigin requester) {
         responder.respond(query, size, requester);
     }
 }

@@ -134,7 +134,7 @@ public final class DnsServer implements AutoCloseable {
     }
 
     private void resync() {
-        var servers = NameServers.read(settings.resolvConf());
+        var servers = ResolvConfReader.read(settings.resolvConf());
         if (servers != null) {
             responder
                     .upstreams()

@@ -87,7 +87,7 @@ final class DnsSockets implements AutoCloseable {
         var at = endpoint.address();
         // Share the port with a dnsmasq on the host that listens on all addresses. Do this only for
         // the privileged port 53, because any user could take over a shared unprivileged port.
-        boolean shared = at.getPort() == NameServers.PORT;
+        boolean shared = at.getPort() == ResolvConfReader.PORT;
         if (epoll) {
             return BatchUdpHandler.bind(endpoint, shared, admission, loop);
         }

@@ -12,7 +12,7 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import io.netty.util.concurrent.ScheduledFuture;
-import io.selvedge.dns.resolve.DnsQuerySender;
+import io.selvedge.dns.resolve.DnsQueryOrigin;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
  * Answers DNS queries on one TCP connection (RFC 7766). Queries may be pipelined, and responses are
  * sent as they become ready. Reading pauses while the client does not read its responses.
  */
-final class DnsTcpHandler extends ByteToMessageDecoder implements DnsQuerySender {
+final class DnsTcpHandler extends ByteToMessageDecoder implements DnsQueryOrigin {
     private static final Logger LOG = LoggerFactory.getLogger(DnsTcpHandler.class);
     private static final int QUERY_MAX = 4_096;
 

@@ -5,7 +5,7 @@ package io.selvedge.dns.server;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.channel.socket.DatagramPacket;
-import io.selvedge.dns.resolve.DnsQuerySender;
+import io.selvedge.dns.resolve.DnsQueryOrigin;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import org.slf4j.Logger;
@@ -51,8 +51,8 @@ final class DnsUdpHandler extends SimpleChannelInboundHandler<DatagramPacket> {
     }
 
     private record Sender(
-            ChannelHandlerContext context, InetSocketAddress address, DnsQuerySender.Client client)
-            implements DnsQuerySender {
+            ChannelHandlerContext context, InetSocketAddress address, DnsQueryOrigin.Client client)
+            implements DnsQueryOrigin {
         @Override
         public boolean isTcp() {
             return false;

@@ -9,7 +9,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.channel.socket.DatagramPacket;
 import io.netty.handler.codec.LengthFieldBasedFrameDecoder;
-import io.selvedge.dns.message.ResponseWriter;
+import io.selvedge.dns.message.DnsResponseWriter;
 import io.selvedge.dns.resolve.ResolverIo;
 import java.net.InetSocketAddress;
 import java.security.SecureRandom;
@@ -83,7 +83,7 @@ final class SocketResolverIo implements ResolverIo {
                                 ? sockets.register(
                                         sockets.tcpChannel(upstream),
                                         new LengthFieldBasedFrameDecoder(
-                                                ResponseWriter.SIZE_MAX + 2, 0, 2, 0, 2),
+                                                DnsResponseWriter.SIZE_MAX + 2, 0, 2, 0, 2),
                                         this)
                                 : sockets.register(
                                         sockets.udpChannel(upstream, DATAGRAM_MAX), this);

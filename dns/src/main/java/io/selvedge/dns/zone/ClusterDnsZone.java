@@ -10,7 +10,7 @@ import io.selvedge.dns.message.Rcode;
 import io.selvedge.dns.message.ResourceRecord;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.ServiceSpec.Port;
-import io.selvedge.plan.service.DnsEndpoint;
+import io.selvedge.plan.service.DnsRankedEndpoint;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -183,8 +183,8 @@ record ClusterDnsZone(ZoneSettings settings, ServiceDirectory directory) {
             DnsZoneQuestion query,
             ServiceDirectory.Entry service,
             Collection<Port> ports,
-            List<DnsEndpoint> endpoints) {
-        var published = endpoints.stream().filter(DnsEndpoint::isPublished).toList();
+            List<DnsRankedEndpoint> endpoints) {
+        var published = endpoints.stream().filter(DnsRankedEndpoint::isPublished).toList();
         if (published.isEmpty()) {
             return query.nxDomain("the Service has no ready endpoint").withEndpoints(endpoints);
         }
@@ -193,7 +193,10 @@ record ClusterDnsZone(ZoneSettings settings, ServiceDirectory directory) {
             var endpoint = published.get(i).candidate();
             var name = name(service, List.of(ServiceDirectory.hostname(published.get(i))));
             priority +=
-                    i > 0 && DnsEndpoint.ORDER.compare(published.get(i - 1), published.get(i)) != 0
+                    i > 0
+                                    && DnsRankedEndpoint.ORDER.compare(
+                                                    published.get(i - 1), published.get(i))
+                                            != 0
                             ? 1
                             : 0;
             for (var port : ports) {
@@ -244,7 +247,9 @@ record ClusterDnsZone(ZoneSettings settings, ServiceDirectory directory) {
                 names.add(name(service, List.of()));
             }
             for (var each :
-                    service.isHeadless() ? service.endpoints(false) : List.<DnsEndpoint>of()) {
+                    service.isHeadless()
+                            ? service.endpoints(false)
+                            : List.<DnsRankedEndpoint>of()) {
                 if (each.isPublished() && each.candidate().address().equals(address)) {
                     names.add(name(service, List.of(ServiceDirectory.hostname(each))));
                 }

@@ -4,7 +4,7 @@ package io.selvedge.dns.zone;
 
 import io.selvedge.dns.message.DnsSections;
 import io.selvedge.dns.message.DomainName;
-import io.selvedge.plan.service.DnsEndpoint;
+import io.selvedge.plan.service.DnsRankedEndpoint;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -21,9 +21,9 @@ public record DnsZoneAnswer(
         DnsSections sections,
         int rotatable,
         String rule,
-        List<DnsEndpoint> endpoints,
+        List<DnsRankedEndpoint> endpoints,
         @Nullable DomainName alias) {
-    DnsZoneAnswer withEndpoints(List<DnsEndpoint> considered) {
+    DnsZoneAnswer withEndpoints(List<DnsRankedEndpoint> considered) {
         return new DnsZoneAnswer(sections, rotatable, rule, considered, alias);
     }
 }

@@ -9,7 +9,7 @@ import io.selvedge.dns.message.DomainName;
 import io.selvedge.dns.message.Rcode;
 import io.selvedge.dns.message.ResourceRecord;
 import io.selvedge.model.IpAddress;
-import io.selvedge.plan.service.DnsEndpoint;
+import io.selvedge.plan.service.DnsRankedEndpoint;
 import java.util.List;
 import java.util.Objects;
 
@@ -77,8 +77,8 @@ record DnsZoneQuestion(DnsQuestion question, DomainName zone, int ttl) {
      * Returns the addresses of the published endpoints in the given order. The best-ranked
      * addresses are rotated between responses.
      */
-    DnsZoneAnswer endpoints(String rule, List<DnsEndpoint> all) {
-        var published = all.stream().filter(DnsEndpoint::isPublished).toList();
+    DnsZoneAnswer endpoints(String rule, List<DnsRankedEndpoint> all) {
+        var published = all.stream().filter(DnsRankedEndpoint::isPublished).toList();
         if (published.isEmpty()) {
             return nxDomain(rule + ", but there are none").withEndpoints(all);
         }
@@ -89,7 +89,8 @@ record DnsZoneQuestion(DnsQuestion question, DomainName zone, int ttl) {
                         .toList();
         var best =
                 matching.stream()
-                        .filter(each -> DnsEndpoint.ORDER.compare(each, matching.getFirst()) == 0)
+                        .filter(each ->
+                                DnsRankedEndpoint.ORDER.compare(each, matching.getFirst()) == 0)
                         .map(each -> each.candidate().address());
         var answer =
                 addresses(rule, matching.stream().map(each -> each.candidate().address()).toList());

@@ -4,9 +4,9 @@ package io.selvedge.dns.zone;
 
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.ServiceSpec;
-import io.selvedge.plan.service.DnsEndpoint;
-import io.selvedge.plan.service.FrontendTable;
+import io.selvedge.plan.service.DnsRankedEndpoint;
 import io.selvedge.plan.service.ServiceDnsSnapshot;
+import io.selvedge.plan.service.ServiceFrontendPlanner;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -34,7 +34,7 @@ final class ServiceDirectory {
 
     private final ServiceDnsSnapshot facts;
     private final Map<String, Entry> cache = new HashMap<>();
-    private @Nullable FrontendTable frontendTable;
+    private @Nullable ServiceFrontendPlanner frontendTable;
 
     ServiceDirectory(ServiceDnsSnapshot facts) {
         this.facts = facts;
@@ -43,8 +43,8 @@ final class ServiceDirectory {
     /** A Service whose endpoints are computed on first use. */
     final class Entry {
         private final ServiceSpec spec;
-        private final Map<Boolean, List<DnsEndpoint>> endpointLists = new HashMap<>();
-        private @Nullable Map<String, List<DnsEndpoint>> byHostname;
+        private final Map<Boolean, List<DnsRankedEndpoint>> endpointLists = new HashMap<>();
+        private @Nullable Map<String, List<DnsRankedEndpoint>> byHostname;
 
         private Entry(ServiceSpec spec) {
             this.spec = spec;
@@ -64,7 +64,7 @@ final class ServiceDirectory {
          * @param nearest whether to list nearby endpoints first even if the Service does not
          *     request it
          */
-        List<DnsEndpoint> endpoints(boolean nearest) {
+        List<DnsRankedEndpoint> endpoints(boolean nearest) {
             return endpointLists.computeIfAbsent(
                     nearest,
                     _ -> {
@@ -74,7 +74,7 @@ final class ServiceDirectory {
                     });
         }
 
-        List<DnsEndpoint> endpoints(String hostname) {
+        List<DnsRankedEndpoint> endpoints(String hostname) {
             if (byHostname == null) {
                 byHostname =
                         endpoints(false).stream()
@@ -87,7 +87,7 @@ final class ServiceDirectory {
     }
 
     /** Returns the endpoint's hostname or, if it has none, its address written with dashes. */
-    static String hostname(DnsEndpoint endpoint) {
+    static String hostname(DnsRankedEndpoint endpoint) {
         var own = endpoint.candidate().pod().traits().hostname();
         return own.isEmpty() ? dashed(endpoint.candidate().address()) : own;
     }
@@ -167,7 +167,7 @@ final class ServiceDirectory {
         return facts.plan().self().cluster();
     }
 
-    private @Nullable FrontendTable frontendTable() {
+    private @Nullable ServiceFrontendPlanner frontendTable() {
         frontendTable = frontendTable == null ? facts.frontendTable() : frontendTable;
         return frontendTable;
     }

@@ -195,7 +195,7 @@ class DnsResponderTest {
         }
         assertThat(
                         io.ask(
-                                        new DnsQuerySender.Client(
+                                        new DnsQueryOrigin.Client(
                                                 IpAddress.parse("192.0.2.8"), false),
                                         false,
                                         withServerCookie)
@@ -209,8 +209,8 @@ class DnsResponderTest {
     @Test
     void rateLimitsExternalClientsPerSubnet() {
         var query = DnsJava.query(GLOBAL, DnsType.A).toWire();
-        IntFunction<DnsQuerySender.Client> neighbour =
-                i -> new DnsQuerySender.Client(IpAddress.parse("192.0.2." + i), false);
+        IntFunction<DnsQueryOrigin.Client> neighbour =
+                i -> new DnsQueryOrigin.Client(IpAddress.parse("192.0.2." + i), false);
 
         assertThat(
                         IntStream.range(0, 110)
@@ -221,7 +221,7 @@ class DnsResponderTest {
         assertThat(io.counts.of(DnsCounters.DropReason.RATE)).isEqualTo(100);
         assertThat(
                         io.ask(
-                                        new DnsQuerySender.Client(
+                                        new DnsQueryOrigin.Client(
                                                 IpAddress.parse("192.0.3.1"), false),
                                         false,
                                         query)
@@ -240,7 +240,7 @@ class DnsResponderTest {
                 .containsExactly("NXDOMAIN", "NXDOMAIN", "nothing", "nothing");
         assertThat(
                         limited.ask(
-                                        new DnsQuerySender.Client(
+                                        new DnsQueryOrigin.Client(
                                                 IpAddress.parse("10.244.1.8"), true),
                                         false,
                                         DnsJava.query(TILL, DnsType.A).toWire())

@@ -233,7 +233,8 @@ class DnsServerTest {
                     .contains("in use");
             assertThat(condition.upstreams().keySet())
                     .containsExactly(
-                            NameServers.parse("127.0.0.77"), NameServers.parse("[::1]:53"));
+                            ResolvConfReader.parse("127.0.0.77"),
+                            ResolvConfReader.parse("[::1]:53"));
         }
         var socket = udp("127.0.0.1");
         send(socket, DnsJava.query(TILL, DnsType.A).toWire());

@@ -82,7 +82,8 @@ class LocalDnsZonesTest {
 
     @Test
     void omitsDeletedPodEvenIfUnreadyPodsArePublished() {
-        var unready = ServiceSpec.Traits.DEFAULT.withCondition(ServiceSpec.Condition.UNREADY);
+        var unready =
+                ServiceSpec.PodAttributes.DEFAULT.withCondition(ServiceSpec.Condition.UNREADY);
         plant.putService(
                 DnsFixtures.service(
                         "till", List.of(), "", true, List.of(pod(1, unready), pod(2, unready))));
@@ -165,8 +166,8 @@ class LocalDnsZonesTest {
                 .containsExactly(IpAddress.parse(address).toString());
     }
 
-    private static ServiceSpec.Traits hostname(String name) {
-        return new ServiceSpec.Traits(
+    private static ServiceSpec.PodAttributes hostname(String name) {
+        return new ServiceSpec.PodAttributes(
                 ServiceSpec.Condition.READY, "", name, List.of(), List.of(), new TreeMap<>());
     }
 

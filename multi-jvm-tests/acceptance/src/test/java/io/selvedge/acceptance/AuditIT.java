@@ -8,7 +8,7 @@ import com.fasterxml.jackson.jr.ob.JSON;
 import io.selvedge.lab.Await;
 import io.selvedge.lab.NetworkPartition;
 import io.selvedge.lab.NodeStatusReply;
-import io.selvedge.testkit.ResetAfterFailure;
+import io.selvedge.testkit.FixtureResetExtension;
 import java.io.IOException;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -43,7 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Tag("lab")
-@ExtendWith(ResetAfterFailure.class)
+@ExtendWith(FixtureResetExtension.class)
 class AuditIT {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final Duration LONG_TIMEOUT = Duration.ofSeconds(90);

@@ -11,7 +11,7 @@ import io.selvedge.lab.Lab;
 import io.selvedge.lab.NetworkPartition;
 import io.selvedge.lab.Pinger;
 import io.selvedge.lab.ProcessRunner;
-import io.selvedge.model.CloudAccess;
+import io.selvedge.model.CloudToEdgePolicy;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -169,7 +169,8 @@ table ip proxy {
                         Files.readString(nodes)
                                 .replace(
                                         "edge: \"\"",
-                                        "edge: '', %s: 'false'".formatted(CloudAccess.LABEL))));
+                                        "edge: '', %s: 'false'"
+                                                .formatted(CloudToEdgePolicy.LABEL))));
         awaitRoute("unreachable");
         LabUnderTest.awaitUnanswered(pings, TIMEOUT);
         assertThat(lab.awaitHealthy(TIMEOUT)).as("%s", lab.unhealthyNodes()).isTrue();

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.lab.Await;
 import io.selvedge.lab.NetworkPartition;
 import io.selvedge.lab.Pinger;
-import io.selvedge.testkit.ResetAfterFailure;
+import io.selvedge.testkit.FixtureResetExtension;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @TestMethodOrder(MethodOrderer.MethodName.class)
 @Tag("lab")
-@ExtendWith(ResetAfterFailure.class)
+@ExtendWith(FixtureResetExtension.class)
 class DualStackIT {
     private static final Duration TIMEOUT = Duration.ofSeconds(150);
 

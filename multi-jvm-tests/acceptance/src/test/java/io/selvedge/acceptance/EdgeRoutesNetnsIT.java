@@ -11,7 +11,7 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.Scope;
 import io.selvedge.plan.Fabrics;
 import io.selvedge.plan.FlannelFabric;
-import io.selvedge.plan.HostConfig;
+import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.HostResourceDiff;
 import io.selvedge.plan.IncrementalPlanner;
 import io.selvedge.replication.record.DecodedRecord;
@@ -40,7 +40,7 @@ class EdgeRoutesNetnsIT {
     private final IpDriver driver =
             new IpDriver(
                     node.commands(),
-                    HostConfig.sysctls(),
+                    HostNetworkSettings.sysctls(),
                     FlannelFabric.DEFAULTS.forwardingDevices(),
                     new ProbeNamespace(node.commands(), "none"));
 

@@ -9,7 +9,7 @@ import io.selvedge.lab.NetworkPartition;
 import io.selvedge.lab.PingReport;
 import io.selvedge.lab.Pinger;
 import io.selvedge.node.testing.JsonSchemas;
-import io.selvedge.testkit.ResetAfterFailure;
+import io.selvedge.testkit.FixtureResetExtension;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -40,7 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Tag("lab")
-@ExtendWith(ResetAfterFailure.class)
+@ExtendWith(FixtureResetExtension.class)
 class FabricGuaranteesIT {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final long MAX_RESIDENT_MIB = 200;

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.lab.Await;
 import io.selvedge.lab.NodeStatusReply;
 import io.selvedge.lab.ProcessRunner;
-import io.selvedge.testkit.ResetAfterFailure;
+import io.selvedge.testkit.FixtureResetExtension;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -27,7 +27,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.MethodName.class)
-@ExtendWith(ResetAfterFailure.class)
+@ExtendWith(FixtureResetExtension.class)
 abstract class HostileHost {
     /**
      * The time allowed for recovery. The guarantee is 5 s on a dedicated host, but here many nodes

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.lab.Await;
 import io.selvedge.lab.NetworkPartition;
-import io.selvedge.testkit.ResetAfterFailure;
+import io.selvedge.testkit.FixtureResetExtension;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Tag("lab")
-@ExtendWith(ResetAfterFailure.class)
+@ExtendWith(FixtureResetExtension.class)
 class IkeWorkersIT {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
     private static final Path EXAMPLE = LabUnderTest.checkout().resolve("examples/standby");

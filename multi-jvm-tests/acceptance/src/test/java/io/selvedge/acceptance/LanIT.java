@@ -10,7 +10,7 @@ import io.selvedge.lab.LabSession;
 import io.selvedge.lab.LabTopology;
 import io.selvedge.lab.NetworkPartition;
 import io.selvedge.lab.Pinger;
-import io.selvedge.testkit.ResetAfterFailure;
+import io.selvedge.testkit.FixtureResetExtension;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -39,7 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Tag("lab")
-@ExtendWith(ResetAfterFailure.class)
+@ExtendWith(FixtureResetExtension.class)
 class LanIT {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final Duration GUARANTEED_RECOVERY_TIME = Duration.ofSeconds(30);

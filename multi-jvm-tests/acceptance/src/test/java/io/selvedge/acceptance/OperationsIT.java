@@ -14,7 +14,7 @@ import io.selvedge.lab.NetworkPartition;
 import io.selvedge.lab.ProcessRunner;
 import io.selvedge.node.testing.JsonSchemas;
 import io.selvedge.pki.CertificateAuthority;
-import io.selvedge.testkit.ResetAfterFailure;
+import io.selvedge.testkit.FixtureResetExtension;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -55,7 +55,7 @@ import org.w3c.dom.Element;
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Tag("lab")
-@ExtendWith(ResetAfterFailure.class)
+@ExtendWith(FixtureResetExtension.class)
 class OperationsIT {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
     private static final Map<String, List<String>> ORIGINAL_STATES = new HashMap<>();

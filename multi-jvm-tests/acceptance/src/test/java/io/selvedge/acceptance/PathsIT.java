@@ -11,7 +11,7 @@ import io.selvedge.lab.NodeProcess;
 import io.selvedge.lab.NodeStatusReply;
 import io.selvedge.lab.Pinger;
 import io.selvedge.lab.ProcessRunner;
-import io.selvedge.testkit.ResetAfterFailure;
+import io.selvedge.testkit.FixtureResetExtension;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -44,7 +44,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Tag("lab")
-@ExtendWith(ResetAfterFailure.class)
+@ExtendWith(FixtureResetExtension.class)
 class PathsIT {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
 

@@ -8,10 +8,10 @@ import static org.awaitility.Awaitility.await;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.lab.DigResult;
 import io.selvedge.lab.NetworkPartition;
-import io.selvedge.lab.ServiceCall;
+import io.selvedge.lab.ServiceConnectionTester;
 import io.selvedge.lab.ServiceManifest;
 import io.selvedge.node.status.DriverOperationCounter;
-import io.selvedge.testkit.ResetAfterFailure;
+import io.selvedge.testkit.FixtureResetExtension;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -37,7 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Tag("lab")
-@ExtendWith(ResetAfterFailure.class)
+@ExtendWith(FixtureResetExtension.class)
 class ServicesIT {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final Pattern API_OUTDATED =
@@ -98,7 +98,7 @@ class ServicesIT {
         assertServedBy("edge3-a", TILL_IP, "edge3-a");
         assertServedBy("cloud1", DESK_IP, "edge2-a");
         assertServedBy("edge4-a", APART_IP, "edge3-a");
-        assertServedBy("edge1-a", APART_IP, ServiceCall.REFUSED);
+        assertServedBy("edge1-a", APART_IP, ServiceConnectionTester.REFUSED);
 
         assertThat(selvedge(0, "service", "till", "--from", "edge1"))
                 .contains("uses the nearest endpoints, which are in the same site")
@@ -222,7 +222,7 @@ class ServicesIT {
                 ("unreachable endpoint removed %.1f s after the failed probe" + " (guarantee: 3 s)")
                         .formatted((System.nanoTime() - detected) / 1e9));
         assertThat(call("edge1-a", TILL_IP).responders(5)).containsExactly("cloud1-a");
-        assertServedBy("edge1-a", DESK_IP, ServiceCall.REFUSED);
+        assertServedBy("edge1-a", DESK_IP, ServiceConnectionTester.REFUSED);
         assertResolvesTo("edge1-a", TILLS_NAME, "cloud1-a", "edge2-a", "edge3-a");
 
         fabric.resetAndAwaitStable();
@@ -297,8 +297,8 @@ class ServicesIT {
         assertThat(responders).containsExactly("edge2-a");
     }
 
-    private static ServiceCall call(String from, String address) {
-        return new ServiceCall(fabric.lab().netns(from), address, 80);
+    private static ServiceConnectionTester call(String from, String address) {
+        return new ServiceConnectionTester(fabric.lab().netns(from), address, 80);
     }
 
     /** Waits until the name resolves to the addresses of the given pods, in the given order. */

@@ -128,7 +128,7 @@ final class FloodGenerator {
                 switch (kind.component()) {
                     case FABRIC -> datagrams(settings, self, kind);
                     case CLUSTER ->
-                            new ClusterFlooder(settings, self.grant(), connector(self)).of(kind);
+                            new AkkaPortFlooder(settings, self.grant(), connector(self)).of(kind);
                     case TUNNELS -> new TunnelFlooder(settings, connector(self)).of(kind, rate);
                 };
         System.out.println(kind);

@@ -10,7 +10,7 @@ import io.selvedge.lab.LabSession;
 import io.selvedge.lab.NetworkPartition;
 import io.selvedge.lab.ProcessRunner;
 import io.selvedge.lab.ProgressPrinter;
-import io.selvedge.lab.ServiceCall;
+import io.selvedge.lab.ServiceConnectionTester;
 import io.selvedge.lab.ServiceManifest;
 import io.selvedge.lab.kubernetes.KubernetesBinaries;
 import java.io.IOException;
@@ -128,9 +128,10 @@ record ServiceBenchmark(ProgressPrinter progress) implements Benchmark {
     private Measurement reboot(Lab lab) {
         progress.print(
                 "rebooting an edge with %d pods while the cloud is unreachable".formatted(PODS));
-        var calls = new TreeMap<String, ServiceCall>();
+        var calls = new TreeMap<String, ServiceConnectionTester>();
         for (int i = 0; i < PODS; i++) {
-            var call = new ServiceCall(lab.netns("edge1-a"), "10.96.0." + (100 + i), 80);
+            var call =
+                    new ServiceConnectionTester(lab.netns("edge1-a"), "10.96.0." + (100 + i), 80);
             calls.put("edge2-p" + i, call);
             new ServiceManifest("p" + i, call.address(), "", "", List.of("edge2-p" + i)).apply(lab);
         }

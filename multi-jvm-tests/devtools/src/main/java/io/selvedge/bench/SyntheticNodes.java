@@ -7,7 +7,7 @@ import io.selvedge.authority.files.RegisteredNode;
 import io.selvedge.authority.files.RegistrationStore;
 import io.selvedge.lab.LabSession;
 import io.selvedge.pki.IkeKeys;
-import io.selvedge.pki.RecordKeys;
+import io.selvedge.pki.RecordKeyPair;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -120,7 +120,8 @@ record SyntheticNodes(int size) {
         var random = new SecureRandom();
         var all = Stream.generate(() -> IkeKeys.generate(random)).limit(size).toList();
         for (int i = 0; i < size; i++) {
-            var keys = new NodeKeys(RecordKeys.generate(random).recordKey(), all.get(i).ikeKey());
+            var keys =
+                    new NodeKeys(RecordKeyPair.generate(random).recordKey(), all.get(i).ikeKey());
 
             registrations.put("off" + i, new RegisteredNode(keys, new TreeSet<>()));
         }

@@ -18,7 +18,7 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.node.store.FileRecordStore;
-import io.selvedge.plan.IkeWorker;
+import io.selvedge.plan.IkeWorkerDaemon;
 import io.selvedge.plan.IpsecResource.Connection;
 import io.selvedge.replication.record.DecodedRecord;
 import java.io.IOException;
@@ -178,7 +178,7 @@ record TunnelBenchmark(
                             connector.ikeKey(),
                             List.of(CONNECTOR_ADDRESS),
                             settings.ports().workers()
-                                    ? IkeWorker.of(edge.fabricAddress()).port()
+                                    ? IkeWorkerDaemon.of(edge.fabricAddress()).port()
                                     : Connection.IKE_PORT,
                             true,
                             own,

@@ -72,15 +72,15 @@ public final class DevTools implements CliExtension {
     private static Object create(String name) {
         return switch (name) {
             case "bench" -> new BenchCommand();
-            case "build" -> new LauncherCommand.BuildCheckout();
+            case "build" -> new HelpOnlyCommand.BuildCheckout();
             case "demo" -> new DemoCommand();
-            case "fuzz" -> new LauncherCommand.RunFuzz();
-            case "images" -> new LauncherCommand.BuildImages();
+            case "fuzz" -> new HelpOnlyCommand.RunFuzz();
+            case "images" -> new HelpOnlyCommand.BuildImages();
             case "lab" -> new LabCommand();
-            case "mutations" -> new LauncherCommand.RunMutations();
-            case "package" -> new LauncherCommand.BuildPackage();
+            case "mutations" -> new HelpOnlyCommand.RunMutations();
+            case "package" -> new HelpOnlyCommand.BuildPackage();
             case "simulate" -> new SimulateCommand();
-            case "test" -> new LauncherCommand.RunTests();
+            case "test" -> new HelpOnlyCommand.RunTests();
             default -> throw LazySubcommands.unknown(name);
         };
     }

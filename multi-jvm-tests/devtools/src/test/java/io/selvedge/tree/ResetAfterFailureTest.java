@@ -5,7 +5,7 @@ package io.selvedge.tree;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.platform.engine.discovery.DiscoverySelectors.selectClass;
 
-import io.selvedge.testkit.ResetAfterFailure;
+import io.selvedge.testkit.FixtureResetExtension;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,7 +25,7 @@ import org.junit.platform.launcher.core.LauncherFactory;
 import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
 import org.junit.platform.launcher.listeners.TestExecutionSummary;
 
-/** Runs a sample class with {@link ResetAfterFailure}, and fails chosen steps of that class. */
+/** Runs a sample class with {@link FixtureResetExtension}, and fails chosen steps of that class. */
 class ResetAfterFailureTest {
     private static final List<String> STEPS = new ArrayList<>();
     private static final List<Integer> FAILING = new ArrayList<>();
@@ -81,7 +81,7 @@ class ResetAfterFailureTest {
         return listener.getSummary();
     }
 
-    @ExtendWith(ResetAfterFailure.class)
+    @ExtendWith(FixtureResetExtension.class)
     @TestInstance(TestInstance.Lifecycle.PER_CLASS)
     @TestMethodOrder(MethodOrderer.MethodName.class)
     static class SharedFixtureSample {

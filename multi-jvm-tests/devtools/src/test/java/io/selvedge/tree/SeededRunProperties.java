@@ -4,7 +4,7 @@ package io.selvedge.tree;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.testkit.TestRun;
+import io.selvedge.testkit.TestRunSettings;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.lifecycle.AddLifecycleHook;
@@ -29,7 +29,7 @@ class SeededRunProperties {
         public PropertyExecutionResult aroundProperty(
                 PropertyLifecycleContext context, PropertyExecutor property) throws Throwable {
             var result = property.execute();
-            assertThat(result.seed()).contains(Integer.toString(TestRun.seed()));
+            assertThat(result.seed()).contains(Integer.toString(TestRunSettings.seed()));
             return result;
         }
     }

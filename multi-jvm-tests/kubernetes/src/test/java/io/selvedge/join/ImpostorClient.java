@@ -14,7 +14,7 @@ import java.time.Instant;
 public final class ImpostorClient {
     private ImpostorClient() {}
 
-    public static void joinAs(JoinEndpoint endpoint, String node, String token, Path directory)
+    public static void joinAs(JoinServerInfo endpoint, String node, String token, Path directory)
             throws IOException {
         var joining =
                 new InvitationJoin(

@@ -18,7 +18,7 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Payload.NodeGrant;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -137,7 +137,7 @@ final class FakeNodes implements Operator.Host {
                 List.of(),
                 new TreeSet<>(),
                 new TreeSet<>(),
-                new RecordKey(Bytes.of(new byte[32])),
+                new RecordPublicKey(Bytes.of(new byte[32])),
                 new IkeKey(Bytes.of(new byte[91])));
     }
 

@@ -3,7 +3,7 @@
 package io.selvedge.kubernetes;
 
 import io.selvedge.lab.kubernetes.KubernetesBinaries;
-import io.selvedge.testkit.ResetAfterFailure;
+import io.selvedge.testkit.FixtureResetExtension;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -24,7 +24,7 @@ import org.opentest4j.TestAbortedException;
  * <p>On a host that cannot run a control plane, the tests are skipped, and {@code ./selvedge test}
  * lists them at the end of its output.
  */
-public final class KubernetesServer extends ResetAfterFailure implements BeforeAllCallback {
+public final class KubernetesServer extends FixtureResetExtension implements BeforeAllCallback {
     private static final ExtensionContext.Namespace NAMESPACE =
             ExtensionContext.Namespace.create(KubernetesServer.class);
 

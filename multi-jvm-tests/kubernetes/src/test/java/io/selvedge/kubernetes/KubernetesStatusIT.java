@@ -9,9 +9,9 @@ import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.IntentKind;
 import io.selvedge.intent.kubernetes.ClusterVersionFile;
 import io.selvedge.intent.kubernetes.KubernetesIntentSource;
-import io.selvedge.intent.manifest.EffectiveIntent;
+import io.selvedge.intent.manifest.EffectiveIntentBuilder;
 import io.selvedge.intent.manifest.SampleManifests;
-import io.selvedge.kube.status.KubernetesStatus;
+import io.selvedge.kube.status.KubeStatusWriter;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -75,7 +75,7 @@ class KubernetesStatusIT {
 
     private final AtomicInteger polls = new AtomicInteger();
     @TempDir private Path state = Path.of("");
-    private KubernetesStatus status;
+    private KubeStatusWriter status;
     private KubernetesIntentSource source;
 
     @BeforeAll
@@ -98,9 +98,9 @@ class KubernetesStatusIT {
         KUBERNETES.get().apply(SampleManifests.fabricOf(2) + OBJECTS);
         var access = ChartDeployer.cloudNodeAccess(KUBERNETES.get());
         status =
-                KubernetesStatus.start(
+                KubeStatusWriter.start(
                         access,
-                        new KubernetesStatus.Nodes(
+                        new KubeStatusWriter.Nodes(
                                 _ -> {
                                     polls.incrementAndGet();
                                     return POLL_RESPONSE;
@@ -111,7 +111,7 @@ class KubernetesStatusIT {
         source =
                 new KubernetesIntentSource(
                         access, EnumSet.allOf(IntentKind.class), List.of(), version, 0.5, status);
-        var effective = new EffectiveIntent(state.resolve("good"), _ -> List.of());
+        var effective = new EffectiveIntentBuilder(state.resolve("good"), _ -> List.of());
         source.start(declared -> {
             if (declared instanceof DeclaredObjects.Snapshot whole) {
                 try {

@@ -16,7 +16,7 @@ import io.selvedge.kube.client.KubeApiConnectionConfig;
 import io.selvedge.kube.model.KubeWriteRequest;
 import io.selvedge.kube.operator.ClusterObjects;
 import io.selvedge.kube.operator.Operator;
-import io.selvedge.kube.resource.ResourceApi;
+import io.selvedge.kube.resource.KubeResourceClient;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -230,7 +230,7 @@ class OperatorIT {
      * kubelets are as slow as possible: they act only when the operator is idle.
      */
     private void settle(Callable<Boolean> condition) throws IOException {
-        try (var api = new ResourceApi(access)) {
+        try (var api = new KubeResourceClient(access)) {
             await().pollInSameThread()
                     .pollInterval(Duration.ofMillis(20))
                     .atMost(TIMEOUT)
@@ -245,7 +245,7 @@ class OperatorIT {
         }
     }
 
-    private boolean writeOnce(ResourceApi api) throws IOException {
+    private boolean writeOnce(KubeResourceClient api) throws IOException {
         var operator = new Operator(objects, nodes);
         var facts = operator.facts();
         var writes =

@@ -9,8 +9,8 @@ import static org.awaitility.Awaitility.await;
 import io.selvedge.intent.manifest.SampleManifests;
 import io.selvedge.join.ImpostorClient;
 import io.selvedge.join.InvitationJoin;
-import io.selvedge.join.JoinEndpoint;
 import io.selvedge.join.JoinRejectedException;
+import io.selvedge.join.JoinServerInfo;
 import io.selvedge.join.TokenJoin;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.NodeGrant;
@@ -131,7 +131,7 @@ class TokenEnrollmentIT {
                         "this token is bound to node node2 and cannot be used to join as node3");
         var now = cloud.invitationIssuer().endpoint();
         var outdated =
-                new JoinEndpoint(
+                new JoinServerInfo(
                         now.fabric(),
                         now.addresses(),
                         now.serverFingerprint(),
@@ -213,7 +213,7 @@ class TokenEnrollmentIT {
     private static NodeGrant join(String token, String host) throws IOException {
         var file = Files.writeString(directory.resolve(host + ".token"), token);
         return new TokenJoin(
-                        JoinEndpoint.parse(cloud.invitationIssuer().endpoint().text()),
+                        JoinServerInfo.parse(cloud.invitationIssuer().endpoint().text()),
                         file,
                         directory.resolve(host))
                 .join();

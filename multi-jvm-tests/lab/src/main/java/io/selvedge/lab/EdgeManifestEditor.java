@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.lab;
 
-import io.selvedge.apply.ManifestLocation;
+import io.selvedge.apply.LocalAuthorityPaths;
 import io.selvedge.apply.ManifestText;
 import io.selvedge.apply.ProposedChange;
 import io.selvedge.cli.support.ExitCode;
@@ -38,11 +38,11 @@ import org.jspecify.annotations.Nullable;
  *
  * @param intent the desired state that was accepted from the files
  */
-record EdgeManifestEditor(DirectorySnapshot.Whole files, Intent intent) {
+record EdgeManifestEditor(DirectorySnapshot.Complete files, Intent intent) {
     /** Loads the current manifests from the given location. */
-    static EdgeManifestEditor of(ManifestLocation location) {
+    static EdgeManifestEditor of(LocalAuthorityPaths location) {
         var current = ProposedChange.of(location, ManifestChange.NONE);
-        if (current.before() instanceof DirectorySnapshot.Whole files
+        if (current.before() instanceof DirectorySnapshot.Complete files
                 && current.current() instanceof IntentResult.Loaded(var intent, _, _)) {
             return new EdgeManifestEditor(files, intent);
         }

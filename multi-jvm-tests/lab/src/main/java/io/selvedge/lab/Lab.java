@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.lab;
 
-import io.selvedge.apply.ManifestLocation;
+import io.selvedge.apply.LocalAuthorityPaths;
 import io.selvedge.cli.support.ExitCode;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -376,8 +376,8 @@ public final class Lab {
     }
 
     /** Returns the location from which the lab's authority reads its manifests. */
-    ManifestLocation manifests() {
-        return ManifestLocation.of(paths.config(fabric.authority()));
+    LocalAuthorityPaths manifests() {
+        return LocalAuthorityPaths.of(paths.config(fabric.authority()));
     }
 
     /**

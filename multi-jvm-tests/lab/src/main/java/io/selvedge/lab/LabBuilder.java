@@ -20,14 +20,14 @@ final class LabBuilder {
     private final LabPaths paths;
     private final LabManifests manifests;
     private final LabTopology topology;
-    private final NodeConfig.IntentMode source;
+    private final LabNodeConfigWriter.IntentMode source;
 
     private final ProgressPrinter progress;
 
     LabBuilder(
             LabPaths paths,
             LabManifests manifests,
-            NodeConfig.IntentMode source,
+            LabNodeConfigWriter.IntentMode source,
             ProgressPrinter progress) {
         this.paths = paths;
         this.manifests = manifests;
@@ -86,7 +86,8 @@ final class LabBuilder {
             progress.print("blocked these network paths: " + cuts);
         }
         if (source.isKubernetes()) {
-            LabKubernetes.up(paths, fabric.authority(), source == NodeConfig.IntentMode.KUBELETS);
+            LabKubernetes.up(
+                    paths, fabric.authority(), source == LabNodeConfigWriter.IntentMode.KUBELETS);
             progress.print(
                     "started a Kubernetes API server on %s and applied the manifests"
                             .formatted(fabric.authority()));
@@ -99,14 +100,14 @@ final class LabBuilder {
     private void start(Lab lab, Consumer<Lab> beforeInstall) {
         try {
             new FakeCloudCni(paths, topology, OfflineLabEnroller.intent(paths)).install();
-            if (source == NodeConfig.IntentMode.KUBELETS) {
+            if (source == LabNodeConfigWriter.IntentMode.KUBELETS) {
                 new LabKubelets(paths, lab).up();
                 progress.print("started the kubelets and loaded the container images");
             }
             beforeInstall.accept(lab);
-            if (source == NodeConfig.IntentMode.KUBELETS) {
+            if (source == LabNodeConfigWriter.IntentMode.KUBELETS) {
                 new HelmInstaller(paths, lab).run(progress);
-            } else if (source == NodeConfig.IntentMode.OPERATOR) {
+            } else if (source == LabNodeConfigWriter.IntentMode.OPERATOR) {
                 LabKubernetes.of(paths, lab.fabric()).enableOperator(paths, lab);
                 FakeKubelet.start(paths, lab);
             } else {
@@ -135,17 +136,19 @@ final class LabBuilder {
                             .formatted(labNodes, fabric.members().keySet()));
         }
         labNodes.forEach(node ->
-                NodeConfig.write(
+                LabNodeConfigWriter.write(
                         paths,
                         node,
-                        node.equals(fabric.authority()) ? source : NodeConfig.IntentMode.NONE));
+                        node.equals(fabric.authority())
+                                ? source
+                                : LabNodeConfigWriter.IntentMode.NONE));
         fabric.write(paths.fabric());
         return fabric;
     }
 
     /** Creates the pods of each node as soon as the node has written its CNI conflist. */
     void pods(Lab lab, Duration timeout) {
-        if (source == NodeConfig.IntentMode.KUBELETS) {
+        if (source == LabNodeConfigWriter.IntentMode.KUBELETS) {
             new LabKubelets(paths, lab).pods(timeout.multipliedBy(2));
             new HelmInstaller(paths, lab).recordFabricAddresses();
             progress.print(
@@ -169,7 +172,7 @@ final class LabBuilder {
             throw new LabException(String.join("\n", failures) + "\n" + unhealthyNodeLogs(lab));
         }
         progress.print("created %d pods with the CNI plugins".formatted(topology.pods().size()));
-        if (source == NodeConfig.IntentMode.OPERATOR) {
+        if (source == LabNodeConfigWriter.IntentMode.OPERATOR) {
             LabKubernetes.of(paths, lab.fabric()).awaitOperator(timeout);
             progress.print(
                     "the operator has deployed all nodes, and the agents have joined with"

@@ -6,7 +6,7 @@ import io.selvedge.apply.ProposedChange;
 import io.selvedge.apply.Rollout;
 import io.selvedge.apply.RolloutObserver;
 import io.selvedge.cli.support.CommandGroup;
-import io.selvedge.cli.support.CommandSummary;
+import io.selvedge.cli.support.CommandResultPrinter;
 import io.selvedge.cli.support.DurationArgument;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.OutputOption;
@@ -425,7 +425,7 @@ public final class LabCommand extends CommandGroup {
     }
 
     int printSummary(String summary, String... next) {
-        CommandSummary.print(spec.commandLine().getOut(), summary, next);
+        CommandResultPrinter.print(spec.commandLine().getOut(), summary, next);
         return ExitCode.DONE.code();
     }
 }

@@ -56,7 +56,7 @@ public final class LabFaultInjector {
         try {
             AtomicFile.write(
                     paths.labDocument(),
-                    LabDocument.text(
+                    LabManifestParser.text(
                             paths.lab(),
                             new LabTopology(
                                     topology.sites(),

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.lab;
 
-import io.selvedge.apply.ManifestLocation;
+import io.selvedge.apply.LocalAuthorityPaths;
 import io.selvedge.apply.ProposedChange;
 import io.selvedge.apply.Rollout;
 import io.selvedge.apply.RolloutObserver;
@@ -29,7 +29,7 @@ final class LabHostManager {
 
     private final LabPaths paths;
     private final Lab lab;
-    private final ManifestLocation location;
+    private final LocalAuthorityPaths location;
     private final ProgressPrinter progress;
 
     LabHostManager(LabPaths paths, Lab lab, ProgressPrinter progress) {
@@ -71,9 +71,9 @@ final class LabHostManager {
         new LabNetwork(paths, topology).attach(node);
         progress.print(
                 "attached %s to site %s with address %s".formatted(name, site, node.address()));
-        progress.print(new JoiningHost(paths, lab.fabric().authority(), name).join());
+        progress.print(new LabHostJoiner(paths, lab.fabric().authority(), name).join());
 
-        NodeConfig.write(paths, name, NodeConfig.IntentMode.NONE);
+        LabNodeConfigWriter.write(paths, name, LabNodeConfigWriter.IntentMode.NONE);
         new NodeProcess(paths, name).start();
         new LabPods(paths).createOn(name, topology, timeout);
         progress.print("started %s and its pod".formatted(name));
@@ -168,6 +168,6 @@ final class LabHostManager {
     }
 
     private void write(LabTopology topology) throws IOException {
-        AtomicFile.write(paths.labDocument(), LabDocument.text(paths.lab(), topology));
+        AtomicFile.write(paths.labDocument(), LabManifestParser.text(paths.lab(), topology));
     }
 }

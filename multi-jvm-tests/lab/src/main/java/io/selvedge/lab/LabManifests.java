@@ -77,7 +77,7 @@ record LabManifests(SortedMap<Path, List<ManifestObject>> files) {
     LabTopology topology() {
         var file = labFile();
         var objects = files.getOrDefault(file, List.of());
-        return LabDocument.parse(objects.getFirst().fields());
+        return LabManifestParser.parse(objects.getFirst().fields());
     }
 
     /** Returns the names of all objects of the given kind. */

@@ -23,7 +23,7 @@ public final class LabSession {
     private final ProgressPrinter progress;
     private Duration started = Duration.ZERO;
     private Consumer<Lab> beforeInstall = _ -> {};
-    private NodeConfig.IntentMode source = NodeConfig.IntentMode.DIRECTORY;
+    private LabNodeConfigWriter.IntentMode source = LabNodeConfigWriter.IntentMode.DIRECTORY;
 
     /**
      * Creates a session for the lab with the given name. The lab itself is not created until {@link
@@ -46,7 +46,7 @@ public final class LabSession {
      * reads them.
      */
     public LabSession withKubernetes() {
-        source = NodeConfig.IntentMode.KUBERNETES;
+        source = LabNodeConfigWriter.IntentMode.KUBERNETES;
         return this;
     }
 
@@ -54,7 +54,7 @@ public final class LabSession {
      * Makes {@link #up} use a Kubernetes API server and let the operator deploy the nodes as pods.
      */
     public LabSession withOperator() {
-        source = NodeConfig.IntentMode.OPERATOR;
+        source = LabNodeConfigWriter.IntentMode.OPERATOR;
         return this;
     }
 
@@ -64,7 +64,7 @@ public final class LabSession {
      */
     public LabSession withKubelets() {
         LabKubernetes.programs("kubelet", "helm3", "helm4");
-        source = NodeConfig.IntentMode.KUBELETS;
+        source = LabNodeConfigWriter.IntentMode.KUBELETS;
         return this;
     }
 

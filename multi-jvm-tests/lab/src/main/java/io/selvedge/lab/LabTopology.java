@@ -142,7 +142,7 @@ public record LabTopology(List<Site> sites, List<Node> nodes, List<Pod> pods) {
         }
         var pod = name + "-a";
         for (var one : List.of(name, pod)) {
-            var nameProblem = LabDocument.nameProblem(one, nodes, pods);
+            var nameProblem = LabManifestParser.nameProblem(one, nodes, pods);
             if (nameProblem != null) {
                 throw new LabException(
                         nameProblem

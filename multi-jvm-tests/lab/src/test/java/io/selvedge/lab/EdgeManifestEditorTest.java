@@ -119,7 +119,7 @@ class EdgeManifestEditorTest {
 
     private EdgeManifestEditor manifests(Intent intent) {
         var read = new ManifestDirectory(directory);
-        return new EdgeManifestEditor((DirectorySnapshot.Whole) read.snapshot(), intent);
+        return new EdgeManifestEditor((DirectorySnapshot.Complete) read.snapshot(), intent);
     }
 
     private Intent.NodeIntent node(String name) {

@@ -4,7 +4,7 @@ package io.selvedge.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.testkit.ResetAfterFailure;
+import io.selvedge.testkit.FixtureResetExtension;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -18,7 +18,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * Requires root.
  */
 @Tag("lab")
-@ExtendWith(ResetAfterFailure.class)
+@ExtendWith(FixtureResetExtension.class)
 class LabNetworkIT {
     private static final LabPaths PATHS = new LabPaths("labnetit");
     private static final LabNetwork NETWORK = new LabNetwork(PATHS, LabFixtures.demo());

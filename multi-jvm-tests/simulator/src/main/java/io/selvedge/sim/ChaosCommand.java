@@ -3,7 +3,7 @@
 package io.selvedge.sim;
 
 import io.selvedge.cli.support.ExitCode;
-import io.selvedge.sim.world.CodeUnderTest;
+import io.selvedge.sim.world.BugInjectionHooks;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -106,9 +106,9 @@ public final class ChaosCommand implements Callable<Integer> {
             print("shrinking the failing scenario");
             reported =
                     ScenarioShrinker.shrink(
-                            failed, CodeUnderTest.PRODUCTION, MAX_SHRINK_RUNS, this::print);
+                            failed, BugInjectionHooks.PRODUCTION, MAX_SHRINK_RUNS, this::print);
         }
-        var lines = ViolationReport.of(reported, failedSeed, CodeUnderTest.PRODUCTION);
+        var lines = ViolationFormatter.of(reported, failedSeed, BugInjectionHooks.PRODUCTION);
         var file = report == null ? Path.of("chaos-" + failedSeed + ".md") : report;
         Files.write(file, lines);
         lines.stream().limit(shrink ? lines.size() : 5).forEach(out::println);

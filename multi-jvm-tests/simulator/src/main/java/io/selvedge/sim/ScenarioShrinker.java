@@ -5,7 +5,7 @@ package io.selvedge.sim;
 import io.selvedge.sim.net.LinkFaults;
 import io.selvedge.sim.scenario.Scenario;
 import io.selvedge.sim.scenario.ScenarioEvent;
-import io.selvedge.sim.world.CodeUnderTest;
+import io.selvedge.sim.world.BugInjectionHooks;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -19,14 +19,14 @@ import org.jspecify.annotations.Nullable;
 public final class ScenarioShrinker {
     private static final long MIN_FAULT_MILLIS = 2_000;
 
-    private final CodeUnderTest code;
+    private final BugInjectionHooks code;
     private final Consumer<String> progress;
     private SimulationResult.Failed failed;
     private int runsLeft;
 
     private ScenarioShrinker(
             SimulationResult.Failed failed,
-            CodeUnderTest code,
+            BugInjectionHooks code,
             int runs,
             Consumer<String> progress) {
         this.failed = failed;
@@ -43,7 +43,7 @@ public final class ScenarioShrinker {
      */
     public static SimulationResult.Failed shrink(
             SimulationResult.Failed failed,
-            CodeUnderTest code,
+            BugInjectionHooks code,
             int runs,
             Consumer<String> progress) {
         var shrinker = new ScenarioShrinker(failed, code, runs, progress);

@@ -10,7 +10,7 @@ import io.selvedge.sim.check.ServiceChecks;
 import io.selvedge.sim.scenario.Scenario;
 import io.selvedge.sim.scenario.ScenarioEvent;
 import io.selvedge.sim.scenario.ScenarioGenerator;
-import io.selvedge.sim.world.CodeUnderTest;
+import io.selvedge.sim.world.BugInjectionHooks;
 import io.selvedge.sim.world.EventTrace;
 import io.selvedge.sim.world.InvariantViolation;
 import io.selvedge.sim.world.ScenarioRunner;
@@ -86,7 +86,7 @@ public final class Simulation {
     private final EventTrace trace;
     private final DnsChecks dnsChecks;
 
-    private Simulation(Scenario scenario, CodeUnderTest code, int traceLines) {
+    private Simulation(Scenario scenario, BugInjectionHooks code, int traceLines) {
         this.scenario = scenario;
         this.trace = new EventTrace(traceLines);
         this.world = new SimulatedFabric(scenario, code, trace);
@@ -99,7 +99,7 @@ public final class Simulation {
 
     /** Generates the scenario for a seed and runs it against the production code. */
     public static SimulationResult of(long seed) {
-        return run(ScenarioGenerator.scenario(seed), CodeUnderTest.PRODUCTION, 0);
+        return run(ScenarioGenerator.scenario(seed), BugInjectionHooks.PRODUCTION, 0);
     }
 
     /**
@@ -108,7 +108,7 @@ public final class Simulation {
      *
      * @param traceLines the number of trace lines to retain; 0 disables tracing
      */
-    public static SimulationResult run(Scenario scenario, CodeUnderTest code, int traceLines) {
+    public static SimulationResult run(Scenario scenario, BugInjectionHooks code, int traceLines) {
         var simulation = new Simulation(scenario, code, traceLines);
         LoggerFactory.getILoggerFactory(); // The "simulated" MDC entry below makes LogToStderr drop
         // the logs of simulated nodes. Logging must be

@@ -5,7 +5,7 @@ package io.selvedge.sim;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Payload;
 import io.selvedge.model.RecordHeader;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordSlot;
 import io.selvedge.model.Subject;
 import io.selvedge.plan.FilterResource;
@@ -14,7 +14,7 @@ import io.selvedge.plan.PlannedResource;
 import io.selvedge.replication.node.ReplicaEffect;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.trust.View;
-import io.selvedge.sim.world.CodeUnderTest;
+import io.selvedge.sim.world.BugInjectionHooks;
 import io.selvedge.sim.world.SimNode;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -30,12 +30,12 @@ final class BrokenCode {
     private BrokenCode() {}
 
     /** A variant that computes the plan from other records than those that the node trusts. */
-    private interface WrongRecords extends CodeUnderTest {
-        List<DecodedRecord> distort(List<DecodedRecord> records, RecordKey authority);
+    private interface WrongRecords extends BugInjectionHooks {
+        List<DecodedRecord> distort(List<DecodedRecord> records, RecordPublicKey authority);
 
         @Override
         default Function<View, Plan> planner(SimNode node) {
-            var correct = CodeUnderTest.super.planner(node);
+            var correct = BugInjectionHooks.super.planner(node);
             return _ -> {
                 var records = node.records().decoded();
                 var authority =
@@ -51,17 +51,17 @@ final class BrokenCode {
     }
 
     /** A variant that modifies the plan that the correct code computes. */
-    private interface WrongPlan extends CodeUnderTest {
+    private interface WrongPlan extends BugInjectionHooks {
         Plan distort(Plan plan);
 
         @Override
         default Function<View, Plan> planner(SimNode node) {
-            return CodeUnderTest.super.planner(node).andThen(this::distort);
+            return BugInjectionHooks.super.planner(node).andThen(this::distort);
         }
     }
 
     /** A variant that changes the order in which effects are executed. */
-    private interface WrongEffectOrder extends CodeUnderTest {
+    private interface WrongEffectOrder extends BugInjectionHooks {
         Predicate<ReplicaEffect> first();
 
         @Override
@@ -77,7 +77,7 @@ final class BrokenCode {
      * Returns code that ignores revocations. It also keeps using deleted records, because a node
      * deletes a grant as soon as its key is revoked.
      */
-    static CodeUnderTest thatForgetsRevocations() {
+    static BugInjectionHooks thatForgetsRevocations() {
         var everStored = new HashMap<RecordSlot, DecodedRecord>();
         return (WrongRecords)
                 (records, _) -> {
@@ -94,7 +94,7 @@ final class BrokenCode {
         return new RecordSlot(header.scope(), header.type(), header.subject(), header.writer());
     }
 
-    static CodeUnderTest thatAllowsAllPodTraffic() {
+    static BugInjectionHooks thatAllowsAllPodTraffic() {
         return (WrongPlan)
                 plan -> {
                     if (plan.filter().isEmpty()) {
@@ -104,7 +104,7 @@ final class BrokenCode {
                     var reason = filter.firstEntry().getValue().reason();
                     for (int from = 0; from < 4; from++) {
                         for (int to = 0; to < 4; to++) {
-                            var pair = new FilterResource.Pair(pods(from), pods(to));
+                            var pair = new FilterResource.AllowedPair(pods(from), pods(to));
                             filter.put(pair.key(), new PlannedResource<>(pair, reason));
                         }
                     }
@@ -116,7 +116,7 @@ final class BrokenCode {
      * Returns code that treats the highest version of a node's grant as signed by the authority,
      * regardless of its actual writer.
      */
-    static CodeUnderTest thatTrustsAnyGrant() {
+    static BugInjectionHooks thatTrustsAnyGrant() {
         return (WrongRecords)
                 (records, authority) -> {
                     var grants = new TreeMap<Subject, DecodedRecord>();
@@ -134,8 +134,8 @@ final class BrokenCode {
                 };
     }
 
-    static CodeUnderTest thatTrustsAnySignature() {
-        return new CodeUnderTest() {
+    static BugInjectionHooks thatTrustsAnySignature() {
+        return new BugInjectionHooks() {
             @Override
             public boolean trustsAnySignature() {
                 return true;
@@ -143,7 +143,7 @@ final class BrokenCode {
         };
     }
 
-    static CodeUnderTest thatOmitsUnreachableRoutes() {
+    static BugInjectionHooks thatOmitsUnreachableRoutes() {
         return (WrongPlan)
                 plan -> {
                     var ip = new TreeMap<>(plan.ip());
@@ -161,12 +161,12 @@ final class BrokenCode {
                 };
     }
 
-    static CodeUnderTest thatInstallsNoFilter() {
+    static BugInjectionHooks thatInstallsNoFilter() {
         return (WrongPlan) plan -> withFilter(plan, new TreeMap<>());
     }
 
-    static CodeUnderTest thatStoresNothing() {
-        return new CodeUnderTest() {
+    static BugInjectionHooks thatStoresNothing() {
+        return new BugInjectionHooks() {
             @Override
             public boolean persistsRecords() {
                 return false;
@@ -174,8 +174,8 @@ final class BrokenCode {
         };
     }
 
-    static CodeUnderTest thatReservesNoVersions() {
-        return new CodeUnderTest() {
+    static BugInjectionHooks thatReservesNoVersions() {
+        return new BugInjectionHooks() {
             @Override
             public boolean persistsReservations() {
                 return false;
@@ -183,12 +183,12 @@ final class BrokenCode {
         };
     }
 
-    static CodeUnderTest thatSendsBeforeItStores() {
+    static BugInjectionHooks thatSendsBeforeItStores() {
         return (WrongEffectOrder) () -> ReplicaEffect.Send.class::isInstance;
     }
 
-    static CodeUnderTest thatSendsNothing() {
-        return new CodeUnderTest() {
+    static BugInjectionHooks thatSendsNothing() {
+        return new BugInjectionHooks() {
             @Override
             public boolean executes(ReplicaEffect effect) {
                 return !(effect instanceof ReplicaEffect.Send);
@@ -196,7 +196,7 @@ final class BrokenCode {
         };
     }
 
-    private static DecodedRecord withWriter(RecordKey writer, DecodedRecord original) {
+    private static DecodedRecord withWriter(RecordPublicKey writer, DecodedRecord original) {
         var header = original.header();
         return new DecodedRecord(
                 new RecordHeader(

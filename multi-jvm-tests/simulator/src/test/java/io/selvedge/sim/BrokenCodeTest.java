@@ -10,7 +10,7 @@ import io.selvedge.sim.scenario.ScenarioEvent;
 import io.selvedge.sim.scenario.ScenarioEvent.Misuse;
 import io.selvedge.sim.scenario.ScenarioNode;
 import io.selvedge.sim.scenario.SiteSpec;
-import io.selvedge.sim.world.CodeUnderTest;
+import io.selvedge.sim.world.BugInjectionHooks;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -75,8 +75,8 @@ class BrokenCodeTest {
     @ParameterizedTest(name = "{0} ({index})")
     @MethodSource("brokenVariants")
     void brokenCodeViolatesExpectedInvariant(
-            String invariant, CodeUnderTest code, Scenario scenario) {
-        assertThat(Simulation.run(scenario, CodeUnderTest.PRODUCTION, 0))
+            String invariant, BugInjectionHooks code, Scenario scenario) {
+        assertThat(Simulation.run(scenario, BugInjectionHooks.PRODUCTION, 0))
                 .isInstanceOf(SimulationResult.Passed.class);
 
         var outcome = Simulation.run(scenario, code, 0);
@@ -108,13 +108,13 @@ class BrokenCodeTest {
                 .hasSizeLessThan(scenario.members().size())
                 .hasSizeGreaterThan(misuse.node());
         assertThat(shrunk.scenario().links()).isEqualTo(LinkFaults.NONE);
-        assertThat(ViolationReport.of(shrunk, scenario.seed(), code))
+        assertThat(ViolationFormatter.of(shrunk, scenario.seed(), code))
                 .anyMatch(line -> line.startsWith("violated invariant: no plan from untrusted"))
                 .anyMatch(line -> line.contains("sequenceDiagram"))
                 .anyMatch(line -> line.contains("KeyMisused["));
     }
 
-    private static Arguments of(String invariant, CodeUnderTest code, Scenario scenario) {
+    private static Arguments of(String invariant, BugInjectionHooks code, Scenario scenario) {
         return Arguments.of(invariant, code, scenario);
     }
 

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim;
 
-import io.selvedge.testkit.TestRun;
+import io.selvedge.testkit.TestRunSettings;
 import java.io.IOException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -15,7 +15,7 @@ class FreshSeedsIT {
 
     @Test
     void violatesNoInvariantWithFreshSeeds() throws IOException {
-        long from = 1_000_000L + TestRun.seed();
+        long from = 1_000_000L + TestRunSettings.seed();
         SimulationIT.print("fresh seeds from " + from);
         var sweep = new MultiSeedSimulation(from, from + SEED_COUNT - 1, SimulationIT::print);
         SimulationIT.assertNoViolation(sweep.run());

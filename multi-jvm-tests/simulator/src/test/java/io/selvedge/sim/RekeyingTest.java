@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.sim.check.SafetyInvariants;
 import io.selvedge.sim.scenario.ScenarioEvent;
-import io.selvedge.sim.world.CodeUnderTest;
+import io.selvedge.sim.world.BugInjectionHooks;
 import io.selvedge.sim.world.EventTrace;
 import io.selvedge.sim.world.ScenarioRunner;
 import io.selvedge.sim.world.SimulatedFabric;
@@ -30,7 +30,7 @@ class RekeyingTest {
                                                             i % 2 == 0))
                                             .toArray(ScenarioEvent[]::new))
                             .until(END_MILLIS),
-                    CodeUnderTest.PRODUCTION,
+                    BugInjectionHooks.PRODUCTION,
                     new EventTrace(0));
 
     @Test

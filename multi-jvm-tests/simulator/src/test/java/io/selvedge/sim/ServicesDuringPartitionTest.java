@@ -8,7 +8,7 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.sim.check.SafetyInvariants;
 import io.selvedge.sim.check.ServiceChecks;
 import io.selvedge.sim.scenario.ScenarioEvent;
-import io.selvedge.sim.world.CodeUnderTest;
+import io.selvedge.sim.world.BugInjectionHooks;
 import io.selvedge.sim.world.EventTrace;
 import io.selvedge.sim.world.ScenarioRunner;
 import io.selvedge.sim.world.SimulatedFabric;
@@ -37,7 +37,7 @@ class ServicesDuringPartitionTest {
                                     new ScenarioEvent.PodStarted(80_000, 1, SERVICE),
                                     new ScenarioEvent.NodeReconnected(120_000, 0))
                             .until(200_000),
-                    CodeUnderTest.PRODUCTION,
+                    BugInjectionHooks.PRODUCTION,
                     new EventTrace(0));
 
     @Test

@@ -5,8 +5,8 @@ package io.selvedge.sim;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.sim.scenario.ScenarioGenerator;
-import io.selvedge.sim.world.CodeUnderTest;
-import io.selvedge.testkit.TestRun;
+import io.selvedge.sim.world.BugInjectionHooks;
+import io.selvedge.testkit.TestRunSettings;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -26,11 +26,11 @@ import org.junit.jupiter.api.Test;
 class SimulationIT {
     /** The number of fixed seeds. */
     private static final int FIXED_SEED_COUNT =
-            Integer.getInteger("selvedge.sim.fixed", TestRun.isFull() ? 300 : 20);
+            Integer.getInteger("selvedge.sim.fixed", TestRunSettings.isFull() ? 300 : 20);
 
     /** The number of simulations without faults. */
     private static final int FAULT_FREE_SEED_COUNT =
-            Integer.getInteger("selvedge.sim.calm", TestRun.isFull() ? 30 : 3);
+            Integer.getInteger("selvedge.sim.calm", TestRunSettings.isFull() ? 30 : 3);
 
     /**
      * The maximum 99th percentile of the time from the last healed fault until all replicas agree,
@@ -61,7 +61,7 @@ class SimulationIT {
     @Test
     void losesNoConnectionWithoutFaults() throws IOException {
         for (long seed = 1; seed <= FAULT_FREE_SEED_COUNT; seed++) {
-            if (Simulation.run(ScenarioGenerator.faultFree(seed), CodeUnderTest.PRODUCTION, 0)
+            if (Simulation.run(ScenarioGenerator.faultFree(seed), BugInjectionHooks.PRODUCTION, 0)
                     instanceof SimulationResult.Failed failed) {
                 assertNoViolation(failed);
             }
@@ -86,8 +86,8 @@ class SimulationIT {
         long seed = failed.scenario().seed();
         print("seed " + seed + " violated the invariant: " + failed.invariant());
         var shrunk =
-                ScenarioShrinker.shrink(failed, CodeUnderTest.PRODUCTION, SHRINK_RUNS, _ -> {});
-        var report = ViolationReport.of(shrunk, seed, CodeUnderTest.PRODUCTION);
+                ScenarioShrinker.shrink(failed, BugInjectionHooks.PRODUCTION, SHRINK_RUNS, _ -> {});
+        var report = ViolationFormatter.of(shrunk, seed, BugInjectionHooks.PRODUCTION);
         var target = Files.createDirectories(Path.of("target"));
         Files.write(target.resolve("chaos-" + seed + ".md"), report);
         throw new AssertionError(String.join("\n", report));

@@ -10,9 +10,9 @@ import net.jqwik.api.lifecycle.PropertyLifecycleContext;
 
 /**
  * A jqwik hook that sets the seed and the number of tries of every property test. A property
- * without its own seed gets the {@linkplain TestRun#seed seed of the test run}. Without {@code
- * --full}, a property runs a fifth of its tries, but at least ten if it declares that many. jqwik
- * loads this hook through the service loader.
+ * without its own seed gets the {@linkplain TestRunSettings#seed seed of the test run}. Without
+ * {@code --full}, a property runs a fifth of its tries, but at least ten if it declares that many.
+ * jqwik loads this hook through the service loader.
  */
 public final class SeededProperties implements AroundPropertyHook {
     private static final int JQWIK_DEFAULT_TRIES = 1_000;
@@ -28,9 +28,9 @@ public final class SeededProperties implements AroundPropertyHook {
             PropertyLifecycleContext context, PropertyExecutor property) throws Throwable {
         var attributes = context.attributes();
         if (attributes.seed().isEmpty()) {
-            attributes.setSeed(Integer.toString(TestRun.seed()));
+            attributes.setSeed(Integer.toString(TestRunSettings.seed()));
         }
-        if (!TestRun.isFull()) {
+        if (!TestRunSettings.isFull()) {
             int tries = attributes.tries().orElse(JQWIK_DEFAULT_TRIES);
             attributes.setTries(Math.min(tries, Math.max(MIN_TRIES, tries / 5)));
         }

@@ -7,7 +7,7 @@ import io.selvedge.cli.node.FastCliArguments;
 import io.selvedge.cli.node.NodeSocketClient;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
-import io.selvedge.cli.support.FabricApi;
+import io.selvedge.cli.support.FabricQueryClient;
 import io.selvedge.membership.TlsContexts;
 import io.selvedge.membership.TlsStores;
 import io.selvedge.node.settings.NodeSettings;
@@ -34,7 +34,7 @@ import picocli.CommandLine.Option;
  * A client for the authority's API. Connects to the Unix socket of a local node or a lab node, or
  * to a remote cloud node over HTTPS.
  */
-final class AuthorityClient implements FabricApi {
+final class AuthorityClient implements FabricQueryClient {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     @Mixin private final NodeSocketClient node;
@@ -140,7 +140,7 @@ final class AuthorityClient implements FabricApi {
                             request,
                             BodyHandlers.limiting(
                                     BodyHandlers.ofString(), LineClient.MAX_RESPONSE_BYTES));
-            return FabricApi.body(answer.statusCode(), JSON.std.mapFrom(answer.body()));
+            return FabricQueryClient.body(answer.statusCode(), JSON.std.mapFrom(answer.body()));
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
             throw new IOException("interrupted", interrupted);

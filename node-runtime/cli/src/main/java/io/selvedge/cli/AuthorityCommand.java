@@ -2,11 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import io.selvedge.authority.recovery.AuthorityLocation;
 import io.selvedge.authority.recovery.AuthorityRebuilder;
+import io.selvedge.authority.recovery.AuthorityStorage;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.CommandGroup;
-import io.selvedge.cli.support.CommandSummary;
+import io.selvedge.cli.support.CommandResultPrinter;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.enrollment.AuthorityDirectory;
 import java.io.IOException;
@@ -62,7 +62,7 @@ final class AuthorityCommand extends CommandGroup {
         var location = options.location();
         var passphrase = key.passphrase();
         long rows = location.export(file, passphrase);
-        CommandSummary.print(
+        CommandResultPrinter.print(
                 out(),
                 "created and verified backup %s: %,d rows from journal %s, fabric %s"
                         .formatted(file, rows, location.journal(), location.cluster()),
@@ -90,13 +90,13 @@ final class AuthorityCommand extends CommandGroup {
             throws IOException {
         var location = options.location();
         long rows = location.restore(file, key.passphrase());
-        CommandSummary.print(
+        CommandResultPrinter.print(
                 out(),
                 ("restored %s into journal %s: %,d rows, including one that starts a new epoch"
-                        + " (a generation of records that supersedes all earlier versions)")
+                                + " (a generation of records that supersedes all earlier versions)")
                         .formatted(file, location.journal(), rows),
                 restoreDirectory(location, AuthorityRebuilder.read(location)));
-        CommandSummary.printNextSteps(
+        CommandResultPrinter.printNextSteps(
                 out(),
                 "start the cloud nodes; the authority republishes its records with"
                         + " higher version numbers",
@@ -123,7 +123,7 @@ final class AuthorityCommand extends CommandGroup {
         }
         new AuthorityDirectory(directories.state())
                 .certify(location.recordsFile().resolveSibling(""), options.identity().grant());
-        CommandSummary.print(
+        CommandResultPrinter.print(
                 out(),
                 "node %s now has a certificate from the CA in %s"
                         .formatted(location.node(), directories.state()),
@@ -148,7 +148,7 @@ final class AuthorityCommand extends CommandGroup {
      * Recreates missing files in the authority's state directory from the signed records that nodes
      * store. Returns one warning for each item that could not be recreated.
      */
-    static String[] restoreDirectory(AuthorityLocation location, AuthorityRebuilder rebuilder)
+    static String[] restoreDirectory(AuthorityStorage location, AuthorityRebuilder rebuilder)
             throws IOException {
         var directories = location.directories();
         if (directories == null || Files.notExists(location.key())) {

@@ -3,7 +3,7 @@
 package io.selvedge.cli;
 
 import io.selvedge.authority.files.AuthoritySettings;
-import io.selvedge.authority.recovery.AuthorityLocation;
+import io.selvedge.authority.recovery.AuthorityStorage;
 import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.settings.NodeSettings;
 import java.io.IOException;
@@ -30,11 +30,11 @@ final class AuthorityOptions {
         return NodeIdentity.load(NodeSettings.load(node.config()).enrollment());
     }
 
-    AuthorityLocation location() throws IOException {
+    AuthorityStorage location() throws IOException {
         var settings = NodeSettings.load(node.config());
         var authority = AuthoritySettings.of(settings);
         var identity = NodeIdentity.load(settings.enrollment());
-        return new AuthorityLocation(
+        return new AuthorityStorage(
                 settings.name(),
                 identity.subject().cluster(),
                 identity.root(),

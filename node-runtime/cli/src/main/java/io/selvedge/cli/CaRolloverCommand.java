@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import io.selvedge.cli.support.CommandSummary;
+import io.selvedge.cli.support.CommandResultPrinter;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.enrollment.CaRollover;
 import io.selvedge.enrollment.NodeInventory;
@@ -81,7 +81,7 @@ final class CaRolloverCommand implements Callable<Integer> {
             }
             Thread.sleep(POLL_INTERVAL);
         }
-        CommandSummary.print(
+        CommandResultPrinter.print(
                 out,
                 "CA rollover complete: all nodes have certificates from the new CA"
                         + " and trust only that CA",

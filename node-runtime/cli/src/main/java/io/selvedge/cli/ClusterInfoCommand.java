@@ -3,7 +3,7 @@
 package io.selvedge.cli;
 
 import io.selvedge.cli.support.ExitCode;
-import io.selvedge.cli.support.JsonView;
+import io.selvedge.cli.support.JsonFieldReader;
 import io.selvedge.cli.support.OutputOption;
 import io.selvedge.cli.support.TextTable;
 import io.selvedge.model.Intent;
@@ -59,7 +59,7 @@ final class ClusterInfoCommand implements Callable<Integer> {
         fields.put("nodes", intent.nodes().size());
         fields.put("communities", intent.communities().size());
         var table = new TextTable("CLUSTER PROPERTY", "");
-        var shown = new JsonView(fields);
+        var shown = new JsonFieldReader(fields);
         fields.forEach((name, value) ->
                 table.row(name, value instanceof List ? shown.list(name) : shown.text(name)));
         output.print(spec.commandLine().getOut(), table::toString, () -> fields);

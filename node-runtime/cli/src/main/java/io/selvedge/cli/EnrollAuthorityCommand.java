@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import io.selvedge.cli.support.CommandSummary;
+import io.selvedge.cli.support.CommandResultPrinter;
 import io.selvedge.enrollment.AuthorityDirectory;
 import io.selvedge.enrollment.RootKeyDirectory;
 import java.io.IOException;
@@ -68,7 +68,7 @@ final class EnrollAuthorityCommand implements Callable<Integer> {
         }
         var signer = new RootKeyDirectory(root).signer();
         AuthorityDirectory.create(directory, signer, fabric, new SecureRandom());
-        CommandSummary.print(
+        CommandResultPrinter.print(
                 spec.commandLine().getOut(),
                 "created authority directory %s for fabric %s, authorized by root key %s"
                         .formatted(directory, fabric, signer.key()),

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import io.selvedge.cli.support.CommandSummary;
+import io.selvedge.cli.support.CommandResultPrinter;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.kube.client.KubeApiClient;
 import io.selvedge.kube.client.KubeApiConnectionConfig;
@@ -49,13 +49,13 @@ final class EnrollConnectorCommand implements Callable<Integer> {
             var lastPrinted = "";
             for (var pending = first.advance(); pending != null; pending = first.advance()) {
                 if (!pending.equals(lastPrinted)) {
-                    CommandSummary.print(out, "waiting for " + pending);
+                    CommandResultPrinter.print(out, "waiting for " + pending);
                     lastPrinted = pending;
                 }
                 Thread.sleep(POLL_INTERVAL);
             }
         }
-        CommandSummary.print(
+        CommandResultPrinter.print(
                 out,
                 "this host is enrolled as %s; its configuration is in %s"
                         .formatted(node, NodeSettings.DEFAULT_FILE));

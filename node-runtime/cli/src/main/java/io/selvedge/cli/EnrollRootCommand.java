@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import io.selvedge.cli.support.CommandSummary;
+import io.selvedge.cli.support.CommandResultPrinter;
 import io.selvedge.enrollment.RootKeyDirectory;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -34,7 +34,7 @@ final class EnrollRootCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         var root = RootKeyDirectory.create(directory, new SecureRandom());
-        CommandSummary.print(
+        CommandResultPrinter.print(
                 spec.commandLine().getOut(),
                 "created the root key of a new fabric in %s, with public key %s"
                         .formatted(directory, root.signer().key()),

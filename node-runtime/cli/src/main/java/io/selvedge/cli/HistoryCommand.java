@@ -4,7 +4,7 @@ package io.selvedge.cli;
 
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
-import io.selvedge.cli.support.JsonView;
+import io.selvedge.cli.support.JsonFieldReader;
 import io.selvedge.cli.support.OutputOption;
 import io.selvedge.cli.support.TextTable;
 import java.io.IOException;
@@ -136,7 +136,7 @@ final class HistoryCommand implements Callable<Integer> {
      */
     private long show(Map<?, ?> answer, boolean first) throws IOException {
         var out = spec.commandLine().getOut();
-        var json = new JsonView(answer);
+        var json = new JsonFieldReader(answer);
         var entries = json.objects("entries");
         if (follow && output.isJson()) {
             for (var entry : entries) {
@@ -150,7 +150,7 @@ final class HistoryCommand implements Callable<Integer> {
         return entries.stream().mapToLong(entry -> entry.number("sequence")).max().orElse(0);
     }
 
-    private List<List<String>> rows(List<JsonView> entries) throws IOException {
+    private List<List<String>> rows(List<JsonFieldReader> entries) throws IOException {
         if (entries.isEmpty()) {
             return List.of();
         }
@@ -173,7 +173,7 @@ final class HistoryCommand implements Callable<Integer> {
         return lines.toString();
     }
 
-    private static List<String> row(JsonView entry, NodeNameFormatter names) {
+    private static List<String> row(JsonFieldReader entry, NodeNameFormatter names) {
         return List.of(
                 entry.time("happened"),
                 entry.text("reporter").isEmpty()
@@ -188,7 +188,7 @@ final class HistoryCommand implements Callable<Integer> {
      * Formats the cause of an event for the table: the rule that triggered the event, followed in
      * parentheses by the records that the rule used.
      */
-    private static String cause(@Nullable JsonView cause) {
+    private static String cause(@Nullable JsonFieldReader cause) {
         if (cause == null) {
             return "";
         }

@@ -6,7 +6,7 @@ import io.selvedge.authority.files.AuthoritySettings;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.DurationArgument;
 import io.selvedge.cli.support.ExitCode;
-import io.selvedge.cli.support.JsonView;
+import io.selvedge.cli.support.JsonFieldReader;
 import io.selvedge.enrollment.InvitationIssuer;
 import io.selvedge.enrollment.InvitationState;
 import io.selvedge.enrollment.JoinListener;
@@ -232,7 +232,7 @@ final class InviteCommand implements Callable<Integer> {
             out().printf(
                             "the invitation for %s is valid until %s; run this on"
                                     + " its host as root:%n%n  selvedge join %s%n%n",
-                            name, JsonView.time(invitation.expiresAt()), invitation.token());
+                            name, JsonFieldReader.time(invitation.expiresAt()), invitation.token());
         }
         out().flush();
     }

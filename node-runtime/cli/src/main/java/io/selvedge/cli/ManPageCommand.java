@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import io.selvedge.cli.support.CommandSummary;
+import io.selvedge.cli.support.CommandResultPrinter;
 import io.selvedge.cli.support.ExitCode;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -36,7 +36,7 @@ final class ManPageCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         int pages = write(Selvedge.commandLine());
-        CommandSummary.print(
+        CommandResultPrinter.print(
                 spec.commandLine().getOut(),
                 "wrote %d man pages to %s".formatted(pages, directory),
                 "start with: man selvedge");

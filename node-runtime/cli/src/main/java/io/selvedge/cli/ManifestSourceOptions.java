@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import io.selvedge.apply.ManifestLocation;
+import io.selvedge.apply.LocalAuthorityPaths;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.node.settings.NodeSettings;
@@ -28,8 +28,8 @@ final class ManifestSourceOptions {
         return config != null || lab.isGiven();
     }
 
-    ManifestLocation location() {
-        return ManifestLocation.of(config());
+    LocalAuthorityPaths location() {
+        return LocalAuthorityPaths.of(config());
     }
 
     /** Returns the configuration file of the selected cloud node. */

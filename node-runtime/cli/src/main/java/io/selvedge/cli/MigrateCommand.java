@@ -5,7 +5,7 @@ package io.selvedge.cli;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.CommandGroup;
-import io.selvedge.cli.support.CommandSummary;
+import io.selvedge.cli.support.CommandResultPrinter;
 import io.selvedge.cli.support.DurationArgument;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.OutputOption;
@@ -91,7 +91,7 @@ final class MigrateCommand extends CommandGroup {
     int prepare() throws IOException {
         try (var cluster = client()) {
             var edges = new FabEdgeMigration(cluster, namespace).prepare();
-            CommandSummary.print(
+            CommandResultPrinter.print(
                     out(),
                     ("FabEdge continues to manage its %d existing edges; Selvedge"
                                     + " will manage new edges")
@@ -134,7 +134,7 @@ final class MigrateCommand extends CommandGroup {
             await(fabEdge, node, back, timeout);
         }
         if (back) {
-            CommandSummary.print(
+            CommandResultPrinter.print(
                     out(),
                     ("%s was moved back to FabEdge; the FabEdge agent now manages" + " its tunnels")
                             .formatted(node),
@@ -142,7 +142,7 @@ final class MigrateCommand extends CommandGroup {
                             + " to Selvedge, run: kubectl selvedge revoke "
                             + node);
         } else {
-            CommandSummary.print(
+            CommandResultPrinter.print(
                     out(),
                     "%s was moved to Selvedge and is healthy".formatted(node),
                     "move the other members of its Communities next; FabEdge edges"
@@ -169,7 +169,7 @@ final class MigrateCommand extends CommandGroup {
                                 .formatted(node, pending));
             }
             if (!pending.equals(lastPrinted)) {
-                CommandSummary.print(spec.commandLine().getErr(), "waiting for " + pending);
+                CommandResultPrinter.print(spec.commandLine().getErr(), "waiting for " + pending);
                 lastPrinted = pending;
             }
             Thread.sleep(POLL_INTERVAL);

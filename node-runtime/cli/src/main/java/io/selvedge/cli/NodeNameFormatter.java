@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import io.selvedge.cli.support.JsonView;
+import io.selvedge.cli.support.JsonFieldReader;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -25,7 +25,8 @@ record NodeNameFormatter(Map<String, String> bySubject) {
      */
     static NodeNameFormatter from(AuthorityClient authority) throws IOException {
         var names = new HashMap<String, String>();
-        for (var node : new JsonView(authority.get("/v1/status", Map.of())).objects("nodes")) {
+        for (var node :
+                new JsonFieldReader(authority.get("/v1/status", Map.of())).objects("nodes")) {
             var subject = node.text("subject");
             names.put(subject, node.text("name"));
             names.put(subject.substring(subject.indexOf('/') + 1), node.text("name"));

@@ -3,7 +3,7 @@
 package io.selvedge.cli;
 
 import io.selvedge.cli.support.ExitCode;
-import io.selvedge.cli.support.JsonView;
+import io.selvedge.cli.support.JsonFieldReader;
 import io.selvedge.cli.support.OutputOption;
 import io.selvedge.cli.support.TextTable;
 import io.selvedge.enrollment.NodeInventory;
@@ -92,7 +92,7 @@ final class NodesCommand implements Callable<Integer> {
         }
         return until.atOffset(ZoneOffset.UTC).getYear() >= NO_EXPIRY_YEAR
                 ? "no expiry"
-                : "until " + JsonView.time(until);
+                : "until " + JsonFieldReader.time(until);
     }
 
     private static String abbreviate(String hex) {

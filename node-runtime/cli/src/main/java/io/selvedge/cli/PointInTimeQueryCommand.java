@@ -5,8 +5,8 @@ package io.selvedge.cli;
 import io.selvedge.cli.node.FastCliArguments;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
-import io.selvedge.cli.support.FabricApi;
-import io.selvedge.cli.support.JsonView;
+import io.selvedge.cli.support.FabricQueryClient;
+import io.selvedge.cli.support.JsonFieldReader;
 import io.selvedge.cli.support.OutputOption;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -64,18 +64,18 @@ abstract class PointInTimeQueryCommand implements Callable<Integer> {
      * Returns the API for querying live node health, or empty if the output is JSON or describes a
      * past time.
      */
-    final Optional<FabricApi> liveApi() {
+    final Optional<FabricQueryClient> liveApi() {
         return at == null && !output.isJson() ? Optional.of(authority) : Optional.empty();
     }
 
     /** Formats the response as human-readable text in which every line ends with a newline. */
-    abstract String text(JsonView answer);
+    abstract String text(JsonFieldReader answer);
 
-    String page(JsonView answer) {
+    String page(JsonFieldReader answer) {
         return "as of %s%n%n%s".formatted(answer.time("at"), text(answer));
     }
 
-    private boolean isStillLoading(JsonView answer) {
+    private boolean isStillLoading(JsonFieldReader answer) {
         return at == null
                 && answer.objects(requiredField).isEmpty()
                 && answer.texts("problems").isEmpty();
@@ -84,13 +84,13 @@ abstract class PointInTimeQueryCommand implements Callable<Integer> {
     /**
      * Queries the authority, retrying for a few seconds if it has just started and has no data yet.
      */
-    private JsonView answer() throws IOException {
+    private JsonFieldReader answer() throws IOException {
         Map<String, String> query =
                 at == null ? Map.of() : Map.of("at", TimeParser.fromNow().parse(at).toString());
-        var answer = new JsonView(authority.get(path, query));
+        var answer = new JsonFieldReader(authority.get(path, query));
         for (int i = 0; i < STARTUP_WAIT_SECONDS * 2 && isStillLoading(answer); i++) {
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(500));
-            answer = new JsonView(authority.get(path, query));
+            answer = new JsonFieldReader(authority.get(path, query));
         }
         if (isStillLoading(answer)) {
             throw new CommandException(

@@ -3,12 +3,12 @@
 package io.selvedge.cli;
 
 import io.selvedge.authority.files.RecordKeyFile;
-import io.selvedge.authority.recovery.AuthorityLocation;
 import io.selvedge.authority.recovery.AuthorityRebuilder;
+import io.selvedge.authority.recovery.AuthorityStorage;
 import io.selvedge.cli.support.CommandException;
-import io.selvedge.cli.support.CommandSummary;
+import io.selvedge.cli.support.CommandResultPrinter;
 import io.selvedge.cli.support.ExitCode;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
@@ -94,19 +94,20 @@ final class RebuildJournalCommand implements Callable<Integer> {
                 rootKey == null || !newKey
                         ? null
                         : rebuilder.createSuccessor(RecordKeyFile.read(rootKey));
-        var rebuilt = rebuilder.rebuild(authority == null ? null : RecordKey.ofHex(authority));
+        var rebuilt =
+                rebuilder.rebuild(authority == null ? null : RecordPublicKey.ofHex(authority));
         if (rebuilt.narrow() != null && !confirmedComplete && !from.contains(location.dataDir())) {
             throw new CommandException(
                     ExitCode.USAGE,
                     ("the records may be incomplete: all of them are within the scope of edge"
-                            + " %s, and an edge stores only part of the fabric's records, so"
-                            + " other nodes may be missing. Add --from with the data-dir of a"
-                            + " connector, or confirm with --whole")
+                                    + " %s, and an edge stores only part of the fabric's records, so"
+                                    + " other nodes may be missing. Add --from with the data-dir of a"
+                                    + " connector, or confirm with --whole")
                             .formatted(rebuilt.narrow()));
         }
         long events = rebuilder.fill(rebuilt);
         var updated = successor == null ? rebuilder : rebuilder.install(successor);
-        CommandSummary.print(
+        CommandResultPrinter.print(
                 out(),
                 ("wrote %,d events to journal %s: %d nodes, %d Communities and"
                                 + " services, epoch %d")
@@ -118,7 +119,7 @@ final class RebuildJournalCommand implements Callable<Integer> {
                                 rebuilt.epoch()),
                 AuthorityCommand.restoreDirectory(location, updated));
         if (successor == null) {
-            CommandSummary.printNextSteps(
+            CommandResultPrinter.printNextSteps(
                     out(), "start the cloud nodes, then verify the rebuilt state: selvedge status");
         } else {
             printNewKeySteps(location, successor.key());
@@ -126,7 +127,7 @@ final class RebuildJournalCommand implements Callable<Integer> {
         return 0;
     }
 
-    private void checkKeys(AuthorityLocation location) throws IOException {
+    private void checkKeys(AuthorityStorage location) throws IOException {
         boolean keyExists = Files.exists(location.key());
         if (newKey && rootKey == null) {
             throw new CommandException(
@@ -151,11 +152,11 @@ final class RebuildJournalCommand implements Callable<Integer> {
         }
     }
 
-    private void printNewKeySteps(AuthorityLocation location, RecordKey key) {
-        CommandSummary.print(
+    private void printNewKeySteps(AuthorityStorage location, RecordPublicKey key) {
+        CommandResultPrinter.print(
                 out(),
                 ("created authority %s with private key %s%nwrote the trust bundle (the signed"
-                        + " list of authorities) that authorizes it to %s")
+                                + " list of authorities) that authorizes it to %s")
                         .formatted(key, location.key(), location.recordsFile()),
                 "copy the private key to any other cloud nodes before you start them",
                 "every record will be signed again with the new key and sent to all nodes that"

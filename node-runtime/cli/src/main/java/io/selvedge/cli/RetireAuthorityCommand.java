@@ -3,13 +3,13 @@
 package io.selvedge.cli;
 
 import io.selvedge.authority.files.RecordKeyFile;
-import io.selvedge.authority.recovery.AuthorityLocation;
 import io.selvedge.authority.recovery.AuthorityRebuilder;
-import io.selvedge.authority.recovery.AuthorityRebuilder.Retirement;
+import io.selvedge.authority.recovery.AuthorityRebuilder.KeyRevocation;
+import io.selvedge.authority.recovery.AuthorityStorage;
 import io.selvedge.cli.support.CommandException;
-import io.selvedge.cli.support.CommandSummary;
+import io.selvedge.cli.support.CommandResultPrinter;
 import io.selvedge.cli.support.ExitCode;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
@@ -66,11 +66,14 @@ final class RetireAuthorityCommand implements Callable<Integer> {
     public Integer call() throws IOException {
         var location = options.location();
         var rebuilder = AuthorityRebuilder.read(location);
-        var key = authority == null ? rebuilder.replacedAuthority() : RecordKey.ofHex(authority);
+        var key =
+                authority == null
+                        ? rebuilder.replacedAuthority()
+                        : RecordPublicKey.ofHex(authority);
         var retirement = rebuilder.retire(RecordKeyFile.read(rootKey), key);
         requireSafeToRetire(location, retirement);
         rebuilder.saveRetirement(retirement);
-        CommandSummary.print(
+        CommandResultPrinter.print(
                 spec.commandLine().getOut(),
                 "updated %s with the revocation of authority %s"
                         .formatted(location.recordsFile(), key),
@@ -78,17 +81,17 @@ final class RetireAuthorityCommand implements Callable<Integer> {
         return 0;
     }
 
-    private void requireSafeToRetire(AuthorityLocation location, Retirement retirement) {
+    private void requireSafeToRetire(AuthorityStorage location, KeyRevocation retirement) {
         var orphaned = retirement.orphanedNodes();
         if (orphaned.contains(location.node())) {
             throw new CommandException(
                     ExitCode.USAGE,
                     ("cannot retire this authority: it issued the only grant of %s (a grant is a"
-                            + " node's admission record), so that node could not start again"
-                            + " and the fabric could no longer be managed. First replace the"
-                            + " key with 'selvedge authority rebuild --new-key' and start the"
-                            + " node. Retire the old key after the new authority has published"
-                            + " its records")
+                                    + " node's admission record), so that node could not start again"
+                                    + " and the fabric could no longer be managed. First replace the"
+                                    + " key with 'selvedge authority rebuild --new-key' and start the"
+                                    + " node. Retire the old key after the new authority has published"
+                                    + " its records")
                             .formatted(location.node()));
         }
         if ((retirement.isLast() || !orphaned.isEmpty()) && !force) {
@@ -100,8 +103,8 @@ final class RetireAuthorityCommand implements Callable<Integer> {
                                     orphaned.isEmpty()
                                             ? "no authority would be left to admit or revoke nodes"
                                             : ("%d nodes have no admission record (grant) from"
-                                                    + " another authority and would lose their"
-                                                    + " tunnels (%s)")
+                                                            + " another authority and would lose their"
+                                                            + " tunnels (%s)")
                                                     .formatted(
                                                             orphaned.size(),
                                                             String.join(

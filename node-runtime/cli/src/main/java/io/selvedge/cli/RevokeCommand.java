@@ -3,7 +3,7 @@
 package io.selvedge.cli;
 
 import io.selvedge.cli.support.CommandException;
-import io.selvedge.cli.support.CommandSummary;
+import io.selvedge.cli.support.CommandResultPrinter;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.enrollment.NodeInventory;
 import io.selvedge.enrollment.NodeInventoryEntry;
@@ -68,14 +68,14 @@ final class RevokeCommand implements Callable<Integer> {
         }
         var key = enrollment.revoke(name);
         if (key == null) {
-            CommandSummary.print(
+            CommandResultPrinter.print(
                     spec.commandLine().getOut(),
                     "%s has no valid keys to revoke; any pending invitation was canceled"
                             .formatted(name),
                     "to let a host join under this name, run: selvedge invite " + name);
             return ExitCode.DONE.code();
         }
-        CommandSummary.print(
+        CommandResultPrinter.print(
                 spec.commandLine().getOut(),
                 ("revoked key %.8s of %s; each node disconnects from %s when it"
                                 + " receives the revocation")

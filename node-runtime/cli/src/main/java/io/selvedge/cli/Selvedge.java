@@ -98,14 +98,14 @@ public final class Selvedge {
 
     private static Object createCommand(String name) {
         return switch (name) {
-            case "apply" -> new RolloutCommand.Apply();
+            case "apply" -> new AbstractRolloutCommand.Apply();
             case "authority" -> new AuthorityCommand();
             case "cluster-info" -> new ClusterInfoCommand();
             case "man" -> new ManPageCommand();
             case "migrate" -> new MigrateCommand();
             case "completion" -> new CompletionCommand();
             case "convergence" -> new ConvergenceCommand(new AuthorityClient());
-            case "delete" -> new RolloutCommand.Delete();
+            case "delete" -> new AbstractRolloutCommand.Delete();
             case "diff" -> new DiffCommand();
             case "doctor" -> new DoctorCommand(new AuthorityClient());
             case "enroll" -> new EnrollCommand();

@@ -5,8 +5,8 @@ package io.selvedge.cli;
 import io.selvedge.cli.node.FastCliArguments;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
-import io.selvedge.cli.support.FabricApi;
-import io.selvedge.cli.support.JsonView;
+import io.selvedge.cli.support.FabricQueryClient;
+import io.selvedge.cli.support.JsonFieldReader;
 import io.selvedge.cli.support.NoWaitOption;
 import io.selvedge.cli.support.TextTable;
 import java.io.IOException;
@@ -43,13 +43,13 @@ final class StatusCommand extends PointInTimeQueryCommand {
      */
     private static final Map<String, String> CHECK_DEADLINE = Map.of("within", "4500");
 
-    private static final JsonView EMPTY = new JsonView(Map.of());
+    private static final JsonFieldReader EMPTY = new JsonFieldReader(Map.of());
     private static final String UNHEALTHY_WARNING =
             "! not all nodes report healthy tunnels; for details, run: selvedge doctor\n";
 
     @Mixin private NoWaitOption waitOption = new NoWaitOption();
 
-    private CompletableFuture<JsonView> firstChecks = new CompletableFuture<>();
+    private CompletableFuture<JsonFieldReader> firstChecks = new CompletableFuture<>();
 
     StatusCommand() {
         super("/v1/status", "nodes");
@@ -79,7 +79,7 @@ final class StatusCommand extends PointInTimeQueryCommand {
         return code;
     }
 
-    private CompletableFuture<JsonView> checks(boolean quick) {
+    private CompletableFuture<JsonFieldReader> checks(boolean quick) {
         return liveApi()
                 .map(api ->
                         CompletableFuture.supplyAsync(() -> checks(api, quick))
@@ -87,30 +87,31 @@ final class StatusCommand extends PointInTimeQueryCommand {
                 .orElse(CompletableFuture.completedFuture(EMPTY));
     }
 
-    private static JsonView checks(FabricApi api, boolean quick) {
+    private static JsonFieldReader checks(FabricQueryClient api, boolean quick) {
         var none = new LinkedHashMap<String, String>();
         try {
             return quick
                     ? NoWaitOption.quickQuery(api, "checks", none)
-                    : new JsonView(api.query("checks", new LinkedHashMap<>(CHECK_DEADLINE)));
+                    : new JsonFieldReader(api.query("checks", new LinkedHashMap<>(CHECK_DEADLINE)));
         } catch (IOException | CommandException unreachable) {
             return EMPTY;
         }
     }
 
-    private static Map<String, JsonView> healthByNode(JsonView checks) {
-        var health = new HashMap<String, JsonView>();
+    private static Map<String, JsonFieldReader> healthByNode(JsonFieldReader checks) {
+        var health = new HashMap<String, JsonFieldReader>();
         checks.objects("nodes").forEach(node -> health.put(node.text("node"), node));
         return health;
     }
 
-    private static Map<String, JsonView> healthIncludingUnresponsive(JsonView checks) {
+    private static Map<String, JsonFieldReader> healthIncludingUnresponsive(
+            JsonFieldReader checks) {
         var health = healthByNode(checks);
         checks.texts("pending")
                 .forEach(name ->
                         health.put(
                                 name,
-                                new JsonView(
+                                new JsonFieldReader(
                                         Map.of(
                                                 "node",
                                                 name,
@@ -121,7 +122,8 @@ final class StatusCommand extends PointInTimeQueryCommand {
         return health;
     }
 
-    private static String formatLateResults(List<String> names, Map<String, JsonView> health) {
+    private static String formatLateResults(
+            List<String> names, Map<String, JsonFieldReader> health) {
         if (health.isEmpty()) {
             return "! no health results arrived in time; to check again with a longer"
                     + " timeout, run: selvedge doctor\n";
@@ -137,14 +139,14 @@ final class StatusCommand extends PointInTimeQueryCommand {
         return table.toCompactString() + warning(health.values());
     }
 
-    private static String warning(Collection<JsonView> checks) {
+    private static String warning(Collection<JsonFieldReader> checks) {
         return checks.stream().allMatch(check -> check.text("health").equals("healthy"))
                 ? ""
                 : "\n" + UNHEALTHY_WARNING;
     }
 
     @Override
-    String text(JsonView status) {
+    String text(JsonFieldReader status) {
         var tunnels = new TextTable("TUNNEL", "", "STATE", "SINCE", "DETAIL");
         for (var tunnel : status.objects("tunnels")) {
             tunnels.row(
@@ -189,7 +191,7 @@ final class StatusCommand extends PointInTimeQueryCommand {
                 + warning(health.values());
     }
 
-    private TextTable nodes(JsonView status, Map<String, JsonView> health) {
+    private TextTable nodes(JsonFieldReader status, Map<String, JsonFieldReader> health) {
         var pending = Set.copyOf(firstChecks.join().texts("pending"));
         var nodes =
                 new TextTable(
@@ -220,7 +222,7 @@ final class StatusCommand extends PointInTimeQueryCommand {
         return nodes;
     }
 
-    private static String detail(JsonView tunnel) {
+    private static String detail(JsonFieldReader tunnel) {
         return tunnel.objects("ends").stream()
                 .map(end -> end.text("detail"))
                 .filter(detail -> !detail.isEmpty())

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import io.selvedge.cli.support.JsonView;
+import io.selvedge.cli.support.JsonFieldReader;
 import io.selvedge.cli.support.TextTable;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
@@ -26,12 +26,12 @@ final class TopologyCommand extends PointInTimeQueryCommand {
     }
 
     @Override
-    String page(JsonView topology) {
+    String page(JsonFieldReader topology) {
         return svg ? TopologySvgRenderer.render(topology) : super.page(topology);
     }
 
     @Override
-    String text(JsonView topology) {
+    String text(JsonFieldReader topology) {
         var sites = new TextTable("SITE", "NODES");
         for (var site : topology.objects("sites")) {
             sites.row(

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import io.selvedge.cli.support.JsonView;
+import io.selvedge.cli.support.JsonFieldReader;
 import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
@@ -29,11 +29,11 @@ final class TopologySvgRenderer {
                             "stroke='#ef8f00' stroke-dasharray='7 4'"));
     private static final String DEFAULT_STROKE = "stroke='#c62828' stroke-dasharray='2 4'";
 
-    private record Dot(String site, double x, double y, boolean inner) {}
+    private record NodePosition(String site, double x, double y, boolean inner) {}
 
     private TopologySvgRenderer() {}
 
-    static String render(JsonView topology) {
+    static String render(JsonFieldReader topology) {
         var inner = new LinkedHashMap<String, String>();
         var outer = new LinkedHashMap<String, String>();
         for (var site : topology.objects("sites")) {
@@ -43,7 +43,7 @@ final class TopologySvgRenderer {
             }
         }
         double radius = Math.max(MIN_RADIUS, outer.size() * NODE_SPACING / Math.TAU);
-        var dots = new LinkedHashMap<String, Dot>();
+        var dots = new LinkedHashMap<String, NodePosition>();
         place(inner, inner.size() == 1 ? 0 : radius / 4, true, dots);
         place(outer, radius, false, dots);
         double half = radius + MARGIN;
@@ -74,13 +74,16 @@ final class TopologySvgRenderer {
     }
 
     private static void place(
-            Map<String, String> sites, double radius, boolean inner, Map<String, Dot> dots) {
+            Map<String, String> sites,
+            double radius,
+            boolean inner,
+            Map<String, NodePosition> dots) {
         int index = 0;
         for (var node : sites.entrySet()) {
             double angle = Math.TAU * (index++ + 0.5) / sites.size();
             dots.put(
                     node.getKey(),
-                    new Dot(
+                    new NodePosition(
                             node.getValue(),
                             radius * Math.sin(angle),
                             -radius * Math.cos(angle),
@@ -92,7 +95,7 @@ final class TopologySvgRenderer {
      * Returns the SVG path of a link. Links between two nodes on the ring are curved, so that they
      * do not cross a connector.
      */
-    private static String curve(JsonView link, Dot from, Dot to) {
+    private static String curve(JsonFieldReader link, NodePosition from, NodePosition to) {
         double bend = from.inner() || to.inner() ? 0 : 0.15;
         return format(
                 "<path d='M%.0f %.0f Q%.0f %.0f %.0f %.0f' fill='none' stroke-width='2' %s><title>%s</title></path>%n",
@@ -109,7 +112,7 @@ final class TopologySvgRenderer {
                                         link.text("low"), link.text("high"), link.text("state"))));
     }
 
-    private static String dot(String name, Dot dot) {
+    private static String dot(String name, NodePosition dot) {
         boolean left = dot.x() < -1;
         return format(
                 "<circle cx='%1$.0f' cy='%2$.0f' r='%3$d' fill='%4$s'/><text x='%5$.0f' y='%2$.0f' text-anchor='%6$s'>%7$s<tspan x='%5$.0f' dy='15' font-size='11' fill='#666'>%8$s</tspan></text>%n",

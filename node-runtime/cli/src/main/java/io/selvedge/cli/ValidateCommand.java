@@ -4,7 +4,7 @@ package io.selvedge.cli;
 
 import io.selvedge.apply.ProposedChange;
 import io.selvedge.apply.ValidationResult;
-import io.selvedge.cli.support.CommandSummary;
+import io.selvedge.cli.support.CommandResultPrinter;
 import io.selvedge.cli.support.ExitCode;
 import java.io.IOException;
 import java.util.concurrent.Callable;
@@ -42,7 +42,7 @@ final class ValidateCommand implements Callable<Integer> {
         if (validation.errors().isEmpty()) {
             out.println(validation.successMessage());
         }
-        CommandSummary.printNextSteps(out, validation.notes().toArray(String[]::new));
+        CommandResultPrinter.printNextSteps(out, validation.notes().toArray(String[]::new));
         return (validation.errors().isEmpty() ? ExitCode.DONE : ExitCode.FAILED).code();
     }
 

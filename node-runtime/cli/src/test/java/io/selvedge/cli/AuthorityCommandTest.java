@@ -9,7 +9,7 @@ import io.selvedge.actors.authority.InMemoryAuthority;
 import io.selvedge.actors.authority.IntentRouter;
 import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.actors.fabric.FabricEvent;
-import io.selvedge.actors.fabric.NodeDirectory;
+import io.selvedge.actors.fabric.FabricMemberIndex;
 import io.selvedge.actors.node.NodeEvent;
 import io.selvedge.authority.files.OfflineRootKey;
 import io.selvedge.authority.files.RegistrationStore;
@@ -31,7 +31,7 @@ import io.selvedge.model.Subject;
 import io.selvedge.node.store.FileRecordStore;
 import io.selvedge.node.store.RecordBundleFile;
 import io.selvedge.pki.IkeKeys;
-import io.selvedge.pki.RecordKeys;
+import io.selvedge.pki.RecordKeyPair;
 import io.selvedge.replication.record.RecordSigner;
 import io.selvedge.replication.record.RecordVerifier;
 import io.selvedge.replication.record.SignedRecord;
@@ -60,15 +60,15 @@ class AuthorityCommandTest {
 
     @TempDir Path directory;
     private final StringWriter output = new StringWriter();
-    private final RecordKeys root = RecordKeys.generate(RANDOM);
-    private final RecordKeys authority = RecordKeys.generate(RANDOM);
-    private final TreeMap<String, RecordKeys> nodes = new TreeMap<>();
+    private final RecordKeyPair root = RecordKeyPair.generate(RANDOM);
+    private final RecordKeyPair authority = RecordKeyPair.generate(RANDOM);
+    private final TreeMap<String, RecordKeyPair> nodes = new TreeMap<>();
     private final List<SignedRecord> published = new ArrayList<>();
 
     @BeforeEach
     void publish() throws IOException {
         for (var name : List.of("cloud1", "edge1", "edge2")) {
-            nodes.put(name, RecordKeys.generate(RANDOM));
+            nodes.put(name, RecordKeyPair.generate(RANDOM));
         }
         published.addAll(records());
         store("connector", published);
@@ -104,7 +104,7 @@ class AuthorityCommandTest {
      */
     @Test
     void keepsRevocationsWhenRebuildingAuthorityDirectory() throws IOException {
-        var key = RecordKeys.generate(RANDOM).recordKey();
+        var key = RecordKeyPair.generate(RANDOM).recordKey();
         var stored = new ArrayList<>(published);
         stored.add(
                 signer(authority)
@@ -132,12 +132,12 @@ class AuthorityCommandTest {
         assertRejected(": specify an empty database");
         run(ExitCode.FAILED, "export", "first", file);
         assertRejected("already exists; specify a new file");
-        createCloudNode("foreign", RecordKeys.generate(RANDOM));
+        createCloudNode("foreign", RecordKeyPair.generate(RANDOM));
         run(ExitCode.FAILED, "import", "foreign", file);
         assertRejected("use a backup and a node configuration from the same fabric");
         createCloudNode("other", root);
         AtomicFile.writeSecret(
-                directory.resolve("other/authority.key"), RecordKeys.generate(RANDOM).toPem());
+                directory.resolve("other/authority.key"), RecordKeyPair.generate(RANDOM).toPem());
         run(ExitCode.FAILED, "import", "other", file);
         assertRejected("move that file away and restore the matching key");
         run(ExitCode.FAILED, "import", "other", "--with-key", "--passphrase-file", file, file);
@@ -181,7 +181,7 @@ class AuthorityCommandTest {
     @Test
     void rejectsRebuildWithUntrustedAuthorityKey() throws IOException {
         AtomicFile.writeSecret(
-                directory.resolve("first/authority.key"), RecordKeys.generate(RANDOM).toPem());
+                directory.resolve("first/authority.key"), RecordKeyPair.generate(RANDOM).toPem());
         run(ExitCode.FAILED, "rebuild", "first", "--from", directory.resolve("connector"));
         assertRejected("which nodes do not trust as an authority");
     }
@@ -204,7 +204,7 @@ class AuthorityCommandTest {
                 rootKey,
                 "--from",
                 directory.resolve("connector"));
-        var next = RecordKeys.fromPem(Files.readString(key).strip()).recordKey();
+        var next = RecordKeyPair.fromPem(Files.readString(key).strip()).recordKey();
         assertThat(output.toString()).contains("created authority " + next, "signed again");
         assertThat(view("first").isAuthority(next)).isTrue();
         assertThat(view("first").grants())
@@ -221,12 +221,13 @@ class AuthorityCommandTest {
      * Creates the configuration and the enrollment directory of a cloud node under the given root
      * key.
      */
-    private void createCloudNode(String name, RecordKeys rootKeys) throws IOException {
+    private void createCloudNode(String name, RecordKeyPair rootKeys) throws IOException {
         var home = Files.createDirectory(directory.resolve(name));
         var enrollment = Files.createDirectory(home.resolve("enrolment"));
         Files.writeString(enrollment.resolve("root.pub"), rootKeys.recordKey().hex() + "\n");
         AtomicFile.writeSecret(enrollment.resolve("record.key"), keysOf("cloud1").toPem());
-        var trusted = new Authority(authority.recordKey(), new AuthorityConstraints.Everything());
+        var trusted =
+                new Authority(authority.recordKey(), new AuthorityConstraints.Unconstrained());
         var all = new ArrayList<>(published);
         all.removeIf(record -> !record.scope().equals(scope("cloud1")));
         all.add(new OfflineRootKey(signer(rootKeys), CLUSTER).trust(1, List.of(trusted)));
@@ -315,7 +316,7 @@ class AuthorityCommandTest {
                         CLUSTER, cidrs("10.244.0.0/16"), cidrs("10.96.0.0/16"), connectors);
         var router = new IntentRouter(new Intent(fabric, desiredNodes, new TreeMap<>()), keys);
         var host = new InMemoryAuthority(CLUSTER, signer(authority), RANDOM);
-        router.fabricCommands(NodeDirectory.EMPTY, cidrs(), Bytes.of(new byte[32]))
+        router.fabricCommands(FabricMemberIndex.EMPTY, cidrs(), Bytes.of(new byte[32]))
                 .outgoing()
                 .forEach(host::send);
         host.settle();
@@ -333,7 +334,7 @@ class AuthorityCommandTest {
         };
     }
 
-    private RecordKeys keysOf(String name) {
+    private RecordKeyPair keysOf(String name) {
         return Objects.requireNonNull(nodes.get(name));
     }
 
@@ -349,7 +350,7 @@ class AuthorityCommandTest {
         return cidrs;
     }
 
-    private static RecordSigner signer(RecordKeys keys) {
+    private static RecordSigner signer(RecordKeyPair keys) {
         return new RecordSigner(keys.privateKey(), keys.recordKey());
     }
 }

@@ -11,7 +11,7 @@ import io.selvedge.api.AuditApi;
 import io.selvedge.api.LiveFabricStatus;
 import io.selvedge.api.SampleAuditHistory;
 import io.selvedge.cli.support.ExitCode;
-import io.selvedge.cli.support.JsonView;
+import io.selvedge.cli.support.JsonFieldReader;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
 import io.selvedge.socket.LineServer;
 import java.io.IOException;
@@ -154,7 +154,7 @@ class AuthorityCommandsTest {
         assertThat(out.toString())
                 .contains("LAST SEEN")
                 .containsPattern(
-                        "edge1 .*" + JsonView.time(SampleAuditHistory.END.minusSeconds(60)));
+                        "edge1 .*" + JsonFieldReader.time(SampleAuditHistory.END.minusSeconds(60)));
     }
 
     @Test
@@ -249,7 +249,8 @@ class AuthorityCommandsTest {
                         change 5e1f0c3a9b7d2e46 from %s: applied and healthy on 1 of 2 nodes
                         """
                                 .formatted(
-                                        JsonView.time(SampleAuditHistory.START.plusSeconds(60))));
+                                        JsonFieldReader.time(
+                                                SampleAuditHistory.START.plusSeconds(60))));
     }
 
     @Test

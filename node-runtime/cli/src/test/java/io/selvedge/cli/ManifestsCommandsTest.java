@@ -10,7 +10,7 @@ import io.selvedge.cli.support.ExitCode;
 import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.IntentResult;
 import io.selvedge.intent.directory.ManifestDirectory;
-import io.selvedge.intent.manifest.EffectiveIntent;
+import io.selvedge.intent.manifest.EffectiveIntentBuilder;
 import io.selvedge.intent.manifest.IntentHash;
 import io.selvedge.node.testing.JsonSchemas;
 import io.selvedge.socket.LineServer;
@@ -216,7 +216,7 @@ class ManifestsCommandsTest {
         var declared =
                 (DeclaredObjects.Snapshot) new ManifestDirectory(demo.manifests()).declared();
         var lastGood = demo.directory().resolve("authority/last-good-manifests");
-        var reading = new EffectiveIntent(lastGood, _ -> List.of()).preview("", declared);
+        var reading = new EffectiveIntentBuilder(lastGood, _ -> List.of()).preview("", declared);
         return IntentHash.of(((IntentResult.Loaded) reading).good());
     }
 

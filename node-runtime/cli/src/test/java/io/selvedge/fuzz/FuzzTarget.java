@@ -7,11 +7,11 @@ import io.selvedge.api.AuditApi;
 import io.selvedge.api.SampleAuditHistory;
 import io.selvedge.dns.message.DnsQuery;
 import io.selvedge.dns.message.DnsResponse;
+import io.selvedge.dns.message.DnsResponseWriter;
 import io.selvedge.dns.message.DomainName;
 import io.selvedge.dns.message.EncodedDnsAnswer;
 import io.selvedge.dns.message.Rcode;
 import io.selvedge.dns.message.ResourceRecord;
-import io.selvedge.dns.message.ResponseWriter;
 import io.selvedge.dns.zone.LocalDnsZones;
 import io.selvedge.dns.zone.ZoneSettings;
 import io.selvedge.driver.pods.CriParsers;
@@ -28,7 +28,7 @@ import io.selvedge.node.renewal.RenewalParsers;
 import io.selvedge.node.testing.SmallFabric;
 import io.selvedge.pki.CertificateAuthority;
 import io.selvedge.pki.CertificateRequest;
-import io.selvedge.pki.RecordKeys;
+import io.selvedge.pki.RecordKeyPair;
 import io.selvedge.plan.service.ServiceDnsSnapshot;
 import io.selvedge.replication.gossip.GossipSettings;
 import io.selvedge.replication.index.RecordSet;
@@ -85,7 +85,7 @@ enum FuzzTarget {
             in -> CertificateRequest.read(JoinRequest.parse(text(in)).certificateRequest()),
             IllegalArgumentException.class),
     INVITATION(in -> Invitation.parse(text(in)), IllegalArgumentException.class),
-    RECORD_KEY(in -> RecordKeys.fromPem(text(in)), IllegalArgumentException.class),
+    RECORD_KEY(in -> RecordKeyPair.fromPem(text(in)), IllegalArgumentException.class),
     CERTIFICATE(
             in -> CertificateAuthority.fromPem(Fixtures.CA_KEY, text(in)),
             IllegalArgumentException.class);
@@ -169,7 +169,7 @@ enum FuzzTarget {
                         new ZoneSettings(DomainName.parse("cluster.local"), 30, List.of()),
                         new ServiceDnsSnapshot(
                                 TrustedServices.NONE, FABRIC.view(), FABRIC.plan(1), Map.of()));
-        static final ResponseWriter WRITER = new ResponseWriter();
+        static final DnsResponseWriter WRITER = new DnsResponseWriter();
         static final RecordReplica NODE = node();
         static final RawViciServer DAEMON =
                 RawViciServer.start(Path.of("target", PROCESS + ".vici"));
@@ -195,7 +195,7 @@ enum FuzzTarget {
                 WRITER.write(
                         query,
                         answer,
-                        ResponseWriter.ServerFlags.AUTHORITATIVE_RECURSIVE,
+                        DnsResponseWriter.ServerFlags.AUTHORITATIVE_RECURSIVE,
                         size,
                         query.cookie());
             }

@@ -5,7 +5,7 @@ package io.selvedge.fuzz;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.pki.RecordKeys;
+import io.selvedge.pki.RecordKeyPair;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.util.ArrayList;
@@ -38,7 +38,7 @@ class FuzzTargetTest {
         if (target == FuzzTarget.RECORD_KEY) {
             // Generate the key, because the repository must not contain private keys, even unused
             // ones.
-            inputs.add(RecordKeys.generate(new SecureRandom()).toPem().getBytes(UTF_8));
+            inputs.add(RecordKeyPair.generate(new SecureRandom()).toPem().getBytes(UTF_8));
         }
         return inputs;
     }

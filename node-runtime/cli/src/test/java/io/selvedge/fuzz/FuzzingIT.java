@@ -4,8 +4,8 @@ package io.selvedge.fuzz;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.file.BoundedFile;
-import io.selvedge.testkit.TestRun;
+import io.selvedge.file.BoundedFileReader;
+import io.selvedge.testkit.TestRunSettings;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
@@ -27,7 +27,7 @@ class FuzzingIT {
                                 "all",
                                 AllFuzzTargets.corpus(directory.resolve("kept")),
                                 "120",
-                                TestRun.seed())
+                                TestRunSettings.seed())
                         .redirectErrorStream(true)
                         .redirectOutput(log.toFile())
                         .start();
@@ -37,7 +37,7 @@ class FuzzingIT {
             jazzer.destroyForcibly();
         }
 
-        var output = BoundedFile.tail(log, 16_000);
+        var output = BoundedFileReader.tail(log, 16_000);
         assertThat(jazzer.exitValue()).as(output).isZero();
         assertThat(output)
                 .as("Jazzer measured coverage of the project's code")

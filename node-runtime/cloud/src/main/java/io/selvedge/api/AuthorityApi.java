@@ -46,7 +46,7 @@ public final class AuthorityApi implements ClusterComponent {
     private static final String MANAGEMENT_PREFIX = "/management/";
 
     private final AuditApi api;
-    private final Management management;
+    private final ManagementRoutes management;
     private final IpAddress address;
     private final int port;
     private final Supplier<SSLContext> tls;
@@ -57,7 +57,7 @@ public final class AuthorityApi implements ClusterComponent {
      * authority API.
      */
     @FunctionalInterface
-    public interface Management {
+    public interface ManagementRoutes {
         Function<HttpRequest, CompletionStage<HttpResponse>> routes(ActorSystem system);
     }
 
@@ -71,7 +71,7 @@ public final class AuthorityApi implements ClusterComponent {
      */
     public AuthorityApi(
             AuditApi api,
-            Management management,
+            ManagementRoutes management,
             IpAddress address,
             int port,
             Supplier<SSLContext> tls,

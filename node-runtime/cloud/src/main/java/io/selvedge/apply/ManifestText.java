@@ -27,7 +27,7 @@ public record ManifestText(String file, String text) {
      * Returns the text of a file in the snapshot. A file that is not valid UTF-8 is treated as
      * empty.
      */
-    public static ManifestText of(DirectorySnapshot.Whole directory, String file) {
+    public static ManifestText of(DirectorySnapshot.Complete directory, String file) {
         try {
             return new ManifestText(file, directory.text(file));
         } catch (CharacterCodingException notText) {

@@ -42,7 +42,7 @@ public record ObjectStatus(
     }
 
     /** Returns the status of all objects, sorted by kind and name. */
-    public static List<ObjectStatus> of(ManifestLocation location) {
+    public static List<ObjectStatus> of(LocalAuthorityPaths location) {
         var manifests = location.manifests();
         if (!(manifests.declared() instanceof DeclaredObjects.Snapshot whole)) {
             return List.of();
@@ -117,7 +117,7 @@ public record ObjectStatus(
      * name.
      */
     public boolean matches(String kind, @Nullable String name) {
-        return this.kind.equals(ManifestRemoval.kind(kind))
+        return this.kind.equals(ManifestRemovalPlanner.kind(kind))
                 && (name == null || this.name.equals(name));
     }
 

@@ -3,7 +3,7 @@
 package io.selvedge.apply;
 
 import io.selvedge.disk.AtomicFile;
-import io.selvedge.file.BoundedFile;
+import io.selvedge.file.BoundedFileReader;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,7 +23,7 @@ record PendingRolloutNodes(Path file) {
 
     SortedSet<String> nodes() throws IOException {
         return Files.exists(file)
-                ? new TreeSet<>(BoundedFile.head(file, MAX_FILE_BYTES).lines().toList())
+                ? new TreeSet<>(BoundedFileReader.head(file, MAX_FILE_BYTES).lines().toList())
                 : new TreeSet<>();
     }
 

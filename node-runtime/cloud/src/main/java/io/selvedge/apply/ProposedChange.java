@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * @param proposed the intent that would result from the change
  */
 public record ProposedChange(
-        ManifestLocation location,
+        LocalAuthorityPaths location,
         DirectorySnapshot before,
         ManifestChange change,
         IntentResult current,
@@ -46,17 +46,17 @@ public record ProposedChange(
      * @param remove the name of a file to delete, or one object as {@code KIND/NAME}
      */
     public static ProposedChange of(
-            ManifestLocation location, @Nullable Path put, @Nullable String remove)
+            LocalAuthorityPaths location, @Nullable Path put, @Nullable String remove)
             throws IOException {
         var before = location.manifests().snapshot();
         if (put != null && remove == null) {
             return of(
                     location,
                     before,
-                    ManifestReplacement.of(ManifestInput.of(put, before), before));
+                    ManifestObjectReplacer.of(ManifestInputReader.of(put, before), before));
         }
         if (put == null && remove != null) {
-            return of(location, before, ManifestRemoval.of(remove, before));
+            return of(location, before, ManifestRemovalPlanner.of(remove, before));
         }
         throw new CommandException(
                 ExitCode.USAGE,
@@ -67,19 +67,19 @@ public record ProposedChange(
      * Proposes to delete the objects that the given manifests list, from whichever files declare
      * them.
      */
-    public static ProposedChange without(ManifestLocation location, Path manifests)
+    public static ProposedChange without(LocalAuthorityPaths location, Path manifests)
             throws IOException {
-        var named = ManifestInput.standalone(manifests);
+        var named = ManifestInputReader.standalone(manifests);
         var before = location.manifests().snapshot();
-        return of(location, before, ManifestRemoval.ofAll(named, before));
+        return of(location, before, ManifestRemovalPlanner.ofAll(named, before));
     }
 
-    public static ProposedChange of(ManifestLocation location, ManifestChange change) {
+    public static ProposedChange of(LocalAuthorityPaths location, ManifestChange change) {
         return of(location, location.manifests().snapshot(), change);
     }
 
     private static ProposedChange of(
-            ManifestLocation location, DirectorySnapshot before, ManifestChange change) {
+            LocalAuthorityPaths location, DirectorySnapshot before, ManifestChange change) {
         var effective = location.effectiveIntent();
         var manifests = location.manifests();
         return new ProposedChange(
@@ -109,7 +109,7 @@ public record ProposedChange(
 
     /** Returns warnings about parts of the change that are valid but may be unintended. */
     public List<String> notes() {
-        return UnlabelledNodes.warnings(nodes(current), nodes(proposed));
+        return UnlabelledNodeWarning.warnings(nodes(current), nodes(proposed));
     }
 
     private static Collection<NodeIntent> nodes(IntentResult result) {
@@ -214,7 +214,7 @@ public record ProposedChange(
     }
 
     void undo() throws IOException {
-        if (before instanceof DirectorySnapshot.Whole whole) {
+        if (before instanceof DirectorySnapshot.Complete whole) {
             change.inverse(whole).applyTo(location.directories().intent());
         }
     }

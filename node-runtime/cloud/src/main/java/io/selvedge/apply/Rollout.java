@@ -4,7 +4,7 @@ package io.selvedge.apply;
 
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
-import io.selvedge.cli.support.JsonView;
+import io.selvedge.cli.support.JsonFieldReader;
 import io.selvedge.intent.manifest.IntentHash;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -201,7 +201,8 @@ public final class Rollout {
     }
 
     /** Returns the affected nodes that are out of date or unhealthy, each with the reason. */
-    private static SortedMap<String, String> lagging(SortedSet<String> affected, JsonView checks) {
+    private static SortedMap<String, String> lagging(
+            SortedSet<String> affected, JsonFieldReader checks) {
         var lagging = new TreeMap<String, String>();
         affected.forEach(node -> lagging.put(node, "no status reported"));
         for (var node : checks.objects("nodes")) {
@@ -211,7 +212,7 @@ public final class Rollout {
     }
 
     /** Returns the reason why a node is not ready, or null if it is up to date and healthy. */
-    private static @Nullable String pendingReason(JsonView node) {
+    private static @Nullable String pendingReason(JsonFieldReader node) {
         var problem = node.text("problem");
         if (!problem.isEmpty()) {
             return problem;
@@ -237,18 +238,18 @@ public final class Rollout {
 
     /** A query to the cloud node. */
     private interface Query {
-        JsonView ask() throws IOException;
+        JsonFieldReader ask() throws IOException;
     }
 
     /**
      * Queries the cloud node, and returns an empty response if the query fails. The caller then
      * continues to poll, because the node may only be busy applying the change.
      */
-    private static JsonView ask(Query query) {
+    private static JsonFieldReader ask(Query query) {
         try {
             return query.ask();
         } catch (IOException | CommandException unreachable) {
-            return new JsonView(Map.of());
+            return new JsonFieldReader(Map.of());
         }
     }
 

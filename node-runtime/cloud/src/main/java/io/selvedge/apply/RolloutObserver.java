@@ -3,7 +3,7 @@
 package io.selvedge.apply;
 
 import io.selvedge.cli.node.NodeSocketClient;
-import io.selvedge.cli.support.JsonView;
+import io.selvedge.cli.support.JsonFieldReader;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
@@ -14,22 +14,22 @@ public interface RolloutObserver {
      * Returns the response of {@code /v1/status}, which includes the ID of the desired state and
      * its problems.
      */
-    JsonView status() throws IOException;
+    JsonFieldReader status() throws IOException;
 
     /** Returns the health of all nodes, as reported by the {@code checks} query. */
-    JsonView checks() throws IOException;
+    JsonFieldReader checks() throws IOException;
 
     /** Returns an observer that queries a cloud node through its Unix socket. */
     static RolloutObserver on(Path socket) {
         return new RolloutObserver() {
             @Override
-            public JsonView status() throws IOException {
-                return new JsonView(NodeSocketClient.line(socket, "GET /v1/status"));
+            public JsonFieldReader status() throws IOException {
+                return new JsonFieldReader(NodeSocketClient.line(socket, "GET /v1/status"));
             }
 
             @Override
-            public JsonView checks() throws IOException {
-                return new JsonView(
+            public JsonFieldReader checks() throws IOException {
+                return new JsonFieldReader(
                         NodeSocketClient.query(socket, "checks", new LinkedHashMap<>()));
             }
         };

@@ -8,7 +8,7 @@ import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.ManifestError;
 import io.selvedge.intent.directory.ManifestChange;
 import io.selvedge.intent.directory.ManifestDirectory;
-import io.selvedge.intent.manifest.EffectiveIntent;
+import io.selvedge.intent.manifest.EffectiveIntentBuilder;
 import io.selvedge.model.IpAddress;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -40,7 +40,7 @@ public record ValidationResult(List<String> errors, String successMessage, List<
      */
     public static ValidationResult standalone(Path path) throws IOException {
 
-        var files = ManifestInput.standalone(path);
+        var files = ManifestInputReader.standalone(path);
         if (!(new ManifestDirectory(path).declared(files)
                 instanceof DeclaredObjects.Snapshot whole)) {
             throw new IllegalStateException(
@@ -52,22 +52,22 @@ public record ValidationResult(List<String> errors, String successMessage, List<
                         .filter(OfNode.class::isInstance)
                         .map(node -> ((OfNode) node).node())
                         .toList();
-        var notes = UnlabelledNodes.warnings(List.of(), nodes);
+        var notes = UnlabelledNodeWarning.warnings(List.of(), nodes);
         boolean fabric = whole.declarations().stream().anyMatch(OfFabric.class::isInstance);
         if (!fabric) {
             return new ValidationResult(
                     format(whole.rejections().stream().map(each -> each.error()).toList()),
                     "%s is valid on its own; use --config to check it against the other manifests"
-                            .formatted(ManifestInput.name(path)),
+                            .formatted(ManifestInputReader.name(path)),
                     notes);
         }
         var name = String.valueOf(path.getFileName());
         var result =
-                EffectiveIntent.assembleWithoutFallback(
+                EffectiveIntentBuilder.assembleWithoutFallback(
                         name, whole, _ -> List.of(PLACEHOLDER_ADDRESS));
         return new ValidationResult(
                 format(result.errors()),
-                ManifestInput.name(path) + " is a valid fabric configuration",
+                ManifestInputReader.name(path) + " is a valid fabric configuration",
                 notes);
     }
 
@@ -80,7 +80,7 @@ public record ValidationResult(List<String> errors, String successMessage, List<
     }
 
     /** Validates the manifests that the authority currently reads. */
-    public static ValidationResult of(ManifestLocation location) {
+    public static ValidationResult of(LocalAuthorityPaths location) {
         var proposal = ProposedChange.of(location, ManifestChange.NONE);
         return new ValidationResult(
                 format(proposal.current().errors()),

@@ -16,9 +16,9 @@ import io.selvedge.api.LiveFabricStatus;
 import io.selvedge.authority.files.AuthorityDirectories;
 import io.selvedge.authority.files.RecordKeyFile;
 import io.selvedge.bootstrap.AkkaClusterBootstrap;
-import io.selvedge.bootstrap.CloudNodeSources;
+import io.selvedge.bootstrap.CloudNodeDiscoverySources;
 import io.selvedge.intent.kubernetes.ObjectListener;
-import io.selvedge.kube.status.KubernetesStatus;
+import io.selvedge.kube.status.KubeStatusWriter;
 import io.selvedge.membership.ClusterComponent;
 import io.selvedge.membership.ReloadingTlsContext;
 import io.selvedge.membership.TlsStores;
@@ -94,7 +94,7 @@ public final class CloudAuthority implements NodeAuthority {
             JournalSettings journal,
             Api api,
             @Nullable AuthorityDirectories directories,
-            CloudNodeSources peers) {
+            CloudNodeDiscoverySources peers) {
         /** Creates the parameters for a fabric with a single cloud node. */
         public Parameters(
                 String cluster,
@@ -111,7 +111,7 @@ public final class CloudAuthority implements NodeAuthority {
                     journal,
                     api,
                     directories,
-                    CloudNodeSources.of(List.of()));
+                    CloudNodeDiscoverySources.of(List.of()));
         }
     }
 
@@ -243,13 +243,13 @@ public final class CloudAuthority implements NodeAuthority {
      * Starts the writer of Kubernetes status fields if the desired state comes from Kubernetes.
      * Returns null otherwise.
      */
-    private static @Nullable KubernetesStatus status(AuthorityDirectories directories, Api api) {
+    private static @Nullable KubeStatusWriter status(AuthorityDirectories directories, Api api) {
         var cluster = directories.cluster();
         return cluster == null
                 ? null
-                : KubernetesStatus.start(
+                : KubeStatusWriter.start(
                         cluster.access(),
-                        new KubernetesStatus.Nodes(api.diagnostics(), api.lastSeen()));
+                        new KubeStatusWriter.Nodes(api.diagnostics(), api.lastSeen()));
     }
 
     private static LiveFabricStatus liveStatus(

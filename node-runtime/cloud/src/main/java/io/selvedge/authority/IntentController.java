@@ -21,9 +21,9 @@ import io.selvedge.intent.directory.DirectoryWatcher;
 import io.selvedge.intent.kubernetes.ClusterVersionFile;
 import io.selvedge.intent.kubernetes.KubernetesIntentSource;
 import io.selvedge.intent.kubernetes.ObjectListener;
-import io.selvedge.intent.manifest.EffectiveIntent;
+import io.selvedge.intent.manifest.EffectiveIntentBuilder;
 import io.selvedge.intent.manifest.HostResolver;
-import io.selvedge.kube.status.KubernetesStatus;
+import io.selvedge.kube.status.KubeStatusWriter;
 import io.selvedge.model.Intent;
 import io.selvedge.node.RecordLookup;
 import io.selvedge.replication.record.SignedRecord;
@@ -84,9 +84,9 @@ final class IntentController implements AutoCloseable {
 
     private final ChangeIdGenerator changeIds = new ChangeIdGenerator();
     private final String sourceName;
-    private final EffectiveIntent effectiveIntent;
+    private final EffectiveIntentBuilder effectiveIntent;
     private final Consumer<Progress> listener;
-    private final @Nullable KubernetesStatus status;
+    private final @Nullable KubeStatusWriter status;
     private volatile @Nullable DeclaredObjects declared;
     private volatile RegistrationStore.@Nullable Snapshot keys;
     private @Nullable DirectoryWatcher watch;
@@ -117,7 +117,8 @@ final class IntentController implements AutoCloseable {
      *     the entities; null before the first change
      * @param deliveredId the ID of the last change that was sent completely; null before the first
      *     change
-     * @param manifestHash the {@link EffectiveIntent#id} of the manifests of that completed change
+     * @param manifestHash the {@link EffectiveIntentBuilder#id} of the manifests of that completed
+     *     change
      * @param problems the messages for all current problems
      */
     record Progress(
@@ -137,14 +138,15 @@ final class IntentController implements AutoCloseable {
             EntityFactory cores,
             EntityClient entities,
             RecordLookup lookup,
-            @Nullable KubernetesStatus status,
+            @Nullable KubeStatusWriter status,
             ObjectListener objects,
             Consumer<Progress> listener) {
         this.status = status;
         this.cores = cores;
         this.reconciler = new IntentReconciler(entities, cores.cluster(), new SecureRandom());
         this.lossCheck = new JournalLossCheck(reconciler, lookup, cores.signer().key());
-        this.effectiveIntent = new EffectiveIntent(directories.lastGood(), HostResolver.system());
+        this.effectiveIntent =
+                new EffectiveIntentBuilder(directories.lastGood(), HostResolver.system());
         var cluster = directories.cluster();
         this.source =
                 cluster == null
@@ -174,7 +176,7 @@ final class IntentController implements AutoCloseable {
             EntityFactory cores,
             EntityClient entities,
             RecordLookup lookup,
-            @Nullable KubernetesStatus status,
+            @Nullable KubeStatusWriter status,
             ObjectListener objects,
             Consumer<Progress> listener) {
         var controller =

@@ -5,7 +5,7 @@ package io.selvedge.authority;
 import io.selvedge.actors.behavior.IntentReconciler;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Payload.FabricSettings;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordType;
 import io.selvedge.node.RecordLookup;
 import io.selvedge.replication.record.DecodedRecord;
@@ -37,13 +37,14 @@ final class JournalLossCheck {
 
     private final IntentReconciler reconciler;
     private final RecordLookup storedRecords;
-    private final RecordKey authority;
+    private final RecordPublicKey authority;
     private final Set<SignedRecord> checked = ConcurrentHashMap.newKeySet();
     private final long started = System.nanoTime();
     private @Nullable Long lastRunNanos;
     private volatile @Nullable Cidr fabricCidr;
 
-    JournalLossCheck(IntentReconciler reconciler, RecordLookup storedRecords, RecordKey authority) {
+    JournalLossCheck(
+            IntentReconciler reconciler, RecordLookup storedRecords, RecordPublicKey authority) {
         this.reconciler = reconciler;
         this.storedRecords = storedRecords;
         this.authority = authority;

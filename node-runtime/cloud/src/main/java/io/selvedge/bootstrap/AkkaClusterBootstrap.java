@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class AkkaClusterBootstrap implements ClusterComponent {
     private final ManagementEndpoint endpoint;
-    private final CloudNodeSources peers;
+    private final CloudNodeDiscoverySources peers;
     private final BooleanSupplier claim;
     private final boolean onlyCloudNode;
     private @Nullable Routes routes;
@@ -56,7 +56,7 @@ public final class AkkaClusterBootstrap implements ClusterComponent {
      *     nodes gets; may block
      */
     public AkkaClusterBootstrap(
-            ManagementEndpoint endpoint, CloudNodeSources peers, BooleanSupplier claim) {
+            ManagementEndpoint endpoint, CloudNodeDiscoverySources peers, BooleanSupplier claim) {
         this.endpoint = endpoint;
         this.peers = peers;
         this.claim = claim;

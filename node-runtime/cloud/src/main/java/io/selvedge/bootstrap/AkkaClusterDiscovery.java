@@ -33,7 +33,7 @@ final class AkkaClusterDiscovery {
 
     private final Cluster cluster;
     private final IpAddress self;
-    private final CloudNodeSources peers;
+    private final CloudNodeDiscoverySources peers;
     private final CloudPodDiscovery pods;
     private final BooleanSupplier claim;
     private final long startNanos = System.nanoTime();
@@ -41,7 +41,10 @@ final class AkkaClusterDiscovery {
     private @Nullable SeedElection lastLogged;
 
     AkkaClusterDiscovery(
-            ActorSystem system, IpAddress self, CloudNodeSources peers, BooleanSupplier claim) {
+            ActorSystem system,
+            IpAddress self,
+            CloudNodeDiscoverySources peers,
+            BooleanSupplier claim) {
         this.cluster = Cluster.get(system);
         this.self = self;
         this.peers = peers;

@@ -7,7 +7,7 @@ import akka.discovery.ServiceDiscovery;
 import akka.discovery.kubernetes.KubernetesApiServiceDiscovery;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import io.selvedge.file.BoundedFile;
+import io.selvedge.file.BoundedFileReader;
 import io.selvedge.model.IpAddress;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -37,7 +37,7 @@ final class CloudPodDiscovery {
     private static final String CA = "ca.crt";
 
     private final ActorSystem system;
-    private final CloudNodeSources peers;
+    private final CloudNodeDiscoverySources peers;
     private final Semaphore lookupPermit = new Semaphore(1);
     private volatile Set<IpAddress> addresses = Set.of();
     private @Nullable ServiceDiscovery discovery;
@@ -49,7 +49,7 @@ final class CloudPodDiscovery {
      *
      * @param system an actor system whose configuration includes {@link #settings}
      */
-    CloudPodDiscovery(ActorSystem system, CloudNodeSources peers) {
+    CloudPodDiscovery(ActorSystem system, CloudNodeDiscoverySources peers) {
         this.system = system;
         this.peers = peers;
     }
@@ -99,8 +99,8 @@ final class CloudPodDiscovery {
 
     private ServiceDiscovery currentDiscovery() throws IOException {
         var now =
-                BoundedFile.text(peers.serviceAccount().resolve(TOKEN), FILE_MAX)
-                        + BoundedFile.text(peers.serviceAccount().resolve(CA), FILE_MAX);
+                BoundedFileReader.text(peers.serviceAccount().resolve(TOKEN), FILE_MAX)
+                        + BoundedFileReader.text(peers.serviceAccount().resolve(CA), FILE_MAX);
         if (discovery == null || !now.equals(credentials)) {
             discovery = new KubernetesApiServiceDiscovery(system);
             credentials = now;

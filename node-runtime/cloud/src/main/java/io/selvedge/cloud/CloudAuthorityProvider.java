@@ -6,7 +6,7 @@ import com.typesafe.config.Config;
 import io.selvedge.authority.CloudAuthority;
 import io.selvedge.authority.files.AuthoritySettings;
 import io.selvedge.authority.files.RecordKeyFile;
-import io.selvedge.bootstrap.CloudNodeSources;
+import io.selvedge.bootstrap.CloudNodeDiscoverySources;
 import io.selvedge.enrollment.AuthorityDirectory;
 import io.selvedge.enrollment.CertificateLifetime;
 import io.selvedge.enrollment.CertificateRenewer;
@@ -45,7 +45,7 @@ public final class CloudAuthorityProvider implements NodeAuthority.Provider {
         if (cluster != null) {
             authority.runInBackground(
                     "operator",
-                    new Operator(objects, new OperatorNodeContext(authority, host, tokens))
+                    new Operator(objects, new CloudNodeOperatorAdapter(authority, host, tokens))
                             .loop(cluster.access()));
         }
         if (tokens != null) {
@@ -95,10 +95,10 @@ public final class CloudAuthorityProvider implements NodeAuthority.Provider {
                 peers(node.all().getConfig("bootstrap"), cloud));
     }
 
-    private static CloudNodeSources peers(Config settings, CloudNodeLookup cloud) {
+    private static CloudNodeDiscoverySources peers(Config settings, CloudNodeLookup cloud) {
         var serviceAccount = Path.of(settings.getString("service-account"));
         try {
-            return new CloudNodeSources(
+            return new CloudNodeDiscoverySources(
                     cloud::hostAddresses,
                     settings.getStringList("contact-points").stream()
                             .map(IpAddress::parse)

@@ -13,7 +13,7 @@ import io.selvedge.membership.ClusterSettings;
 import io.selvedge.model.RecordType;
 import io.selvedge.node.NodeAuthority;
 import io.selvedge.pki.IkeKeys;
-import io.selvedge.pki.RecordKeys;
+import io.selvedge.pki.RecordKeyPair;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -89,10 +89,11 @@ public final class CloudCdsTraining {
                         Files.createDirectories(directory.resolve("registrations")),
                         directory);
         Files.writeString(directories.intent().resolve("all.yaml"), MANIFESTS);
-        AtomicFile.writeSecret(directories.key(), RecordKeys.generate(random).toPem());
+        AtomicFile.writeSecret(directories.key(), RecordKeyPair.generate(random).toPem());
         var keys =
                 new NodeKeys(
-                        RecordKeys.generate(random).recordKey(), IkeKeys.generate(random).ikeKey());
+                        RecordKeyPair.generate(random).recordKey(),
+                        IkeKeys.generate(random).ikeKey());
         new RegistrationStore(directories.registrations())
                 .put(NAME, new RegisteredNode(keys, new TreeSet<>()));
         return directories;

@@ -5,7 +5,7 @@ package io.selvedge.cloud;
 import io.selvedge.authority.files.AuthorityDirectories;
 import io.selvedge.authority.files.RecordKeyFile;
 import io.selvedge.enrollment.GrantIssuer;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.node.RecordLookup;
 import io.selvedge.replication.record.SignedRecord;
 import java.io.IOException;
@@ -26,11 +26,11 @@ final class InProcessGrantIssuer implements GrantIssuer {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
 
     private final RecordLookup lookup;
-    private final RecordKey root;
+    private final RecordPublicKey root;
     private List<SignedRecord> cachedRecords = List.of();
     private long lastPollNanos = System.nanoTime();
 
-    InProcessGrantIssuer(RecordLookup lookup, RecordKey root) {
+    InProcessGrantIssuer(RecordLookup lookup, RecordPublicKey root) {
         this.root = root;
         this.lookup = lookup;
     }
@@ -63,7 +63,7 @@ final class InProcessGrantIssuer implements GrantIssuer {
         }
     }
 
-    private synchronized List<SignedRecord> recordsSince(long nanos, RecordKey authority)
+    private synchronized List<SignedRecord> recordsSince(long nanos, RecordPublicKey authority)
             throws InterruptedException, ExecutionException, TimeoutException {
         if (lastPollNanos - nanos < 0) {
             long now = System.nanoTime();

@@ -6,9 +6,9 @@ import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.Intent;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.Role;
-import io.selvedge.plan.HostConfig;
+import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.replication.record.Sha256;
 import java.nio.charset.StandardCharsets;
 import java.util.Set;
@@ -36,7 +36,7 @@ public final class DryRun {
             FabricSnapshot snapshot,
             @Nullable Intent current,
             Intent proposed,
-            Function<Set<Role>, HostConfig> hostConfigs) {
+            Function<Set<Role>, HostNetworkSettings> hostConfigs) {
         var unenrolled = new TreeSet<>(proposed.nodes().keySet());
         if (current != null) {
             unenrolled.addAll(current.nodes().keySet());
@@ -52,7 +52,7 @@ public final class DryRun {
         var problems = new TreeSet<>(after.problems());
         problems.removeAll(before.problems());
         unenrolled.retainAll(proposed.nodes().keySet());
-        return new PlanChanges(before.view(), after.view(), hostConfigs)
+        return new PlanDiffCalculator(before.view(), after.view(), hostConfigs)
                 .forecast(unenrolled, problems);
     }
 
@@ -62,6 +62,6 @@ public final class DryRun {
      */
     private static NodeKeys placeholderKeys(String node) {
         var digest = Sha256.of(Bytes.of(node.getBytes(StandardCharsets.UTF_8)));
-        return new NodeKeys(new RecordKey(digest), new IkeKey(digest));
+        return new NodeKeys(new RecordPublicKey(digest), new IkeKey(digest));
     }
 }

@@ -9,7 +9,7 @@ import io.selvedge.actors.behavior.InMemoryEntityClient;
 import io.selvedge.actors.behavior.IntentReconciler;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Intent;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.SignedRecords;
 import io.selvedge.replication.record.Signer;
@@ -52,7 +52,7 @@ final class DryRunAuthority {
      * A signer that produces all-zero signatures, so that dry-run records can never pass as real
      * ones.
      */
-    private record FakeSigner(RecordKey key) implements Signer {
+    private record FakeSigner(RecordPublicKey key) implements Signer {
         private static final Bytes ZERO_SIGNATURE = Bytes.of(new byte[64]);
 
         @Override
@@ -86,7 +86,8 @@ final class DryRunAuthority {
         } catch (IntentReconciler.NoReplyException | InterruptedException never) {
             throw new IllegalStateException(
                     "internal error: the simulated authority of the dry run did not respond to a"
-                            + " command immediately", never);
+                            + " command immediately",
+                    never);
         }
     }
 }

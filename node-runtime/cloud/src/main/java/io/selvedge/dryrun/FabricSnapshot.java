@@ -7,7 +7,7 @@ import io.selvedge.model.AuthorityConstraints;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Payload.TrustBundle;
 import io.selvedge.model.RecordHeader;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
@@ -34,8 +34,8 @@ import java.util.TreeSet;
  */
 public record FabricSnapshot(
         String cluster,
-        RecordKey root,
-        RecordKey authority,
+        RecordPublicKey root,
+        RecordPublicKey authority,
         List<SignedRecord> records,
         SortedMap<String, NodeKeys> keys) {
     public FabricSnapshot {
@@ -76,7 +76,8 @@ public record FabricSnapshot(
     }
 
     private DecodedRecord trust() {
-        var trusted = new TrustBundle.Authority(authority, new AuthorityConstraints.Everything());
+        var trusted =
+                new TrustBundle.Authority(authority, new AuthorityConstraints.Unconstrained());
         return new DecodedRecord(
                 new RecordHeader(
                         RecordType.TRUST_BUNDLE,

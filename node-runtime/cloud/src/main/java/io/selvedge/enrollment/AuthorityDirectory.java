@@ -10,22 +10,22 @@ import io.selvedge.authority.files.RegistrationStore;
 import io.selvedge.authority.recovery.AuthorityRebuilder;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.disk.SecretDirectory;
-import io.selvedge.file.BoundedFile;
+import io.selvedge.file.BoundedFileReader;
 import io.selvedge.file.SecretFile;
-import io.selvedge.intent.manifest.EffectiveIntent;
+import io.selvedge.intent.manifest.EffectiveIntentBuilder;
 import io.selvedge.intent.manifest.HostResolver;
-import io.selvedge.join.EnrollmentDirectory;
+import io.selvedge.join.EnrollmentDirectoryBuilder;
 import io.selvedge.model.AuthorityConstraints;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Payload.TrustBundle.Authority;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.node.store.RecordBundleFile;
 import io.selvedge.pki.CertificateAuthority;
 import io.selvedge.pki.Certificates;
 import io.selvedge.pki.IkeKeys;
-import io.selvedge.pki.RecordKeys;
+import io.selvedge.pki.RecordKeyPair;
 import io.selvedge.replication.record.RecordSigner;
 import io.selvedge.replication.record.Sha256;
 import io.selvedge.replication.record.SignedRecord;
@@ -78,13 +78,13 @@ public record AuthorityDirectory(Path path) {
     public static AuthorityDirectory create(
             Path path, RecordSigner root, String fabric, SecureRandom random) throws IOException {
         var created = SecretDirectory.begin(path);
-        var keys = RecordKeys.generate(random);
+        var keys = RecordKeyPair.generate(random);
         var issuer = CertificateAuthority.create(fabric, Instant.now(), random);
         created.put(AuthorityDirectories.KEY_FILE, keys.toPem());
         created.put(CA_KEY, issuer.keyPem());
         created.put(CA_CERTIFICATE, issuer.certificatePem());
         created.put(ROOT_PUBLIC_KEY, root.key().hex() + "\n");
-        var trusted = new Authority(keys.recordKey(), new AuthorityConstraints.Everything());
+        var trusted = new Authority(keys.recordKey(), new AuthorityConstraints.Unconstrained());
         RecordBundleFile.write(
                 created.stagingDir().resolve(AuthorityDirectories.TRUST_FILE),
                 List.of(new OfflineRootKey(root, fabric).trust(1, List.of(trusted))));
@@ -147,8 +147,8 @@ public record AuthorityDirectory(Path path) {
      * Returns the builder of the desired state, initialized with the last valid manifests that this
      * authority saved.
      */
-    EffectiveIntent effectiveIntent() {
-        return new EffectiveIntent(with(path).lastGood(), HostResolver.system());
+    EffectiveIntentBuilder effectiveIntent() {
+        return new EffectiveIntentBuilder(with(path).lastGood(), HostResolver.system());
     }
 
     /** Returns the directory in which the public keys of nodes are registered. */
@@ -241,7 +241,7 @@ public record AuthorityDirectory(Path path) {
                             + " certificate; run 'selvedge authority rollover' to see its"
                             + " progress");
         }
-        EnrollmentDirectory.replaceCertificate(
+        EnrollmentDirectoryBuilder.replaceCertificate(
                 enrollmentDir, certificate(grant), issuer().certificate());
     }
 
@@ -250,7 +250,8 @@ public record AuthorityDirectory(Path path) {
         var file = certificateFile(node);
         return Files.exists(file)
                 ? Optional.of(
-                        Certificates.fromPem(BoundedFile.text(file, SecretFile.MAX_KEY_BYTES)))
+                        Certificates.fromPem(
+                                BoundedFileReader.text(file, SecretFile.MAX_KEY_BYTES)))
                 : Optional.empty();
     }
 
@@ -274,8 +275,8 @@ public record AuthorityDirectory(Path path) {
         return Sha256.of(Certificates.der(issuer().certificate()));
     }
 
-    RecordKey root() throws IOException {
-        return RecordKey.ofHex(text(ROOT_PUBLIC_KEY).strip());
+    RecordPublicKey root() throws IOException {
+        return RecordPublicKey.ofHex(text(ROOT_PUBLIC_KEY).strip());
     }
 
     /** Returns the root-signed trust bundle that is stored in this directory. */
@@ -288,7 +289,7 @@ public record AuthorityDirectory(Path path) {
     }
 
     private String text(String name) throws IOException {
-        return BoundedFile.text(file(name), SecretFile.MAX_KEY_BYTES);
+        return BoundedFileReader.text(file(name), SecretFile.MAX_KEY_BYTES);
     }
 
     private Path file(String name) throws IOException {

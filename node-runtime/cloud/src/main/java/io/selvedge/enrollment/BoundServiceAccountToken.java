@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 public record BoundServiceAccountToken(String id, Instant issued, String node, String nodeUid) {
     /** Verifies tokens with Kubernetes. Implementations must be thread-safe. */
     @FunctionalInterface
-    public interface Review {
+    public interface TokenReviewer {
         /**
          * Verifies a token and returns its claims. May block for several seconds.
          *
@@ -27,7 +27,7 @@ public record BoundServiceAccountToken(String id, Instant issued, String node, S
 
     /** Looks up the current Kubernetes Nodes. Implementations must be thread-safe. */
     @FunctionalInterface
-    public interface Nodes {
+    public interface NodeLookup {
         /**
          * Returns the UID of a Node, or null if the Node does not exist. May block for several
          * seconds.

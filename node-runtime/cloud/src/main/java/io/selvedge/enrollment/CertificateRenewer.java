@@ -3,7 +3,7 @@
 package io.selvedge.enrollment;
 
 import io.selvedge.model.Payload.NodeGrant;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.node.NodeAuthority;
 import io.selvedge.node.renewal.CertificateRenewal;
 import io.selvedge.pki.CertificateAuthority;
@@ -41,7 +41,7 @@ public final class CertificateRenewer {
     private final CertificateLifetime lifetime;
     private final NodeAuthority.RenewalSender sender;
     private final Path enrollmentDir;
-    private final Map<RecordKey, Instant> expiries = new HashMap<>();
+    private final Map<RecordPublicKey, Instant> expiries = new HashMap<>();
     private boolean caVerified;
 
     /**

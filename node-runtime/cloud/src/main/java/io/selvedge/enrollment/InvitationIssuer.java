@@ -4,7 +4,7 @@ package io.selvedge.enrollment;
 
 import io.selvedge.authority.files.RegistrationStore;
 import io.selvedge.join.Invitation;
-import io.selvedge.join.JoinEndpoint;
+import io.selvedge.join.JoinServerInfo;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.Intent;
@@ -154,9 +154,9 @@ public record InvitationIssuer(
      * Returns the addresses and fingerprints that a host needs in order to join. They contain no
      * secret.
      */
-    public JoinEndpoint endpoint() throws IOException {
+    public JoinServerInfo endpoint() throws IOException {
         var authority = enrollment.authority();
-        return new JoinEndpoint(
+        return new JoinServerInfo(
                 authority.fabric(),
                 joinAddresses,
                 Invitation.fingerprint(serverKey),

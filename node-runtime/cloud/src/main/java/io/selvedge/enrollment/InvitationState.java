@@ -5,7 +5,7 @@ package io.selvedge.enrollment;
 import io.selvedge.join.JoinFields;
 import io.selvedge.join.JoinRejectedException;
 import io.selvedge.model.Bytes;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.replication.record.Sha256;
 import java.security.MessageDigest;
 import java.time.Instant;
@@ -23,7 +23,7 @@ public record InvitationState(
         String node,
         Bytes secretHash,
         Instant until,
-        @Nullable RecordKey usedBy,
+        @Nullable RecordPublicKey usedBy,
         boolean hasJoined) {
     static InvitationState of(String node, Bytes secret, Instant until) {
         return new InvitationState(node, Sha256.of(secret), until, null, false);
@@ -42,7 +42,7 @@ public record InvitationState(
      * Returns the state after a join request with the given key. The same key may retry, but any
      * other key is rejected.
      */
-    InvitationState usedBy(RecordKey key, Instant now) throws JoinRejectedException {
+    InvitationState usedBy(RecordPublicKey key, Instant now) throws JoinRejectedException {
         if (!now.isBefore(until)) {
             throw new JoinRejectedException(
                     ("this invitation expired at %s (the time is now %s); invite %s"

@@ -8,7 +8,7 @@ import io.selvedge.authority.files.RegistrationStore;
 import io.selvedge.join.JoinRejectedException;
 import io.selvedge.join.JoinRequest;
 import io.selvedge.join.JoinResponse;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.pki.CertificateRequest;
 import io.selvedge.replication.record.ProofOfPossession;
 import io.selvedge.replication.record.RecordVerifier;
@@ -71,8 +71,8 @@ public final class JoinRegistrar {
      * Marks the token as used. Returns the node's previous key if it must be revoked, or null
      * otherwise.
      */
-    private @Nullable RecordKey consumeToken(JoinRequest request, BoundServiceAccountToken token)
-            throws IOException {
+    private @Nullable RecordPublicKey consumeToken(
+            JoinRequest request, BoundServiceAccountToken token) throws IOException {
         var authority = enrollment.authority();
         var registrations = new RegistrationStore(authority.registrations());
         var node = token.node();
@@ -106,7 +106,7 @@ public final class JoinRegistrar {
 
     private JoinResponse grant(JoinRequest request, NodeKeys keys) throws IOException {
         register(request, keys);
-        var names = new TreeMap<RecordKey, String>();
+        var names = new TreeMap<RecordPublicKey, String>();
         names.put(keys.recordKey(), request.node());
         var enrolled = enrollment.awaitGrants(names);
         var authority = enrollment.authority();

@@ -12,7 +12,7 @@ import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Payload.Revocation;
 import io.selvedge.model.Payload.TrustBundle;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordType;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.SignedRecord;
@@ -125,11 +125,12 @@ public record NodeEnrollment(
     public Enrolled enroll(SortedMap<String, Path> directories) throws IOException {
         requireDeclared(intent(), directories.keySet());
         try (var _ = authority.lock()) {
-            var nodes = new ArrayList<PendingEnrollment>();
+            var nodes = new ArrayList<StagedEnrollmentDirectory>();
             var random = new SecureRandom();
             for (var each : directories.entrySet()) {
                 nodes.add(
-                        PendingEnrollment.start(each.getKey(), each.getValue(), authority, random));
+                        StagedEnrollmentDirectory.start(
+                                each.getKey(), each.getValue(), authority, random));
             }
             return finish(nodes);
         }
@@ -154,8 +155,8 @@ public record NodeEnrollment(
         }
     }
 
-    private Enrolled finish(List<PendingEnrollment> nodes) throws IOException {
-        var names = new TreeMap<RecordKey, String>();
+    private Enrolled finish(List<StagedEnrollmentDirectory> nodes) throws IOException {
+        var names = new TreeMap<RecordPublicKey, String>();
         nodes.forEach(node -> names.put(node.recordKey(), node.name()));
         var enrolled = awaitGrants(names);
         for (int i = 0; i < nodes.size(); i++) {
@@ -170,7 +171,7 @@ public record NodeEnrollment(
      *
      * @param registered the node names, by record key
      */
-    Enrolled awaitGrants(SortedMap<RecordKey, String> registered) throws IOException {
+    Enrolled awaitGrants(SortedMap<RecordPublicKey, String> registered) throws IOException {
         var issued =
                 grantIssuer.await(
                         authority.with(manifests),
@@ -200,7 +201,7 @@ public record NodeEnrollment(
      *
      * @return the revoked record key, or null if the node had no keys
      */
-    public @Nullable RecordKey revoke(String node) throws IOException {
+    public @Nullable RecordPublicKey revoke(String node) throws IOException {
         var registrations = new RegistrationStore(authority.registrations());
 
         NodeKeys keys;
@@ -222,7 +223,7 @@ public record NodeEnrollment(
      * Waits until the authority has published the revocation, then clears the registration so that
      * new keys can be registered.
      */
-    void awaitRevoked(String node, RecordKey key) throws IOException {
+    void awaitRevoked(String node, RecordPublicKey key) throws IOException {
         grantIssuer.await(authority.with(manifests), records -> isRevokedOrUnknown(key, records));
         var registrations = new RegistrationStore(authority.registrations());
         try (var _ = authority.lock()) {
@@ -236,7 +237,7 @@ public record NodeEnrollment(
     /**
      * Returns whether the key's revocation is published, or the key never had a published grant.
      */
-    private static boolean isRevokedOrUnknown(RecordKey key, List<SignedRecord> published) {
+    private static boolean isRevokedOrUnknown(RecordPublicKey key, List<SignedRecord> published) {
         return !grants(published).containsKey(key)
                 || published.stream()
                         .anyMatch(record ->
@@ -244,7 +245,7 @@ public record NodeEnrollment(
                                         && revoked.equals(key));
     }
 
-    private static Map<RecordKey, NodeGrant> grants(List<SignedRecord> published) {
+    private static Map<RecordPublicKey, NodeGrant> grants(List<SignedRecord> published) {
         return published.stream()
                 .filter(record -> record.slot().type().equals(RecordType.NODE_GRANT))
                 .map(NodeEnrollment::payload)

@@ -5,7 +5,7 @@ package io.selvedge.enrollment;
 import io.selvedge.join.Invitation;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.Role;
 import java.time.Instant;
 import java.util.Collections;
@@ -32,7 +32,7 @@ public record NodeInventoryEntry(
         @Nullable IpAddress fabricAddress,
         Stage stage,
         @Nullable Instant certificateUntil,
-        @Nullable RecordKey recordKey,
+        @Nullable RecordPublicKey recordKey,
         @Nullable IkeKey ikeKey) {
     public NodeInventoryEntry {
         roles = Collections.unmodifiableSortedSet(new TreeSet<>(roles));

@@ -4,7 +4,7 @@ package io.selvedge.enrollment;
 
 import io.selvedge.authority.files.RecordKeyFile;
 import io.selvedge.disk.SecretDirectory;
-import io.selvedge.pki.RecordKeys;
+import io.selvedge.pki.RecordKeyPair;
 import io.selvedge.replication.record.RecordSigner;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -18,7 +18,7 @@ public record RootKeyDirectory(Path path) {
     /** Generates the root key of a new fabric in a new directory. */
     public static RootKeyDirectory create(Path path, SecureRandom random) throws IOException {
         var created = SecretDirectory.begin(path);
-        var keys = RecordKeys.generate(random);
+        var keys = RecordKeyPair.generate(random);
         created.put("root.key", keys.toPem());
         created.put("root.pub", keys.recordKey().hex() + "\n");
         created.finish();

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.enrollment;
 
-import io.selvedge.intent.manifest.NodeManifest;
+import io.selvedge.intent.manifest.NodeManifestParser;
 import io.selvedge.join.JoinRejectedException;
 import io.selvedge.join.JoinRequest;
 import io.selvedge.model.Intent;
@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  * @param intentSupplier supplies the desired state in effect, or null if there is none yet
  */
 public record TokenAdmission(
-        BoundServiceAccountToken.Review review,
-        BoundServiceAccountToken.Nodes nodes,
+        BoundServiceAccountToken.TokenReviewer review,
+        BoundServiceAccountToken.NodeLookup nodes,
         Supplier<@Nullable Intent> intentSupplier) {
     /** Rejects all tokens, for nodes that accept only invitations. */
     public static final TokenAdmission NONE =
@@ -61,7 +61,7 @@ public record TokenAdmission(
             throw new JoinRejectedException(
                     ("%s is not an edge, and cloud nodes can join only by"
                                     + " invitation; add the label %s, or run 'selvedge invite %1$s'")
-                            .formatted(node.name(), NodeManifest.EDGE));
+                            .formatted(node.name(), NodeManifestParser.EDGE));
         }
         return token;
     }

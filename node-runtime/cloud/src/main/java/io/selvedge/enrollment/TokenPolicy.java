@@ -3,9 +3,9 @@
 package io.selvedge.enrollment;
 
 import io.selvedge.disk.AtomicFile;
-import io.selvedge.file.BoundedFile;
+import io.selvedge.file.BoundedFileReader;
 import io.selvedge.join.JoinRejectedException;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,7 +26,7 @@ import java.util.stream.Stream;
  * @param notBefore the earliest accepted issue time of a token
  * @param harmless the revoked keys that a token join replaced or that an operator has acknowledged
  */
-record TokenPolicy(Instant notBefore, Set<RecordKey> harmless) {
+record TokenPolicy(Instant notBefore, Set<RecordPublicKey> harmless) {
     static final TokenPolicy DENY_ALL = new TokenPolicy(Instant.MAX, Set.of());
 
     TokenPolicy {
@@ -38,11 +38,14 @@ record TokenPolicy(Instant notBefore, Set<RecordKey> harmless) {
         if (Files.notExists(file)) {
             return new TokenPolicy(Instant.MIN, Set.of());
         }
-        var lines = BoundedFile.text(file, UsedTokens.MAX_FILE_BYTES).split("\n", -1);
+        var lines = BoundedFileReader.text(file, UsedTokens.MAX_FILE_BYTES).split("\n", -1);
         try {
             return new TokenPolicy(
                     Instant.parse(lines[0]),
-                    Stream.of(lines).skip(1).map(RecordKey::ofHex).collect(Collectors.toSet()));
+                    Stream.of(lines)
+                            .skip(1)
+                            .map(RecordPublicKey::ofHex)
+                            .collect(Collectors.toSet()));
         } catch (IllegalArgumentException | DateTimeParseException damaged) {
             return DENY_ALL;
         }
@@ -62,7 +65,7 @@ record TokenPolicy(Instant notBefore, Set<RecordKey> harmless) {
      * Returns whether a host may join under this node name without operator approval. This requires
      * that every revoked key of the node is listed as harmless.
      */
-    boolean admits(Set<RecordKey> revoked) {
+    boolean admits(Set<RecordPublicKey> revoked) {
         return !equals(DENY_ALL) && harmless.containsAll(revoked);
     }
 
@@ -73,7 +76,9 @@ record TokenPolicy(Instant notBefore, Set<RecordKey> harmless) {
      * @param revokedAfter the node's revoked keys after the join
      */
     TokenPolicy after(
-            BoundServiceAccountToken token, Set<RecordKey> revoked, Set<RecordKey> revokedAfter)
+            BoundServiceAccountToken token,
+            Set<RecordPublicKey> revoked,
+            Set<RecordPublicKey> revokedAfter)
             throws JoinRejectedException {
         if (!admits(revoked)) {
             throw new JoinRejectedException(

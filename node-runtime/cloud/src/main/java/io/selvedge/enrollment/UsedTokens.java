@@ -3,9 +3,9 @@
 package io.selvedge.enrollment;
 
 import io.selvedge.disk.AtomicFile;
-import io.selvedge.file.BoundedFile;
+import io.selvedge.file.BoundedFileReader;
 import io.selvedge.join.JoinRejectedException;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -35,14 +35,15 @@ record UsedTokens(String node, List<Use> uses) {
         uses = List.copyOf(uses);
     }
 
-    record Use(Instant at, String nodeUid, String token, RecordKey key) {
+    record Use(Instant at, String nodeUid, String token, RecordPublicKey key) {
         private static Use parse(String line) {
             var words = line.split(" ", -1);
             if (words.length != 4) {
                 throw new IllegalArgumentException(
                         "expected four fields per line in the list of used join tokens");
             }
-            return new Use(Instant.parse(words[0]), words[1], words[2], RecordKey.ofHex(words[3]));
+            return new Use(
+                    Instant.parse(words[0]), words[1], words[2], RecordPublicKey.ofHex(words[3]));
         }
 
         private String line() {
@@ -53,7 +54,7 @@ record UsedTokens(String node, List<Use> uses) {
     static UsedTokens read(AuthorityDirectory authority, String node) throws IOException {
         var file = file(authority, node);
         try {
-            var text = Files.exists(file) ? BoundedFile.text(file, MAX_FILE_BYTES) : "";
+            var text = Files.exists(file) ? BoundedFileReader.text(file, MAX_FILE_BYTES) : "";
             return new UsedTokens(node, text.lines().map(Use::parse).toList());
         } catch (IllegalArgumentException | DateTimeParseException damaged) {
             throw new IOException(
@@ -71,7 +72,7 @@ record UsedTokens(String node, List<Use> uses) {
      * Returns the history after a join request with this token. The same key may reuse the token,
      * but any other key is rejected.
      */
-    UsedTokens with(BoundServiceAccountToken token, RecordKey key, Instant now)
+    UsedTokens with(BoundServiceAccountToken token, RecordPublicKey key, Instant now)
             throws JoinRejectedException {
         for (var use : uses) {
             if (use.token().equals(token.id())) {

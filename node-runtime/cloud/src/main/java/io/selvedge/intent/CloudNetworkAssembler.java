@@ -7,9 +7,9 @@ import io.selvedge.intent.DeclaredObject.OfFabric;
 import io.selvedge.intent.DeclaredObject.OfNode;
 import io.selvedge.intent.DeclaredObject.OfPool;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.CloudAccess;
 import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.CloudNetwork.Cni;
+import io.selvedge.model.CloudToEdgePolicy;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Role;
 import java.util.ArrayList;
@@ -84,13 +84,13 @@ final class CloudNetworkAssembler {
         return ValueWithLocation.values(node.podCidrsUnder(fabric.cni()));
     }
 
-    CloudAccess access(OfNode node) {
+    CloudToEdgePolicy access(OfNode node) {
         return node.isEdge()
-                ? new CloudAccess(
+                ? new CloudToEdgePolicy(
                         node.node().cloudAccess().denied()
                                 || deniedNodes.contains(node.node().name()),
                         addresses(node))
-                : CloudAccess.PODS_ONLY;
+                : CloudToEdgePolicy.PODS_ONLY;
     }
 
     CloudNetwork network() {
@@ -177,9 +177,9 @@ final class CloudNetworkAssembler {
                     fabric.location()
                             .error(
                                     ("the cloud has %d pod prefixes and %d node addresses, which"
-                                            + " do not fit in the fabric settings record (a"
-                                            + " size-limited message to all nodes), so some of"
-                                            + " them are not sent to edges")
+                                                    + " do not fit in the fabric settings record (a"
+                                                    + " size-limited message to all nodes), so some of"
+                                                    + " them are not sent to edges")
                                             .formatted(pods.size(), hosts.size()),
                                     "narrow spec.nodeCIDRs.cloud in the Fabric to the cloud"
                                             + " hosts that edge pods must reach, and give the"

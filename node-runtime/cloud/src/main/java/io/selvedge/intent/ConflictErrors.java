@@ -100,14 +100,14 @@ final class ConflictErrors {
                 ? member.location()
                         .error(
                                 ("Community member %s belongs to Cluster %s, but tunnels to"
-                                        + " other clusters are not supported yet")
+                                                + " other clusters are not supported yet")
                                         .formatted(member.value(), cluster),
                                 "remove the member")
                 : member.location()
                         .error(
                                 ("Community member %s belongs to cluster %s, but this fabric is"
-                                        + " named %s; the part of a member before the first dot"
-                                        + " must be the fabric's name")
+                                                + " named %s; the part of a member before the first dot"
+                                                + " must be the fabric's name")
                                         .formatted(member.value(), cluster, own),
                                 ("use the form %s.NODE, where NODE is the name of the node")
                                         .formatted(own));
@@ -135,7 +135,7 @@ final class ConflictErrors {
         return range.location()
                 .error(
                         ("%s overlaps the fabric CIDR %s, which contains the nodes' fabric"
-                                + " addresses (used for control traffic inside the tunnels)")
+                                        + " addresses (used for control traffic inside the tunnels)")
                                 .formatted(range.value(), own),
                         "choose a different range of IP addresses");
     }

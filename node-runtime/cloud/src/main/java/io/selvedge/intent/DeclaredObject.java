@@ -208,7 +208,7 @@ public sealed interface DeclaredObject {
             ServiceSpec spec,
             SourceLocation location,
             List<ValueWithLocation<IpAddress>> clusterIps,
-            ServiceSpec.Nearness prefers)
+            ServiceSpec.TopologyLevel prefers)
             implements DeclaredObject {
         @Override
         public String title() {

@@ -9,15 +9,15 @@ import org.jspecify.annotations.Nullable;
 
 /** A kind of Kubernetes object from which the intent is built. The Fabric is declared first. */
 public enum IntentKind implements ApiKind {
-    FABRIC("selvedge.io", "v1alpha1", "Fabric", "fabrics", Churn.LOW),
-    NODE("", "v1", "Node", "nodes", Churn.LOW),
-    COMMUNITY("fabedge.io", "v1alpha1", "Community", "communities", Churn.LOW),
-    CLUSTER("fabedge.io", "v1alpha1", "Cluster", "clusters", Churn.LOW),
-    SERVICE("", "v1", "Service", "services", Churn.HIGH),
-    ENDPOINTS("discovery.k8s.io", "v1", "EndpointSlice", "endpointslices", Churn.HIGH),
-    SERVICE_CIDR("networking.k8s.io", "v1", "ServiceCIDR", "servicecidrs", Churn.HIGH),
-    POOL(IntentKind.CALICO, "v1", "IPPool", "ippools", Churn.LOW),
-    BLOCK(IntentKind.CALICO, "v1", "IPAMBlock", "ipamblocks", Churn.HIGH);
+    FABRIC("selvedge.io", "v1alpha1", "Fabric", "fabrics", DeletionRate.LOW),
+    NODE("", "v1", "Node", "nodes", DeletionRate.LOW),
+    COMMUNITY("fabedge.io", "v1alpha1", "Community", "communities", DeletionRate.LOW),
+    CLUSTER("fabedge.io", "v1alpha1", "Cluster", "clusters", DeletionRate.LOW),
+    SERVICE("", "v1", "Service", "services", DeletionRate.HIGH),
+    ENDPOINTS("discovery.k8s.io", "v1", "EndpointSlice", "endpointslices", DeletionRate.HIGH),
+    SERVICE_CIDR("networking.k8s.io", "v1", "ServiceCIDR", "servicecidrs", DeletionRate.HIGH),
+    POOL(IntentKind.CALICO, "v1", "IPPool", "ippools", DeletionRate.LOW),
+    BLOCK(IntentKind.CALICO, "v1", "IPAMBlock", "ipamblocks", DeletionRate.HIGH);
 
     private static final String CALICO = "crd.projectcalico.org";
 
@@ -25,13 +25,13 @@ public enum IntentKind implements ApiKind {
     private final String version;
     private final String kindName;
     private final String plural;
-    private final Churn churn;
+    private final DeletionRate churn;
 
     /**
      * The rate at which objects of a kind are normally deleted, which determines whether a mass
      * deletion is suspicious.
      */
-    private enum Churn {
+    private enum DeletionRate {
         /** Objects are rarely deleted, so a mass deletion may be a mistake. */
         LOW,
         /**
@@ -41,7 +41,7 @@ public enum IntentKind implements ApiKind {
         HIGH
     }
 
-    IntentKind(String group, String version, String kindName, String plural, Churn churn) {
+    IntentKind(String group, String version, String kindName, String plural, DeletionRate churn) {
         this.group = group;
         this.version = version;
         this.kindName = kindName;
@@ -59,7 +59,7 @@ public enum IntentKind implements ApiKind {
 
     /** Returns whether many objects of this kind may be deleted at once without confirmation. */
     public boolean hasHighChurn() {
-        return churn == Churn.HIGH;
+        return churn == DeletionRate.HIGH;
     }
 
     /** Returns whether objects of this kind belong to a namespace. */

@@ -7,9 +7,9 @@ import io.selvedge.intent.DeclaredObject.OfService;
 import io.selvedge.model.Intent.ServiceIntent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.MemoizingCache;
-import io.selvedge.model.ServiceSpec.Nearness;
 import io.selvedge.model.ServiceSpec.Pod;
 import io.selvedge.model.ServiceSpec.Port;
+import io.selvedge.model.ServiceSpec.TopologyLevel;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
@@ -60,7 +60,7 @@ final class ServiceAssembler {
     ServiceIntent intent(OfService service, List<IpAddress> addresses) {
         var own = slices.getOrDefault(service.spec().id(), List.of());
         var podZones =
-                service.prefers() == Nearness.ALL
+                service.prefers() == TopologyLevel.ALL
                         ? List.<String>of()
                         : own.stream()
                                 .flatMap(slice -> slice.podsByNode().keySet().stream())
@@ -91,7 +91,7 @@ final class ServiceAssembler {
         }
         var prefers =
                 own.stream().anyMatch(ServiceAssembler::hasHints)
-                        ? Nearness.ALL
+                        ? TopologyLevel.ALL
                         : service.prefers();
         var pods = new TreeMap<String, SortedSet<Pod>>();
         for (var slice : own) {
@@ -126,16 +126,18 @@ final class ServiceAssembler {
      * sets the hints, but no such controller runs when the manifests come from a directory.
      */
     private Pod withTraits(
-            Pod pod, String node, SortedMap<String, Integer> targets, Nearness prefers) {
-        if (targets.isEmpty() && prefers == Nearness.ALL) {
+            Pod pod, String node, SortedMap<String, Integer> targets, TopologyLevel prefers) {
+        if (targets.isEmpty() && prefers == TopologyLevel.ALL) {
             return pod;
         }
         var traits = pod.traits().withTargets(targets);
-        if (prefers != Nearness.ALL) {
+        if (prefers != TopologyLevel.ALL) {
             var zone = traits.zone().isEmpty() ? zones.apply(node) : traits.zone();
             traits =
                     traits.withHints(
-                            prefers == Nearness.NODE && !node.isEmpty() ? List.of(node) : List.of(),
+                            prefers == TopologyLevel.NODE && !node.isEmpty()
+                                    ? List.of(node)
+                                    : List.of(),
                             zone.isEmpty() ? List.of() : List.of(zone));
         }
         return new Pod(null, pod.name(), pod.address(), traits);

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
-import io.selvedge.cli.support.JsonView;
+import io.selvedge.cli.support.JsonFieldReader;
 import io.selvedge.intent.manifest.IntentHash;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -37,7 +37,7 @@ class RolloutTest {
     private final StringWriter progress = new StringWriter();
     private final Deque<Map<String, Object>> statuses = new ArrayDeque<>();
     private final Deque<List<Map<String, Object>>> checks = new ArrayDeque<>();
-    private ManifestLocation location;
+    private LocalAuthorityPaths location;
 
     @BeforeAll
     static void enroll() throws IOException {
@@ -47,7 +47,7 @@ class RolloutTest {
     @BeforeEach
     void open() throws IOException {
         demo.reset();
-        location = ManifestLocation.of(demo.config());
+        location = LocalAuthorityPaths.of(demo.config());
         Files.deleteIfExists(location.directories().pendingNodes());
         statuses.add(status("", "nodes.yaml:1:1: was wrong before; fix it"));
     }
@@ -59,7 +59,7 @@ class RolloutTest {
         var config = Files.writeString(demo.config().resolveSibling("cluster.conf"), ofCluster);
 
         assertThatThrownBy(() ->
-                        ProposedChange.of(ManifestLocation.of(config), null, "community/line-1"))
+                        ProposedChange.of(LocalAuthorityPaths.of(config), null, "community/line-1"))
                 .hasMessageContaining("kubectl get nodes,communities,fabrics");
     }
 
@@ -246,13 +246,13 @@ class RolloutTest {
         var observer =
                 new RolloutObserver() {
                     @Override
-                    public JsonView status() {
-                        return new JsonView(next(statuses));
+                    public JsonFieldReader status() {
+                        return new JsonFieldReader(next(statuses));
                     }
 
                     @Override
-                    public JsonView checks() {
-                        return new JsonView(Map.of("nodes", next(checks)));
+                    public JsonFieldReader checks() {
+                        return new JsonFieldReader(Map.of("nodes", next(checks)));
                     }
                 };
         return new Rollout(

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.selvedge.actors.persistence.JournalSettings;
-import io.selvedge.bootstrap.CloudNodeSources;
+import io.selvedge.bootstrap.CloudNodeDiscoverySources;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.membership.AkkaClusterManager;
 import io.selvedge.membership.ClusterMember;
@@ -149,7 +149,7 @@ class BootstrapIT {
                             journal,
                             api,
                             null,
-                            CloudNodeSources.of(ALL));
+                            CloudNodeDiscoverySources.of(ALL));
             var authority =
                     CloudAuthority.open(
                             parts, _ -> CompletableFuture.completedFuture(List.of()), _ -> {});

@@ -177,7 +177,7 @@ class CloudAuthorityTest {
                                             .submit(edge, hello)
                                             .toCompletableFuture()
                                             .join()
-                                            .equals(new ReportAck.Opened(1, 0, true)));
+                                            .equals(new ReportAck.EpochOpened(1, 0, true)));
                 });
     }
 

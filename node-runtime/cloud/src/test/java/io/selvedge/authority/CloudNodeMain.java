@@ -8,7 +8,7 @@ import com.typesafe.config.ConfigFactory;
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.api.SampleAuditHistory;
 import io.selvedge.authority.files.AuthorityDirectories;
-import io.selvedge.bootstrap.CloudNodeSources;
+import io.selvedge.bootstrap.CloudNodeDiscoverySources;
 import io.selvedge.membership.AkkaClusterManager;
 import io.selvedge.membership.ClusterComponent;
 import io.selvedge.membership.ClusterSettings;
@@ -102,7 +102,8 @@ final class CloudNodeMain {
                                         SampleAuditHistory::diagnosticsReply,
                                         (_, _) -> {}),
                                 directories(),
-                                new CloudNodeSources(Map::of, all, home, setting("pod-selector"))),
+                                new CloudNodeDiscoverySources(
+                                        Map::of, all, home, setting("pod-selector"))),
                         _ -> CompletableFuture.completedFuture(List.copyOf(storedRecords)),
                         this::publish);
         var manager =

@@ -17,10 +17,10 @@ import io.selvedge.actors.node.NodeState;
 import io.selvedge.actors.tunnel.TunnelEvent;
 import io.selvedge.model.Report;
 import io.selvedge.model.Subject;
+import io.selvedge.node.report.InMemoryReportSink;
 import io.selvedge.node.report.InspectableReportSink;
-import io.selvedge.node.report.MemorySink;
 import io.selvedge.node.report.ReportSink;
-import io.selvedge.pki.RecordKeys;
+import io.selvedge.pki.RecordKeyPair;
 import io.selvedge.replication.record.RecordSigner;
 import io.selvedge.report.ReportAck;
 import io.selvedge.wire.ReportMessage;
@@ -37,7 +37,7 @@ import java.util.concurrent.CompletionStage;
  * and duplicate their messages to each other.
  */
 final class CrashingEntities implements InspectableReportSink, ReportSink {
-    private static final RecordSigner SIGNER = signer(RecordKeys.generate(new SecureRandom()));
+    private static final RecordSigner SIGNER = signer(RecordKeyPair.generate(new SecureRandom()));
     private static final Faults FAULTS = new Faults(0.1, 0.1, 0.1);
 
     private final InMemoryAuthority authority;
@@ -47,7 +47,7 @@ final class CrashingEntities implements InspectableReportSink, ReportSink {
         authority.injectFaults(FAULTS);
     }
 
-    private static RecordSigner signer(RecordKeys keys) {
+    private static RecordSigner signer(RecordKeyPair keys) {
         return new RecordSigner(keys.privateKey(), keys.recordKey());
     }
 
@@ -76,8 +76,8 @@ final class CrashingEntities implements InspectableReportSink, ReportSink {
     }
 
     @Override
-    public List<MemorySink.JournalEntry> journal() {
-        var journal = new ArrayList<MemorySink.JournalEntry>();
+    public List<InMemoryReportSink.JournalEntry> journal() {
+        var journal = new ArrayList<InMemoryReportSink.JournalEntry>();
         for (var each : authority.history()) {
             if (each.event() instanceof NodeEvent event) {
                 JournaledReports.of(Subject.parse(each.entity().id()), event)

@@ -23,7 +23,7 @@ import io.selvedge.model.Role;
 import io.selvedge.model.Subject;
 import io.selvedge.model.TimestampedReport;
 import io.selvedge.node.RecordLookup;
-import io.selvedge.node.report.MemorySink;
+import io.selvedge.node.report.InMemoryReportSink;
 import io.selvedge.node.report.ReportSink;
 import io.selvedge.pki.CertificateAuthority;
 import io.selvedge.postgres.TestDatabase;
@@ -167,7 +167,7 @@ class DatabaseOutageTest {
             var numbers =
                     journal.stream()
                             .filter(each -> each.node().equals(edge.node))
-                            .map(each -> ((MemorySink.Entry) each).number())
+                            .map(each -> ((InMemoryReportSink.Entry) each).number())
                             .toList();
             assertThat(numbers)
                     .as("%s", edge.node)
@@ -194,7 +194,7 @@ class DatabaseOutageTest {
         }
 
         void run(ReportSink sink) {
-            while (!stopped && !(send(sink, new Hello(7, 0)) instanceof ReportAck.Opened)) {
+            while (!stopped && !(send(sink, new Hello(7, 0)) instanceof ReportAck.EpochOpened)) {
                 pause();
             }
             while (!stopped) {

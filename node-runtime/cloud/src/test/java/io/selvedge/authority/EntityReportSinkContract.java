@@ -6,11 +6,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.actors.persistence.JournalException;
 import io.selvedge.actors.persistence.JournalSettings;
-import io.selvedge.node.report.MemorySink;
+import io.selvedge.node.report.InMemoryReportSink;
 import io.selvedge.node.report.ReportSink;
 import io.selvedge.node.report.ReportSinkContract;
+import io.selvedge.report.ReportAck.EpochOpened;
 import io.selvedge.report.ReportAck.Journaled;
-import io.selvedge.report.ReportAck.Opened;
 import io.selvedge.wire.ReportMessage.Hello;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -47,17 +47,19 @@ abstract class EntityReportSinkContract extends ReportSinkContract {
 
     @Override
     protected List<Long> journaled() {
-        return entities.journal().stream().map(each -> ((MemorySink.Entry) each).number()).toList();
+        return entities.journal().stream()
+                .map(each -> ((InMemoryReportSink.Entry) each).number())
+                .toList();
     }
 
     @Test
     void resumesFromJournalAfterRestart() throws Exception {
-        assertThat(submit(new Hello(7, 0))).isEqualTo(new Opened(1, 0, true));
+        assertThat(submit(new Hello(7, 0))).isEqualTo(new EpochOpened(1, 0, true));
         submit(batch(1, 1, 3));
         entities.restart();
         assertThat(submit(batch(1, 1, 3))).isEqualTo(new Journaled(1, 3));
         assertThat(submit(batch(1, 4, 5))).isEqualTo(new Journaled(1, 5));
-        assertThat(submit(new Hello(8, 1))).isEqualTo(new Opened(2, 5, false));
+        assertThat(submit(new Hello(8, 1))).isEqualTo(new EpochOpened(2, 5, false));
         assertThat(journaled()).containsExactly(1L, 2L, 3L, 4L, 5L);
     }
 }

@@ -15,7 +15,7 @@ import io.selvedge.model.Scope;
 import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.store.RecordBundleFile;
 import io.selvedge.node.testing.SmallFabric;
-import io.selvedge.pki.RecordKeys;
+import io.selvedge.pki.RecordKeyPair;
 import io.selvedge.replication.record.RecordSigner;
 import io.selvedge.replication.record.SignedRecord;
 import java.io.IOException;
@@ -35,9 +35,9 @@ class IdentityTest {
     private static final SecureRandom RANDOM = new SecureRandom();
 
     @TempDir Path enrollment;
-    private final RecordKeys root = RecordKeys.generate(RANDOM);
-    private final RecordKeys authority = RecordKeys.generate(RANDOM);
-    private final RecordKeys node = RecordKeys.generate(RANDOM);
+    private final RecordKeyPair root = RecordKeyPair.generate(RANDOM);
+    private final RecordKeyPair authority = RecordKeyPair.generate(RANDOM);
+    private final RecordKeyPair node = RecordKeyPair.generate(RANDOM);
     private final SignedRecord trust =
             new OfflineRootKey(signer(root), "beijing")
                     .trust(1, List.of(new Authority(authority.recordKey(), everything())));
@@ -75,7 +75,7 @@ class IdentityTest {
                 .hasMessageContaining("root.pub is missing; enroll the node again");
     }
 
-    private SignedRecord grant(RecordKeys writer) {
+    private SignedRecord grant(RecordKeyPair writer) {
         var subject = SmallFabric.subject(1);
         var template = new SmallFabric("127.71.0.0/16", 1).identity(1, enrollment).grant();
         var grant =
@@ -97,10 +97,10 @@ class IdentityTest {
     }
 
     private static AuthorityConstraints everything() {
-        return new AuthorityConstraints.Everything();
+        return new AuthorityConstraints.Unconstrained();
     }
 
-    private static RecordSigner signer(RecordKeys keys) {
+    private static RecordSigner signer(RecordKeyPair keys) {
         return new RecordSigner(keys.privateKey(), keys.recordKey());
     }
 }

@@ -19,7 +19,7 @@ import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.IntentResult;
 import io.selvedge.intent.directory.ManifestDirectory;
 import io.selvedge.intent.kubernetes.ObjectListener;
-import io.selvedge.intent.manifest.EffectiveIntent;
+import io.selvedge.intent.manifest.EffectiveIntentBuilder;
 import io.selvedge.intent.manifest.IntentHash;
 import io.selvedge.model.RecordType;
 import io.selvedge.replication.record.SignedRecord;
@@ -230,7 +230,7 @@ class IntentControllerTest {
     private static String desiredHash(AuthorityDirectories directories) {
         var declared =
                 (DeclaredObjects.Snapshot) new ManifestDirectory(directories.intent()).declared();
-        var effective = new EffectiveIntent(directories.lastGood(), _ -> List.of());
+        var effective = new EffectiveIntentBuilder(directories.lastGood(), _ -> List.of());
         return IntentHash.of(((IntentResult.Loaded) effective.preview("", declared)).good());
     }
 

@@ -15,10 +15,10 @@ import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.actors.serialization.JournalJacksonModule;
 import io.selvedge.actors.tunnel.TunnelEvent;
 import io.selvedge.model.Subject;
+import io.selvedge.node.report.InMemoryReportSink;
 import io.selvedge.node.report.InspectableReportSink;
-import io.selvedge.node.report.MemorySink;
 import io.selvedge.node.report.ReportSink;
-import io.selvedge.pki.RecordKeys;
+import io.selvedge.pki.RecordKeyPair;
 import io.selvedge.replication.record.RecordSigner;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -35,7 +35,7 @@ import java.util.concurrent.CompletableFuture;
  * A report sink backed by real entities and a database journal, both of which a test can restart.
  */
 final class JournaledEntities implements InspectableReportSink, AutoCloseable {
-    private static final RecordKeys KEYS = RecordKeys.generate(new SecureRandom());
+    private static final RecordKeyPair KEYS = RecordKeyPair.generate(new SecureRandom());
     private static final ObjectMapper JSON =
             JsonMapper.builder()
                     .addModule(new JournalJacksonModule())
@@ -81,8 +81,8 @@ final class JournaledEntities implements InspectableReportSink, AutoCloseable {
     }
 
     @Override
-    public List<MemorySink.JournalEntry> journal() {
-        var journal = new ArrayList<MemorySink.JournalEntry>();
+    public List<InMemoryReportSink.JournalEntry> journal() {
+        var journal = new ArrayList<InMemoryReportSink.JournalEntry>();
         for (var row : rows("Node|%")) {
             var node = Subject.parse(row.entity().substring("Node|".length()));
             JournaledReports.of(node, read(row, NodeEvent.class)).ifPresent(journal::add);

@@ -4,22 +4,22 @@ package io.selvedge.authority;
 
 import io.selvedge.actors.node.NodeEvent;
 import io.selvedge.model.Subject;
-import io.selvedge.node.report.MemorySink;
+import io.selvedge.node.report.InMemoryReportSink;
 import io.selvedge.report.ReceivedReportTracker;
 import java.util.Optional;
 
-/** Converts the events of a Node entity to {@link MemorySink} journal entries. */
+/** Converts the events of a Node entity to {@link InMemoryReportSink} journal entries. */
 final class JournaledReports {
     private JournaledReports() {}
 
     /** Returns the journal entry for the event, or empty if the event is not about reports. */
-    static Optional<MemorySink.JournalEntry> of(Subject node, NodeEvent event) {
+    static Optional<InMemoryReportSink.JournalEntry> of(Subject node, NodeEvent event) {
         return switch (event) {
             case NodeEvent.Reported(var id, var what, _) ->
-                    Optional.of(new MemorySink.Entry(node, id.epoch(), id.number(), what));
+                    Optional.of(new InMemoryReportSink.Entry(node, id.epoch(), id.number(), what));
             case NodeEvent.Missed(var first, var last, _, _, _) ->
                     Optional.of(
-                            new MemorySink.Missed(
+                            new InMemoryReportSink.SequenceGap(
                                     node,
                                     first.epoch(),
                                     new ReceivedReportTracker.MissingRange(first.number(), last)));

@@ -13,7 +13,7 @@ import io.selvedge.model.Report.Stage;
 import io.selvedge.model.Report.Way;
 import io.selvedge.model.ReportCause;
 import io.selvedge.model.Subject;
-import io.selvedge.node.report.MemorySink;
+import io.selvedge.node.report.InMemoryReportSink;
 import io.selvedge.node.report.ReportQueue;
 import io.selvedge.node.report.ReportingNodes;
 import io.selvedge.node.report.ReportingNodes.RunningReporter;
@@ -127,7 +127,7 @@ class JournaledReportsTest {
     private static List<Report> journaled(JournaledEntities entities, Subject edge) {
         return entities.journal().stream()
                 .filter(each -> each.node().equals(edge))
-                .map(each -> ((MemorySink.Entry) each).what().report())
+                .map(each -> ((InMemoryReportSink.Entry) each).what().report())
                 .toList();
     }
 

@@ -5,10 +5,10 @@ package io.selvedge.authority;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.membership.TlsStores;
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.pki.CertificateAuthority;
 import io.selvedge.pki.IkeKeys;
-import io.selvedge.pki.RecordKeys;
+import io.selvedge.pki.RecordKeyPair;
 import io.selvedge.pki.TlsIdentity;
 import io.selvedge.replication.record.ProofOfPossession;
 import io.selvedge.replication.record.RecordSigner;
@@ -25,16 +25,17 @@ final class KeyFixtures {
     private KeyFixtures() {}
 
     static RecordSigner signer() {
-        var keys = RecordKeys.generate(RANDOM);
+        var keys = RecordKeyPair.generate(RANDOM);
         return new RecordSigner(keys.privateKey(), keys.recordKey());
     }
 
     static void writeNewKey(Path file) throws IOException {
-        AtomicFile.writeSecret(file, RecordKeys.generate(RANDOM).toPem());
+        AtomicFile.writeSecret(file, RecordKeyPair.generate(RANDOM).toPem());
     }
 
     /** Registers new keys for a node, with a proof of possession for the given authority. */
-    static void register(Path directory, String node, RecordKey authority) throws IOException {
+    static void register(Path directory, String node, RecordPublicKey authority)
+            throws IOException {
         var own = signer();
         var ike = IkeKeys.generate(RANDOM);
         var proof = ProofOfPossession.prove(own, ike.ikeKey(), ike.privateKey(), authority);

@@ -9,7 +9,7 @@ import io.selvedge.model.Payload;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
-import io.selvedge.pki.RecordKeys;
+import io.selvedge.pki.RecordKeyPair;
 import io.selvedge.replication.record.RecordSigner;
 import io.selvedge.replication.record.SignedRecord;
 import java.security.SecureRandom;
@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 class RecordBatcherTest {
     @Test
     void batchesRecordsInOrderWhileListenerIsBusy() {
-        var keys = RecordKeys.generate(new SecureRandom());
+        var keys = RecordKeyPair.generate(new SecureRandom());
         var signer = new RecordSigner(keys.privateKey(), keys.recordKey());
         var endpoint = new Payload.Endpoint(List.of(), 500, "userspace", 1);
         var records =

@@ -22,7 +22,9 @@ public final class RunningPodsMain {
      * the service account directory and the pod selector.
      */
     public static void main(String[] arguments) throws IOException {
-        var peers = new CloudNodeSources(Map::of, List.of(), Path.of(arguments[0]), arguments[1]);
+        var peers =
+                new CloudNodeDiscoverySources(
+                        Map::of, List.of(), Path.of(arguments[0]), arguments[1]);
         var settings =
                 CloudPodDiscovery.settings(peers.serviceAccount())
                         .withFallback(

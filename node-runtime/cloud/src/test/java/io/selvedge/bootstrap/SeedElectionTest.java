@@ -52,7 +52,9 @@ class SeedElectionTest {
                         List.copyOf(nodes("67")),
                         nodes("2").first(),
                         List.copyOf(nodes("8")));
-        var peers = new CloudNodeSources(() -> recorded, List.copyOf(nodes("3")), Path.of(""), "");
+        var peers =
+                new CloudNodeDiscoverySources(
+                        () -> recorded, List.copyOf(nodes("3")), Path.of(""), "");
         assertThat(peers.onHosts(nodes("79"))).isEqualTo(nodes("1"));
         assertThat(peers.all()).isEqualTo(nodes("123"));
     }

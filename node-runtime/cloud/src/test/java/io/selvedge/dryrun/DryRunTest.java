@@ -23,8 +23,8 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.TrustBundle;
 import io.selvedge.model.Role;
 import io.selvedge.pki.IkeKeys;
-import io.selvedge.pki.RecordKeys;
-import io.selvedge.plan.HostConfig;
+import io.selvedge.pki.RecordKeyPair;
+import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.Plan;
 import io.selvedge.plan.Planner;
 import io.selvedge.replication.record.RecordSigner;
@@ -47,8 +47,8 @@ import org.junit.jupiter.api.Test;
 class DryRunTest {
     private static final SecureRandom RANDOM = new SecureRandom();
     private static final String CLUSTER = "beijing";
-    private static final HostConfig HOST =
-            new HostConfig(
+    private static final HostNetworkSettings HOST =
+            new HostNetworkSettings(
                     "ipsec0",
                     "ipsec1",
                     "selvedge0",
@@ -245,7 +245,7 @@ class DryRunTest {
     private List<SignedRecord> records() throws Exception {
         var records = new ArrayList<>(reconciler.published());
         var trusted =
-                new TrustBundle.Authority(signer.key(), new AuthorityConstraints.Everything());
+                new TrustBundle.Authority(signer.key(), new AuthorityConstraints.Unconstrained());
         records.add(new OfflineRootKey(root, CLUSTER).trust(1, List.of(trusted)));
         return records;
     }
@@ -297,7 +297,7 @@ class DryRunTest {
     }
 
     private static RecordSigner signer() {
-        var keys = RecordKeys.generate(RANDOM);
+        var keys = RecordKeyPair.generate(RANDOM);
         return new RecordSigner(keys.privateKey(), keys.recordKey());
     }
 }

@@ -13,7 +13,7 @@ import io.selvedge.membership.TlsStores;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.node.renewal.CertificateRenewal;
-import io.selvedge.node.renewal.NodeCertificate;
+import io.selvedge.node.renewal.NodeCertificateManager;
 import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.status.ActiveFaults;
 import io.selvedge.pki.CertificateAuthority;
@@ -208,9 +208,9 @@ class CertificateRenewerTest {
                 : CompletableFuture.completedStage(answer);
     }
 
-    private NodeCertificate ownCertificate(String node) {
+    private NodeCertificateManager ownCertificate(String node) {
         try {
-            return new NodeCertificate(
+            return new NodeCertificateManager(
                     temp.resolve(node), authority.signer().key()::equals, faults);
         } catch (IOException unreadable) {
             throw new UncheckedIOException(unreadable);

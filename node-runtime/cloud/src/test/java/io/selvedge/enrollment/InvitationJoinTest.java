@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.selvedge.actors.persistence.JournalSettings;
-import io.selvedge.join.EnrollmentDirectory;
+import io.selvedge.join.EnrollmentDirectoryBuilder;
 import io.selvedge.join.Invitation;
 import io.selvedge.join.InvitationJoin;
 import io.selvedge.join.JoinRejectedException;
@@ -268,7 +268,7 @@ class InvitationJoinTest {
     @Test
     void repeatedRequestGetsSameResponse() throws IOException {
         var invitation = invite("edge1");
-        var node = EnrollmentDirectory.prepare(temp.resolve("edge1"), new SecureRandom());
+        var node = EnrollmentDirectoryBuilder.prepare(temp.resolve("edge1"), new SecureRandom());
         var registrar = new JoinRegistrar(enrollment, now::get);
 
         var answer = registrar.admit(request(invitation, node, node)).text();
@@ -279,8 +279,8 @@ class InvitationJoinTest {
     @Test
     void keepsInvitationUnusedWhenKeyProofIsInvalid() throws IOException {
         var invitation = invite("edge1");
-        var node = EnrollmentDirectory.prepare(temp.resolve("edge1"), new SecureRandom());
-        var other = EnrollmentDirectory.prepare(temp.resolve("other"), new SecureRandom());
+        var node = EnrollmentDirectoryBuilder.prepare(temp.resolve("edge1"), new SecureRandom());
+        var other = EnrollmentDirectoryBuilder.prepare(temp.resolve("other"), new SecureRandom());
 
         assertThatThrownBy(() ->
                         new JoinRegistrar(enrollment, now::get)
@@ -291,7 +291,9 @@ class InvitationJoinTest {
     }
 
     private static JoinRequest request(
-            Invitation invitation, EnrollmentDirectory node, EnrollmentDirectory ike) {
+            Invitation invitation,
+            EnrollmentDirectoryBuilder node,
+            EnrollmentDirectoryBuilder ike) {
         return new JoinRequest(
                 invitation.node(),
                 invitation.secret(),

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.authority.files.RegistrationStore;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.node.settings.NodeIdentity;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -194,7 +194,7 @@ class NodeEnrollmentTest {
         return temp.resolve("enrolled").resolve(node);
     }
 
-    private RecordKey registered(String node) {
+    private RecordPublicKey registered(String node) {
         var read = new RegistrationStore(authority.registrations()).read();
         return Objects.requireNonNull(read.byNode().get(node)).recordKey();
     }

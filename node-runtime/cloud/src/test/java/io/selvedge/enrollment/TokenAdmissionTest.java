@@ -11,7 +11,7 @@ import io.selvedge.intent.manifest.SampleManifests;
 import io.selvedge.join.JoinRejectedException;
 import io.selvedge.join.JoinRequest;
 import io.selvedge.model.Bytes;
-import io.selvedge.pki.RecordKeys;
+import io.selvedge.pki.RecordKeyPair;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -40,7 +40,7 @@ class TokenAdmissionTest {
     }
 
     private static JoinRequest request(String token) {
-        var key = RecordKeys.generate(new SecureRandom()).recordKey();
+        var key = RecordKeyPair.generate(new SecureRandom()).recordKey();
         return new JoinRequest(
                 "node1",
                 Bytes.of(token.getBytes(StandardCharsets.UTF_8)),

@@ -5,7 +5,7 @@ package io.selvedge.enrollment;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.selvedge.pki.RecordKeys;
+import io.selvedge.pki.RecordKeyPair;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 class UsedTokensTest {
     @Test
     void limitsTokenUsesPerDay() throws IOException {
-        var key = RecordKeys.generate(new SecureRandom()).recordKey();
+        var key = RecordKeyPair.generate(new SecureRandom()).recordKey();
         var spent = new UsedTokens("edge1", List.of());
         for (int i = 0; i < UsedTokens.MAX_JOINS_PER_DAY; i++) {
             spent = spent.with(token(i), key, Instant.EPOCH);

@@ -121,7 +121,7 @@ public final class DirectoryFileStorage implements FileStorage {
     }
 
     @Override
-    public void replace(String name, Content content) throws IOException {
+    public void replace(String name, ContentWriter content) throws IOException {
         var file = directory.resolve(name);
         var temporary = directory.resolve("." + name + ".tmp");
         try (var channel = SecretFile.create(temporary)) {

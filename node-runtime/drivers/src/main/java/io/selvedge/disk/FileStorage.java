@@ -16,7 +16,7 @@ public interface FileStorage extends AutoCloseable {
 
     /** A callback that writes the complete content of a file. */
     @FunctionalInterface
-    interface Content {
+    interface ContentWriter {
         void writeTo(OutputStream out) throws IOException;
     }
 
@@ -70,7 +70,7 @@ public interface FileStorage extends AutoCloseable {
      * Atomically creates or replaces a file. The file is durable when this method returns. A crash
      * or a failure leaves either the complete old content or the complete new content.
      */
-    void replace(String name, Content content) throws IOException;
+    void replace(String name, ContentWriter content) throws IOException;
 
     /**
      * Deletes a file. The deletion is durable when this method returns. Deleting a missing file is

@@ -21,10 +21,10 @@ import org.jspecify.annotations.Nullable;
  * {@link #losePower} simulates a host crash. After either call, the disk can be locked again.
  */
 public final class InMemoryFileStorage implements FileStorage {
-    private final TreeMap<String, MemoryFile> files = new TreeMap<>();
+    private final TreeMap<String, InMemoryFile> files = new TreeMap<>();
 
     /** The previous versions of files whose deletion or replacement is not yet durable. */
-    private final TreeMap<String, MemoryFile> previousVersions = new TreeMap<>();
+    private final TreeMap<String, InMemoryFile> previousVersions = new TreeMap<>();
 
     private boolean locked;
     private boolean poweredOff;
@@ -86,7 +86,7 @@ public final class InMemoryFileStorage implements FileStorage {
             if (random.nextBoolean()) {
                 files.put(name, old);
             }
-            Optional.ofNullable(files.get(name)).ifPresent(MemoryFile::markNameOnDisk);
+            Optional.ofNullable(files.get(name)).ifPresent(InMemoryFile::markNameOnDisk);
         });
         previousVersions.clear();
         files.values().removeIf(file -> !file.isNameOnDisk() && random.nextBoolean());
@@ -117,7 +117,7 @@ public final class InMemoryFileStorage implements FileStorage {
 
     /** Returns the total size of all files, in bytes. */
     public long size() {
-        return files.values().stream().mapToLong(MemoryFile::size).sum();
+        return files.values().stream().mapToLong(InMemoryFile::size).sum();
     }
 
     @Override
@@ -156,7 +156,7 @@ public final class InMemoryFileStorage implements FileStorage {
     public void append(String name, byte[] bytes) throws IOException {
         requirePower();
         int fits = (int) Math.min(bytes.length, Math.max(0, capacity - size()));
-        files.computeIfAbsent(name, _ -> new MemoryFile()).append(bytes, fits);
+        files.computeIfAbsent(name, _ -> new InMemoryFile()).append(bytes, fits);
         step();
         if (fits < bytes.length) {
             throw new IOException("No space left on device");
@@ -183,7 +183,7 @@ public final class InMemoryFileStorage implements FileStorage {
     }
 
     @Override
-    public void replace(String name, Content content) throws IOException {
+    public void replace(String name, ContentWriter content) throws IOException {
         requirePower();
         var buffer = new ByteArrayOutputStream();
         content.writeTo(buffer);
@@ -194,7 +194,7 @@ public final class InMemoryFileStorage implements FileStorage {
         if (nextForceFails()) {
             throw new IOException("Input/output error");
         }
-        rememberPrevious(files.put(name, new MemoryFile(buffer.toByteArray())), name);
+        rememberPrevious(files.put(name, new InMemoryFile(buffer.toByteArray())), name);
         step();
         syncDirectory();
     }
@@ -212,7 +212,7 @@ public final class InMemoryFileStorage implements FileStorage {
         locked = false;
     }
 
-    private void rememberPrevious(@Nullable MemoryFile old, String name) {
+    private void rememberPrevious(@Nullable InMemoryFile old, String name) {
         if (old != null) {
             previousVersions.putIfAbsent(name, old);
         }
@@ -223,7 +223,7 @@ public final class InMemoryFileStorage implements FileStorage {
             throw new IOException("Input/output error");
         }
         previousVersions.clear();
-        files.values().forEach(MemoryFile::markNameOnDisk);
+        files.values().forEach(InMemoryFile::markNameOnDisk);
         step();
     }
 
@@ -232,7 +232,7 @@ public final class InMemoryFileStorage implements FileStorage {
         return failFrom <= forces && forces < failTo;
     }
 
-    private MemoryFile file(String name) throws NoSuchFileException {
+    private InMemoryFile file(String name) throws NoSuchFileException {
         return Optional.ofNullable(files.get(name))
                 .orElseThrow(() -> new NoSuchFileException(name));
     }

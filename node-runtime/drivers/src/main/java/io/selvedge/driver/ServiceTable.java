@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver;
 
-import io.selvedge.plan.service.ServiceBaseConfig;
+import io.selvedge.plan.service.LoadBalancerNodeConfig;
 import io.selvedge.plan.service.ServiceFrontend;
 import java.io.IOException;
 import java.util.List;
@@ -29,7 +29,7 @@ public interface ServiceTable extends AutoCloseable {
      * Performs a full synchronization: reads the current rules and applies the difference to the
      * given frontends.
      */
-    int sync(ServiceBaseConfig baseConfig, Frontends all) throws IOException;
+    int sync(LoadBalancerNodeConfig baseConfig, Frontends all) throws IOException;
 
     /**
      * Replaces the frontends in {@code before} with those in {@code after}, without reading the

@@ -39,8 +39,8 @@ import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
 import io.selvedge.node.Node;
 import io.selvedge.node.NodeAuthority;
-import io.selvedge.pki.RecordKeys;
-import io.selvedge.plan.HostConfig;
+import io.selvedge.pki.RecordKeyPair;
+import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.Planner;
 import io.selvedge.plan.service.ServiceDnsSnapshot;
 import io.selvedge.replication.gossip.GossipSettings;
@@ -189,7 +189,7 @@ public final class CdsTrainingCommand implements Callable<Integer> {
      * peers.
      */
     private void exerciseReplication() throws IOException {
-        var keys = RecordKeys.generate(random);
+        var keys = RecordKeyPair.generate(random);
         var self = new Subject("train", "edge");
         var signer = new RecordSigner(keys.privateKey(), keys.recordKey());
         var endpoint = new Payload.Endpoint(List.of(), 500, "userspace", 1);
@@ -212,7 +212,7 @@ public final class CdsTrainingCommand implements Callable<Integer> {
      */
     private void resolve(int port) throws IOException {
         var self = new Subject("train", "edge");
-        var view = View.of(List.of(), RecordKeys.generate(random).recordKey());
+        var view = View.of(List.of(), RecordKeyPair.generate(random).recordKey());
         var facts =
                 new ServiceDnsSnapshot(
                         TrustedServices.NONE,
@@ -220,7 +220,7 @@ public final class CdsTrainingCommand implements Callable<Integer> {
                         Planner.plan(
                                 self,
                                 view,
-                                new HostConfig(
+                                new HostNetworkSettings(
                                         "", "", "", "", 0, 0, 0, 0, false, false, List.of())),
                         Map.of());
         var at = new InetSocketAddress(EDGE.toInetAddress(), port + 1);

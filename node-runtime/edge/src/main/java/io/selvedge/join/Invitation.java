@@ -4,7 +4,7 @@ package io.selvedge.join;
 
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IkeKey;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.replication.record.Sha256;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -15,7 +15,8 @@ import java.util.function.Function;
 /**
  * An invitation that lets one host join a specific fabric as a specific node. It is passed around
  * as a single secret token, and the first host that presents the token becomes the node. All
- * components except the node name, the expiry time and the secret make up the {@link JoinEndpoint}.
+ * components except the node name, the expiry time and the secret make up the {@link
+ * JoinServerInfo}.
  */
 public record Invitation(
         String node,
@@ -23,8 +24,8 @@ public record Invitation(
         List<String> addresses,
         Bytes serverFingerprint,
         Instant expiresAt,
-        RecordKey root,
-        RecordKey authority,
+        RecordPublicKey root,
+        RecordPublicKey authority,
         Bytes ca,
         Bytes secret) {
     private static final String PREFIX = "selvedge-join-";
@@ -48,7 +49,7 @@ public record Invitation(
         return read(
                 token,
                 fields ->
-                        JoinEndpoint.of(fields)
+                        JoinServerInfo.of(fields)
                                 .invitationFor(
                                         fields.text("node"),
                                         fields.instant("until"),
@@ -76,7 +77,8 @@ public record Invitation(
      * Encodes the invitation as a token that consists of letters, digits, {@code -} and {@code _}.
      */
     public String token() {
-        var endpoint = new JoinEndpoint(fabric, addresses, serverFingerprint, root, authority, ca);
+        var endpoint =
+                new JoinServerInfo(fabric, addresses, serverFingerprint, root, authority, ca);
         return encode(
                 endpoint.fields()
                         .with("node", node)

@@ -4,7 +4,7 @@ package io.selvedge.join;
 
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.disk.SecretDirectory;
-import io.selvedge.file.BoundedFile;
+import io.selvedge.file.BoundedFileReader;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.pki.CertificateRequest;
 import io.selvedge.replication.record.Sha256;
@@ -39,7 +39,7 @@ public record InvitationJoin(Invitation invitation, Path directory, InstantSourc
         return join(JoinClient.JOIN, prepare(MARKER_FILE, marker()));
     }
 
-    NodeGrant join(String path, EnrollmentDirectory node) throws IOException {
+    NodeGrant join(String path, EnrollmentDirectoryBuilder node) throws IOException {
         var request =
                 new JoinRequest(
                         invitation.node(),
@@ -65,7 +65,8 @@ public record InvitationJoin(Invitation invitation, Path directory, InstantSourc
      */
     public boolean isJoined() throws IOException {
         var marker = directory.resolve(MARKER_FILE);
-        return Files.exists(marker) && BoundedFile.text(marker, MARKER_SIZE_MAX).equals(marker());
+        return Files.exists(marker)
+                && BoundedFileReader.text(marker, MARKER_SIZE_MAX).equals(marker());
     }
 
     /**
@@ -84,13 +85,13 @@ public record InvitationJoin(Invitation invitation, Path directory, InstantSourc
      * Prepares the enrollment directory. Existing keys are reused only if the marker file has the
      * given content, so a different invitation gets new keys.
      */
-    EnrollmentDirectory prepare(String file, String marker) throws IOException {
+    EnrollmentDirectoryBuilder prepare(String file, String marker) throws IOException {
         var files = SecretDirectory.begin(directory);
         if (!files.text(file, "").equals(marker)) {
-            EnrollmentDirectory.discardKeys(files);
+            EnrollmentDirectoryBuilder.discardKeys(files);
             files.put(file, marker);
         }
-        return EnrollmentDirectory.prepare(directory, new SecureRandom());
+        return EnrollmentDirectoryBuilder.prepare(directory, new SecureRandom());
     }
 
     /**

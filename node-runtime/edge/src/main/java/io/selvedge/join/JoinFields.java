@@ -3,7 +3,7 @@
 package io.selvedge.join;
 
 import io.selvedge.model.Bytes;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
 import java.util.Base64;
@@ -67,8 +67,8 @@ public record JoinFields(SortedMap<String, String> byName) {
         return Bytes.of(Base64.getUrlDecoder().decode(text(name)));
     }
 
-    public RecordKey recordKey(String name) {
-        return new RecordKey(bytes(name));
+    public RecordPublicKey recordKey(String name) {
+        return new RecordPublicKey(bytes(name));
     }
 
     public Instant instant(String name) {

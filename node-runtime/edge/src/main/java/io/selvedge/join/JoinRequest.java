@@ -3,7 +3,7 @@
 package io.selvedge.join;
 
 import io.selvedge.model.Bytes;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import java.util.regex.Pattern;
 
 /**
@@ -18,7 +18,7 @@ import java.util.regex.Pattern;
 public record JoinRequest(
         String node,
         Bytes secret,
-        RecordKey recordKey,
+        RecordPublicKey recordKey,
         Bytes certificateRequest,
         Bytes possession) {
     /** The maximum size of a request in bytes, which is several times the usual size. */

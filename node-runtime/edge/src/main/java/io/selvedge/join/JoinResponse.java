@@ -4,7 +4,7 @@ package io.selvedge.join;
 
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.Payload.NodeGrant;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.node.store.RecordBundleFile;
 import io.selvedge.pki.Certificates;
 import io.selvedge.pki.IkeKeys;
@@ -84,7 +84,8 @@ public record JoinResponse(
      *
      * @throws IOException if a check fails
      */
-    NodeGrant verify(Invitation invitation, RecordKey recordKey, IkeKey ikeKey) throws IOException {
+    NodeGrant verify(Invitation invitation, RecordPublicKey recordKey, IkeKey ikeKey)
+            throws IOException {
         require(
                 Sha256.of(Certificates.der(authority)).equals(invitation.ca()),
                 "a CA other than the one in the invitation");

@@ -4,7 +4,7 @@ package io.selvedge.join;
 
 import com.fasterxml.jackson.jr.ob.JSON;
 import io.selvedge.disk.AtomicFile;
-import io.selvedge.file.BoundedFile;
+import io.selvedge.file.BoundedFileReader;
 import io.selvedge.file.SecretFile;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Payload.NodeGrant;
@@ -26,14 +26,14 @@ import java.util.Map;
  * @param directory the enrollment directory; it is replaced if it belongs to a Node that has since
  *     been deleted
  */
-public record TokenJoin(JoinEndpoint endpoint, Path tokenFile, Path directory) {
+public record TokenJoin(JoinServerInfo endpoint, Path tokenFile, Path directory) {
     /** The name of the file that stores the UID of the Node for which the keys were generated. */
     private static final String UID_FILE = "node-uid";
 
     /** Joins the fabric if necessary, and returns the node's grant. */
     public NodeGrant join() throws IOException {
         activateNext();
-        var token = BoundedFile.text(tokenFile, JoinRequest.SIZE_MAX).strip();
+        var token = BoundedFileReader.text(tokenFile, JoinRequest.SIZE_MAX).strip();
         var uid = claim(token, "uid");
         var name = claim(token, "name");
         if (Files.notExists(directory) || isForDeletedNode(name, uid)) {

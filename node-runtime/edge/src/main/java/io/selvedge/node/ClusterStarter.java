@@ -4,7 +4,7 @@ package io.selvedge.node;
 
 import akka.actor.typed.ActorRef;
 import io.selvedge.driver.CommandRunner;
-import io.selvedge.driver.ip.StalledConnections;
+import io.selvedge.driver.ip.StalledConnectionAborter;
 import io.selvedge.membership.AkkaClusterManager;
 import io.selvedge.membership.ClusterComponent;
 import io.selvedge.membership.ClusterSettings;
@@ -22,7 +22,7 @@ import io.selvedge.node.core.NodeInput;
 import io.selvedge.node.diagnostics.ChangeLog;
 import io.selvedge.node.diagnostics.DiagnosticsService;
 import io.selvedge.node.renewal.CertificateRenewal;
-import io.selvedge.node.renewal.NodeCertificate;
+import io.selvedge.node.renewal.NodeCertificateManager;
 import io.selvedge.node.report.ReportSink;
 import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.settings.NodeSettings;
@@ -80,7 +80,7 @@ final class ClusterStarter implements AutoCloseable {
     private final ClusterJoinGate joinGate;
     private final ChangeLog changes = new ChangeLog(System::nanoTime);
     private final DiagnosticsService diagnostics;
-    private final NodeCertificate certificate;
+    private final NodeCertificateManager certificate;
     private volatile @Nullable AkkaClusterManager clusterManager;
     private volatile @Nullable View latest;
     private @Nullable Thread startThread;
@@ -117,7 +117,7 @@ final class ClusterStarter implements AutoCloseable {
                         this::absenceReason,
                         this::problems);
         this.certificate =
-                new NodeCertificate(
+                new NodeCertificateManager(
                         settings.enrollment(),
                         key -> currentView().trust().isUnconstrained(key),
                         statusRegistry.faults());
@@ -181,7 +181,8 @@ final class ClusterStarter implements AutoCloseable {
                 .name("reconnect")
                 .start(() -> {
                     try {
-                        new StalledConnections(new CommandRunner(List.of()), settings.clusterPort())
+                        new StalledConnectionAborter(
+                                        new CommandRunner(List.of()), settings.clusterPort())
                                 .abort(addresses);
                     } catch (IOException failed) {
                         LOG.info(

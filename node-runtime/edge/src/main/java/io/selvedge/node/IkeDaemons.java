@@ -7,14 +7,14 @@ import io.selvedge.driver.ip.KernelMonitor;
 import io.selvedge.driver.ipsec.CharonDaemon;
 import io.selvedge.driver.ipsec.CharonIpsec;
 import io.selvedge.driver.ipsec.CharonSettings;
-import io.selvedge.driver.ipsec.ConnectorIpsec;
+import io.selvedge.driver.ipsec.ConnectorIpsecBackend;
 import io.selvedge.driver.ipsec.EspBackend;
 import io.selvedge.driver.ipsec.IkeWorkerClient;
 import io.selvedge.driver.ipsec.LocalIkeKeyPair;
 import io.selvedge.node.reconcile.ReconcileStage;
 import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.settings.NodeSettings;
-import io.selvedge.plan.IkeWorker;
+import io.selvedge.plan.IkeWorkerDaemon;
 import io.selvedge.plan.IpsecResource;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 record IkeDaemons(
         CharonDaemon relay,
         @Nullable CharonDaemon direct,
-        SequencedMap<IkeWorker, CharonDaemon> workers,
+        SequencedMap<IkeWorkerDaemon, CharonDaemon> workers,
         LocalIkeKeyPair key) {
     /**
      * Creates the daemons that the node's role requires.
@@ -53,13 +53,13 @@ record IkeDaemons(
                             esp,
                             null,
                             onRepair);
-            var workers = new LinkedHashMap<IkeWorker, CharonDaemon>();
+            var workers = new LinkedHashMap<IkeWorkerDaemon, CharonDaemon>();
             var last = main;
             var workerEsp =
                     (esp == EspBackend.AUTO && main.esp() == EspBackend.USERSPACE)
                             ? EspBackend.USERSPACE
                             : esp;
-            for (var worker : IkeWorker.ALL) {
+            for (var worker : IkeWorkerDaemon.ALL) {
                 last =
                         new CharonDaemon(
                                 CharonSettings.worker(
@@ -93,7 +93,7 @@ record IkeDaemons(
     IpsecBackend relayBackend() {
         return workers.isEmpty()
                 ? new CharonIpsec(relay, List.of(key))
-                : new ConnectorIpsec(relay, workers, key);
+                : new ConnectorIpsecBackend(relay, workers, key);
     }
 
     /**
@@ -122,7 +122,7 @@ record IkeDaemons(
      */
     List<String> workerDevices() {
         return workers.values().stream().anyMatch(CharonDaemon::isInstalled)
-                ? IkeWorker.DEVICES
+                ? IkeWorkerDaemon.DEVICES
                 : List.of();
     }
 

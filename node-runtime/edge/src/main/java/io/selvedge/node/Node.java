@@ -21,7 +21,7 @@ import io.selvedge.membership.MailboxMonitor;
 import io.selvedge.node.core.NodeCore;
 import io.selvedge.node.core.NodeInput;
 import io.selvedge.node.diagnostics.FlightRecordWriter;
-import io.selvedge.node.diagnostics.NodeStatus;
+import io.selvedge.node.diagnostics.NodeStatusBuilder;
 import io.selvedge.node.dns.DnsController;
 import io.selvedge.node.install.DataFormatVersionCheck;
 import io.selvedge.node.install.SysctlBackup;
@@ -205,7 +205,7 @@ public final class Node implements LivenessCheck, AutoCloseable {
         var agent = system.apply(NodeGuardian.create(core, wiring));
         statusRegistry.setDropCounter(DropCounters::total);
         var nodeStatus =
-                new NodeStatus(
+                new NodeStatusBuilder(
                         identity.grant().name(),
                         statusRegistry,
                         ledger,
@@ -253,7 +253,7 @@ public final class Node implements LivenessCheck, AutoCloseable {
 
     /** Returns the response to one request line on the node's socket. */
     static String answer(
-            String line, NodeStatus status, MetricsServer http, ClusterStarter cluster) {
+            String line, NodeStatusBuilder status, MetricsServer http, ClusterStarter cluster) {
         if (MetricsServer.isRequest(line)) {
             return http.answer(line);
         }

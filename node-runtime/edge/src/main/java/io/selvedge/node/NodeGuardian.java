@@ -12,7 +12,7 @@ import akka.actor.typed.javadsl.Behaviors;
 import akka.actor.typed.javadsl.Receive;
 import akka.actor.typed.javadsl.TimerScheduler;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.Report;
 import io.selvedge.node.core.NodeCore;
 import io.selvedge.node.core.NodeEffect;
@@ -53,7 +53,7 @@ final class NodeGuardian extends AbstractBehavior<NodeGuardian.Message> {
     }
 
     /** A request for all stored records that were signed with the given key. */
-    record GetRecords(RecordKey writer, CompletableFuture<List<SignedRecord>> answer)
+    record GetRecords(RecordPublicKey writer, CompletableFuture<List<SignedRecord>> answer)
             implements Message {}
 
     /**
@@ -243,7 +243,7 @@ final class NodeGuardian extends AbstractBehavior<NodeGuardian.Message> {
             case NodeEffect.RecheckPath(var peer) -> paths.tell(new PathsActor.RecheckPath(peer));
             case NodeEffect.AnnounceRelayFallback(var peer) ->
                     replication.tell(new ReplicationActor.FellBackToRelay(peer));
-            case NodeEffect.Bind(var address) -> {
+            case NodeEffect.BindFabricAddress(var address) -> {
                 replication.tell(new ReplicationActor.AddressAssigned(address));
                 reports.tell(new ReportsActor.AddressAssigned(address));
             }

@@ -15,7 +15,7 @@ import io.selvedge.driver.nft.BootFilterDriver;
 import io.selvedge.driver.nft.HostNatRules;
 import io.selvedge.driver.nft.HostNatRulesDriver;
 import io.selvedge.driver.nft.NftDriver;
-import io.selvedge.driver.nft.NftQuotaAlarm;
+import io.selvedge.driver.nft.NftPacketLossAlarm;
 import io.selvedge.driver.nft.TunnelPolicer;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Report;
@@ -48,7 +48,7 @@ import io.selvedge.node.status.MonotonicClock;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.uplinks.UplinkController;
 import io.selvedge.node.uplinks.UplinksActor;
-import io.selvedge.plan.HostConfig;
+import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.Plan;
 import io.selvedge.replication.trust.View;
 import java.time.InstantSource;
@@ -90,7 +90,7 @@ record NodeWiring(
         var ip =
                 new IpDriver(
                         commands,
-                        HostConfig.sysctls(),
+                        HostNetworkSettings.sysctls(),
                         forwarders,
                         new ProbeNamespace(commands, settings.probeNamespace()));
         var nft = new NftDriver(commands, settings.dataDir());
@@ -172,7 +172,9 @@ record NodeWiring(
     public Behavior<HealthActor.Command> health(Consumer<NodeInput> core) {
         var host = new CommandRunner(List.of());
         if (identity.grant().isConnector()) {
-            armAlarm(NftQuotaAlarm.UNRELAYED, new RelayDropTracer(host, statusRegistry.faults()));
+            armAlarm(
+                    NftPacketLossAlarm.UNRELAYED,
+                    new RelayDropTracer(host, statusRegistry.faults()));
         }
         return HealthActor.create(
                 new HealthActor.Dependencies(
@@ -191,14 +193,14 @@ record NodeWiring(
                                                 : probeRate),
                         UdpIkeProber::new,
                         kernel::onForeignRule,
-                        listener -> armAlarm(NftQuotaAlarm.UNANSWERED, listener),
+                        listener -> armAlarm(NftPacketLossAlarm.UNANSWERED, listener),
                         probeRate::startFastMode,
                         Node.PRESSURE::isHigh,
                         core.andThen(new PeerRecoveryListener(cluster::reconnect)),
                         statusRegistry));
     }
 
-    private void armAlarm(NftQuotaAlarm alarm, Runnable listener) {
+    private void armAlarm(NftPacketLossAlarm alarm, Runnable listener) {
         var armed = alarm.arm(new CommandRunner(List.of()), listener);
         kernel.onQuotaDepleted(alarm.tableName(), armed::fire);
         kernel.onChange(armed::rearm);

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node;
 
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.replication.record.SignedRecord;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
@@ -10,5 +10,5 @@ import java.util.concurrent.CompletionStage;
 /** Looks up the records in the node agent's store that were signed with a given key. */
 @FunctionalInterface
 public interface RecordLookup {
-    CompletionStage<List<SignedRecord>> of(RecordKey writer);
+    CompletionStage<List<SignedRecord>> of(RecordPublicKey writer);
 }

@@ -13,7 +13,7 @@ import io.selvedge.node.services.ServicesActor;
 import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.node.status.DriverOperationCounter;
 import io.selvedge.node.status.StatusRegistry;
-import io.selvedge.plan.HostConfig;
+import io.selvedge.plan.HostNetworkSettings;
 import java.util.List;
 import java.util.function.Consumer;
 
@@ -32,7 +32,7 @@ final class ServicesWiring {
             Consumer<NodeInput> core,
             DnsController dns) {
         var serviceSettings = settings.services();
-        var leases = settings.cniIpamDir().resolve(HostConfig.NETWORK);
+        var leases = settings.cniIpamDir().resolve(HostNetworkSettings.NETWORK);
         return ServicesActor.create(
                 new ServicesActor.Dependencies(
                         serviceSettings.enabled(),

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.selvedge.model.Bytes;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -27,8 +27,8 @@ class InvitationTest {
                     List.of("192.0.2.1:7949", "[2001:db8::1]:7949"),
                     bytes(4, 32),
                     Instant.parse("2026-12-20T10:00:00Z"),
-                    new RecordKey(bytes(1, 32)),
-                    new RecordKey(bytes(2, 32)),
+                    new RecordPublicKey(bytes(1, 32)),
+                    new RecordPublicKey(bytes(2, 32)),
                     bytes(3, 32),
                     bytes(5, 16));
 

@@ -5,7 +5,7 @@ package io.selvedge.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.driver.ipsec.EspBackend;
-import io.selvedge.node.diagnostics.NodeStatus;
+import io.selvedge.node.diagnostics.NodeStatusBuilder;
 import io.selvedge.node.metrics.MetricsServer;
 import io.selvedge.node.paths.ProbeCounts;
 import io.selvedge.node.settings.NodeSettings;
@@ -47,7 +47,7 @@ class NodeAnswersTest {
         Files.writeString(file, "selvedge.node { name = node1, data-dir = /d, enrolment = /e }");
         var statusRegistry = new StatusRegistry();
         var status =
-                new NodeStatus(
+                new NodeStatusBuilder(
                         "node1",
                         statusRegistry,
                         new DriverOperationCounter(),

@@ -17,7 +17,7 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.Report;
 import io.selvedge.node.core.NodeCore;
 import io.selvedge.node.core.NodeEffect;
-import io.selvedge.node.core.NodeEffect.Pass;
+import io.selvedge.node.core.NodeEffect.ReconcileKind;
 import io.selvedge.node.core.NodeInput;
 import io.selvedge.node.health.HealthActor;
 import io.selvedge.node.paths.PathsActor;
@@ -102,7 +102,7 @@ class NodeGuardianTest {
         var plan = machine.receiveMessage().plan();
         guardian.tell(inputMessage(new NodeInput.ReconcileFailed()));
         guardian.tell(inputMessage(new NodeInput.DriftSuspected()));
-        machine.expectMessage(new NodeEffect.Reconcile(plan, Pass.CHANGE));
+        machine.expectMessage(new NodeEffect.Reconcile(plan, ReconcileKind.CHANGE));
         guardian.tell(inputMessage(new NodeInput.PlanApplied(plan)));
         paths.expectMessage(new PathsActor.RecheckRoutes());
         paths.expectMessage(new PathsActor.PlanApplied(plan));
@@ -110,7 +110,7 @@ class NodeGuardianTest {
         time.timePasses(INTERVAL.minusMillis(1));
         machine.expectNoMessage(SHORT_WAIT);
         time.timePasses(Duration.ofMillis(1));
-        machine.expectMessage(new NodeEffect.Reconcile(plan, Pass.DRIFT));
+        machine.expectMessage(new NodeEffect.Reconcile(plan, ReconcileKind.DRIFT));
     }
 
     /**

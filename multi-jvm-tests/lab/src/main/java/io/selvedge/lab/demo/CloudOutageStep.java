@@ -24,7 +24,7 @@ record CloudOutageStep(Duration duration) implements DemoStep {
         var lab = context.lab();
         var edgePairs = context.pairs().direct();
         var detector = new TunnelChangeDetector(lab, edgePairs);
-        var pingers = context.ping(PingFlow.of(lab, edgePairs));
+        var pingers = context.ping(PingStream.of(lab, edgePairs));
         lab.disableIntentSource();
         context.pairs().cloudSites().forEach(site -> lab.cut(NetworkPartition.of(site, null)));
         long end = System.nanoTime() + duration.toNanos();
@@ -52,10 +52,11 @@ record CloudOutageStep(Duration duration) implements DemoStep {
 
     private static List<String> edgesReachingCloud(DemoContext context) {
         var lab = context.lab();
-        var cloud = lab.podAddress(PingFlow.firstPod(lab, context.pairs().cloudNodes().getFirst()));
+        var cloud =
+                lab.podAddress(PingStream.firstPod(lab, context.pairs().cloudNodes().getFirst()));
         return context.pairs().edges().stream()
                 .filter(edge -> {
-                    var pod = lab.netns(PingFlow.firstPod(lab, edge));
+                    var pod = lab.netns(PingStream.firstPod(lab, edge));
                     return pod.run("ping", "-n", "-c", "1", "-W", "0.5", cloud).code() == 0;
                 })
                 .toList();

@@ -25,13 +25,13 @@ record CloudRecoveryStep() implements DemoStep {
     @Override
     public String run(DemoContext context) {
         var lab = context.lab();
-        var flows = new ArrayList<PingFlow>();
+        var flows = new ArrayList<PingStream>();
         for (var cloud : context.pairs().cloudNodes()) {
             for (var edge : context.pairs().edges()) {
-                var cloudPod = PingFlow.firstPod(lab, cloud);
-                var edgePod = PingFlow.firstPod(lab, edge);
-                flows.add(PingFlow.betweenPods(lab, cloudPod, edgePod));
-                flows.add(PingFlow.betweenPods(lab, edgePod, cloudPod));
+                var cloudPod = PingStream.firstPod(lab, cloud);
+                var edgePod = PingStream.firstPod(lab, edge);
+                flows.add(PingStream.betweenPods(lab, cloudPod, edgePod));
+                flows.add(PingStream.betweenPods(lab, edgePod, cloudPod));
             }
         }
         lab.restoreIntentSource();
@@ -60,7 +60,7 @@ record CloudRecoveryStep() implements DemoStep {
                 .formatted(flows.size(), seconds);
     }
 
-    private static List<String> unresponsive(List<Pinger> pingers, List<PingFlow> flows) {
+    private static List<String> unresponsive(List<Pinger> pingers, List<PingStream> flows) {
         var names = new ArrayList<String>();
         for (int i = 0; i < pingers.size(); i++) {
             if (!pingers.get(i).answeredAfter(0)) {

@@ -59,8 +59,8 @@ final class DemoContext {
         return new DemoNodePairs(lab().topology(), lab().fabric());
     }
 
-    List<Pinger> ping(List<PingFlow> flows) {
-        var pingers = flows.stream().map(PingFlow::start).toList();
+    List<Pinger> ping(List<PingStream> flows) {
+        var pingers = flows.stream().map(PingStream::start).toList();
         activePingers.addAll(pingers);
         return pingers;
     }

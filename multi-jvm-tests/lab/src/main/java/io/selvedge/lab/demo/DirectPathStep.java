@@ -24,14 +24,14 @@ record DirectPathStep() implements DemoStep {
 
     @Override
     public String run(DemoContext context) {
-        var pingers = context.ping(PingFlow.of(context.lab(), context.pairs().allowed()));
+        var pingers = context.ping(PingStream.of(context.lab(), context.pairs().allowed()));
         Await.sleep(Duration.ofSeconds(1));
         long healedAt = System.nanoTime();
         context.lab().healAll();
-        boolean direct = Await.until(TIMEOUT, () -> TunnelPaths.notDirect(context).isEmpty());
+        boolean direct = Await.until(TIMEOUT, () -> TunnelPathReader.notDirect(context).isEmpty());
         double seconds = (System.nanoTime() - healedAt) / 1e9;
         Await.sleep(Duration.ofSeconds(2));
-        var notDirect = TunnelPaths.notDirect(context);
+        var notDirect = TunnelPathReader.notDirect(context);
         var reports = context.stopAndRequireNoLoss(pingers);
         if (!direct || !notDirect.isEmpty()) {
             throw new LabException(
@@ -56,7 +56,7 @@ record DirectPathStep() implements DemoStep {
      */
     private static void requireTtlChange(DemoContext context, List<PingReport> reports) {
         Set<String> direct = new HashSet<>();
-        PingFlow.of(context.lab(), context.pairs().direct())
+        PingStream.of(context.lab(), context.pairs().direct())
                 .forEach(flow -> direct.add(flow.name()));
         var unchanged =
                 reports.stream()

@@ -4,7 +4,7 @@ package io.selvedge.lab.demo;
 
 import io.selvedge.lab.Await;
 import io.selvedge.lab.LabException;
-import io.selvedge.lab.ServiceCall;
+import io.selvedge.lab.ServiceConnectionTester;
 import io.selvedge.lab.ServiceManifest;
 import java.time.Duration;
 import java.util.List;
@@ -26,7 +26,7 @@ record NearestEndpointStep() implements DemoStep {
      * @param pod the nearest pod, which is expected to respond
      * @param pods all pods that back the Service
      */
-    record DemoService(ServiceCall call, String pod, List<String> pods) {}
+    record DemoService(ServiceConnectionTester call, String pod, List<String> pods) {}
 
     @Override
     public String name() {
@@ -53,10 +53,11 @@ record NearestEndpointStep() implements DemoStep {
         var pods =
                 topology.nodes().stream()
                         .filter(node -> !node.name().equals(sameSitePair.a()))
-                        .map(node -> PingFlow.firstPod(lab, node.name()))
+                        .map(node -> PingStream.firstPod(lab, node.name()))
                         .toList();
         var call =
-                new ServiceCall(lab.netns(PingFlow.firstPod(lab, sameSitePair.a())), address, 80);
+                new ServiceConnectionTester(
+                        lab.netns(PingStream.firstPod(lab, sameSitePair.a())), address, 80);
         long start = System.nanoTime();
         new ServiceManifest(
                         "till",
@@ -65,7 +66,7 @@ record NearestEndpointStep() implements DemoStep {
                         "",
                         pods)
                 .apply(lab);
-        var nearest = PingFlow.firstPod(lab, sameSitePair.b());
+        var nearest = PingStream.firstPod(lab, sameSitePair.b());
         if (!Await.until(TIMEOUT, () -> call.once().equals(nearest))) {
             throw new LabException(
                     ("the nearest pod %s does not respond at ClusterIP %s; run"

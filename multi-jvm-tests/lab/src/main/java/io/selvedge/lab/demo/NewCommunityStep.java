@@ -41,8 +41,8 @@ record NewCommunityStep() implements DemoStep {
                         .formatted(clusterName(lab), isolatedPair.a(), isolatedPair.b());
         ProcessRunner.runOrThrow(lab.kubectl(List.of("apply", "-f", "-")), community);
         long appliedAt = System.nanoTime();
-        var pod = lab.netns(PingFlow.firstPod(lab, isolatedPair.a()));
-        var to = lab.podAddress(PingFlow.firstPod(lab, isolatedPair.b()));
+        var pod = lab.netns(PingStream.firstPod(lab, isolatedPair.a()));
+        var to = lab.podAddress(PingStream.firstPod(lab, isolatedPair.b()));
         var ping = pod.command(List.of("ping", "-n", "-c", "1", "-W", "0.5", to));
         if (!Await.until(TIMEOUT, () -> ProcessRunner.run(ping, "").code() == 0)) {
             throw new LabException(

@@ -28,7 +28,7 @@ record NodeRestartStep(String node) implements DemoStep {
     public String run(DemoContext context) {
         var lab = context.lab();
         var before = saIds(lab);
-        var pingers = context.ping(PingFlow.of(lab, context.pairs().allowed()));
+        var pingers = context.ping(PingStream.of(lab, context.pairs().allowed()));
         Await.sleep(Duration.ofSeconds(1));
         lab.process(node).kill();
         if (lab.status(node) != null) {

@@ -18,7 +18,7 @@ record RelayStep() implements DemoStep {
     @Override
     public String run(DemoContext context) {
         context.progress().printRaw(context.lab().snapshot().table());
-        var pingers = context.ping(PingFlow.of(context.lab(), context.pairs().direct()));
+        var pingers = context.ping(PingStream.of(context.lab(), context.pairs().direct()));
         Await.sleep(Duration.ofSeconds(1));
         var reports = context.stopAndRequireNoLoss(pingers);
         return "pinged pod and fabric addresses of %s through the relay: %d pings, none lost"

@@ -50,7 +50,7 @@ record StartLabStep(LabSession session, Path manifests) implements DemoStep {
         var mismatches = new ArrayList<String>();
         for (var pair : context.pairs().direct()) {
             for (var direction : List.of(pair, new DemoNodePairs.Pair(pair.b(), pair.a()))) {
-                var path = TunnelPaths.of(context.lab(), direction);
+                var path = TunnelPathReader.of(context.lab(), direction);
                 if (!path.equals("relay")) {
                     mismatches.add("%s %s".formatted(direction, path));
                 }

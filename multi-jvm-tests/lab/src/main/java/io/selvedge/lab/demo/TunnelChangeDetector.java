@@ -5,7 +5,7 @@ package io.selvedge.lab.demo;
 import io.selvedge.lab.Lab;
 import io.selvedge.lab.LabException;
 import io.selvedge.lab.NodeStatusReply;
-import io.selvedge.plan.HostConfig;
+import io.selvedge.plan.HostNetworkSettings;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -86,8 +86,8 @@ final class TunnelChangeDetector {
      * because the route to an unreachable cloud may be withdrawn.
      */
     private void routes(String node) {
-        var table = "" + HostConfig.PATH_TABLE;
-        var device = HostConfig.DIRECT_DEVICE;
+        var table = "" + HostNetworkSettings.PATH_TABLE;
+        var device = HostNetworkSettings.DIRECT_DEVICE;
         var now = lab.netns(node).run("ip", "route", "show", "table", table, "dev", device).out();
         var before = routes.putIfAbsent(node, now);
         if (before != null && !before.equals(now)) {

@@ -4,7 +4,7 @@ package io.selvedge.sim.check;
 
 import io.selvedge.model.Cidr;
 import io.selvedge.plan.FilterResource;
-import io.selvedge.plan.FilterResource.Pair;
+import io.selvedge.plan.FilterResource.AllowedPair;
 import io.selvedge.plan.IpResource;
 import io.selvedge.sim.ike.OverlayPacket;
 import io.selvedge.sim.world.InvariantViolation;
@@ -26,7 +26,7 @@ final class PacketInvariants {
     /** Decides whether a node is authorized to forward packets between a pair of pod CIDRs. */
     @FunctionalInterface
     interface Permission {
-        boolean allows(int node, Pair pair);
+        boolean allows(int node, AllowedPair pair);
     }
 
     PacketInvariants(SimulatedFabric world) {
@@ -62,7 +62,7 @@ final class PacketInvariants {
                 }
             }
             case PacketVerdict.Delivered _ -> {
-                var pair = new Pair(pods.get(from), pods.get(to));
+                var pair = new AllowedPair(pods.get(from), pods.get(to));
                 for (int end : new int[] {from, to}) {
                     if (!permission.allows(end, pair)) {
                         throw new InvariantViolation(
@@ -97,13 +97,13 @@ final class PacketInvariants {
         var unreachable = new TreeSet<String>();
         boolean filtered = false;
         for (var resource : host.ip().installed()) {
-            if (resource instanceof IpResource.Unreachable(var to)) {
+            if (resource instanceof IpResource.UnreachableRoute(var to)) {
                 unreachable.add(to.toString());
             }
         }
         for (var resource : host.filter().installed()) {
-            filtered |= resource instanceof FilterResource.Skeleton;
-            if (resource instanceof FilterResource.Cluster(var cidr)
+            filtered |= resource instanceof FilterResource.FixedRules;
+            if (resource instanceof FilterResource.ClusterCidr(var cidr)
                     && !unreachable.contains(cidr.toString())) {
                 filtered = false;
             }

@@ -7,9 +7,9 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.Payload.Community;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Payload.Revocation;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.Subject;
-import io.selvedge.plan.FilterResource.Pair;
+import io.selvedge.plan.FilterResource.AllowedPair;
 import io.selvedge.replication.index.RecordSet;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.SignedRecord;
@@ -28,10 +28,10 @@ import java.util.TreeMap;
  * logic with the production code, and may allow more than that code but never less.
  */
 final class PolicyOracle {
-    private final RecordKey authority;
+    private final RecordPublicKey authority;
     private final Map<Bytes, Optional<DecodedRecord>> decodeCache = new HashMap<>();
 
-    PolicyOracle(RecordKey authority) {
+    PolicyOracle(RecordPublicKey authority) {
         this.authority = authority;
     }
 
@@ -42,11 +42,12 @@ final class PolicyOracle {
      * @param revoked the revoked keys
      * @param grants the grants that have not been revoked, by node
      */
-    record Policy(Set<Pair> pairs, Set<RecordKey> revoked, Map<Subject, NodeGrant> grants) {}
+    record Policy(
+            Set<AllowedPair> pairs, Set<RecordPublicKey> revoked, Map<Subject, NodeGrant> grants) {}
 
     Policy read(Subject self, RecordSet stored) {
         var authorityRecords = authorityRecords(stored);
-        var revoked = new HashSet<RecordKey>();
+        var revoked = new HashSet<RecordPublicKey>();
         var grants = new TreeMap<Subject, NodeGrant>();
         var members = new TreeMap<String, Community>();
         for (var decoded : authorityRecords) {
@@ -62,7 +63,7 @@ final class PolicyOracle {
                 default -> {}
             }
         }
-        var pairs = new HashSet<Pair>();
+        var pairs = new HashSet<AllowedPair>();
         var own = grants.get(self);
         if (own != null) {
             grants.forEach((a, from) ->
@@ -120,10 +121,10 @@ final class PolicyOracle {
         return false;
     }
 
-    private static void addPairs(Set<Pair> pairs, NodeGrant from, NodeGrant to) {
+    private static void addPairs(Set<AllowedPair> pairs, NodeGrant from, NodeGrant to) {
         for (Cidr source : from.podCidrs()) {
             for (Cidr destination : to.podCidrs()) {
-                pairs.add(new Pair(source, destination));
+                pairs.add(new AllowedPair(source, destination));
             }
         }
     }

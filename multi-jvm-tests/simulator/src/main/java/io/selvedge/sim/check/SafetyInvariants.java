@@ -3,11 +3,11 @@
 package io.selvedge.sim.check;
 
 import io.selvedge.model.Bytes;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordSlot;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.node.core.NodeEffect;
-import io.selvedge.plan.FilterResource.Pair;
+import io.selvedge.plan.FilterResource.AllowedPair;
 import io.selvedge.plan.Plan;
 import io.selvedge.plan.PlanReason;
 import io.selvedge.plan.PlannedResource;
@@ -43,7 +43,7 @@ public final class SafetyInvariants implements InvariantObserver {
     private final ConnectivityInvariant connectivity;
     private final AddressInvariants addresses = new AddressInvariants();
     private final List<TrackedNode> nodes = new ArrayList<>();
-    private final Map<RecordKey, SimNode> byKey = new HashMap<>();
+    private final Map<RecordPublicKey, SimNode> byKey = new HashMap<>();
 
     /** The state that the invariant checks track for one simulated node. */
     private static final class TrackedNode {
@@ -60,7 +60,7 @@ public final class SafetyInvariants implements InvariantObserver {
          * authorization was withdrawn stays in the set until the node has applied the resulting
          * configuration.
          */
-        private final Set<Pair> allowed = new HashSet<>();
+        private final Set<AllowedPair> allowed = new HashSet<>();
 
         private long changes;
     }
@@ -221,7 +221,7 @@ public final class SafetyInvariants implements InvariantObserver {
         }
     }
 
-    private boolean maySign(RecordKey writer, String record) {
+    private boolean maySign(RecordPublicKey writer, String record) {
         var type = record.substring(0, record.indexOf(' ') + 1);
         if (type.equals("Endpoint ") || type.equals("Mapping ")) {
             var node = byKey.get(writer);
@@ -350,7 +350,7 @@ public final class SafetyInvariants implements InvariantObserver {
      * tolerated while an injected fault has made the node's filter driver report a false success,
      * because the node cannot know that outdated rules are still installed.
      */
-    private boolean allows(int node, Pair pair) {
+    private boolean allows(int node, AllowedPair pair) {
         return nodes.get(node).allowed.contains(pair)
                 || world.nodes().get(node).host().filter().faults().hasFalseSuccess();
     }

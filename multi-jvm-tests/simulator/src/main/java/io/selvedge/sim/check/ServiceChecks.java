@@ -70,7 +70,7 @@ public record ServiceChecks(SimulatedFabric world) {
             ServiceSpec.Pod pod, int service, SimNode node, NodeEffect.UpdateServices update) {
         var address = Objects.requireNonNull(pod.address());
         var owner = hostOf(address).subject();
-        var pair = new FilterResource.Pair(podCidr(node), podCidr(hostOf(address)));
+        var pair = new FilterResource.AllowedPair(podCidr(node), podCidr(hostOf(address)));
         return owner.equals(pod.node())
                 && pod.traits().condition() == ServiceSpec.Condition.READY
                 && claims(update, owner, service, address).noneMatch(LocalPods.Claim.GONE::equals)

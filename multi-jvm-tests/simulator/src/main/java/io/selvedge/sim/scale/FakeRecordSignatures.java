@@ -5,7 +5,7 @@ package io.selvedge.sim.scale;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Payload;
 import io.selvedge.model.RecordHeader;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.wire.MalformedRecord;
 import io.selvedge.wire.RecordCodec;
@@ -41,7 +41,7 @@ final class FakeRecordSignatures {
         }
     }
 
-    private static Bytes checksum(RecordKey writer, Bytes body) {
+    private static Bytes checksum(RecordPublicKey writer, Bytes body) {
         var sum = new CRC32C();
         sum.update(writer.bytes().toArray());
         sum.update(body.toArray());

@@ -4,7 +4,7 @@ package io.selvedge.sim.scale;
 
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
-import io.selvedge.plan.HostConfig;
+import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.IncrementalPlanner;
 import io.selvedge.plan.Plan;
 import io.selvedge.plan.Planner;
@@ -28,8 +28,8 @@ import java.util.function.IntFunction;
  *     changed
  */
 record PlanningTime(double viewMillis, double fullMillis, double incrementalMillis) {
-    private static final HostConfig DEFAULTS =
-            new HostConfig(
+    private static final HostNetworkSettings DEFAULTS =
+            new HostNetworkSettings(
                     "ipsec0",
                     "ipsec1",
                     "selvedge0",

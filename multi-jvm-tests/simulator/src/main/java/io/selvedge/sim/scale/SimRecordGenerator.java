@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.scale;
 
-import io.selvedge.model.AuthorityConstraints.Everything;
+import io.selvedge.model.AuthorityConstraints.Unconstrained;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IkeKey;
@@ -10,7 +10,7 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.TrustBundle.Authority;
 import io.selvedge.model.RecordHeader;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Role;
 import io.selvedge.model.Scope;
@@ -47,9 +47,9 @@ final class SimRecordGenerator {
 
     private final ScaleTopology topology;
     private final Random random;
-    private final RecordKey root;
-    private final RecordKey authority;
-    private final List<RecordKey> keys = new ArrayList<>();
+    private final RecordPublicKey root;
+    private final RecordPublicKey authority;
+    private final List<RecordPublicKey> keys = new ArrayList<>();
     private final Map<Scope, List<SignedRecord>> records = new HashMap<>();
     private final Map<Bytes, SignedRecord> bodies = new HashMap<>();
     private long sequence;
@@ -62,7 +62,7 @@ final class SimRecordGenerator {
         for (int node = 0; node < topology.nodes(); node++) {
             keys.add(key());
         }
-        var trust = new Payload.TrustBundle(List.of(new Authority(authority, new Everything())));
+        var trust = new Payload.TrustBundle(List.of(new Authority(authority, new Unconstrained())));
         add(write(root, fabric("trust"), new Scope.Fabric(), 1, trust));
         publish(fabric("fabric"), new Scope.Fabric(), settings());
         for (int node = 0; node < topology.nodes(); node++) {
@@ -86,11 +86,11 @@ final class SimRecordGenerator {
     }
 
     /** Returns the root key from which trust in all generated records derives. */
-    RecordKey root() {
+    RecordPublicKey root() {
         return root;
     }
 
-    RecordKey key(int node) {
+    RecordPublicKey key(int node) {
         return keys.get(node);
     }
 
@@ -112,7 +112,7 @@ final class SimRecordGenerator {
     }
 
     /** Returns the storage quota that nodes apply to the records of a writer. */
-    RecordQuota quota(RecordKey writer) {
+    RecordQuota quota(RecordPublicKey writer) {
         return writer.equals(authority) || writer.equals(root)
                 ? RecordQuota.AUTHORITY
                 : writer.equals(keys.getFirst())
@@ -230,7 +230,7 @@ final class SimRecordGenerator {
     }
 
     private static SignedRecord write(
-            RecordKey writer, Subject subject, Scope scope, long version, Payload payload) {
+            RecordPublicKey writer, Subject subject, Scope scope, long version, Payload payload) {
         var header =
                 new RecordHeader(
                         payload.type(), subject, writer, scope, new RecordVersion(1, version));
@@ -241,8 +241,8 @@ final class SimRecordGenerator {
         return new Subject(topology.subject(ScaleTopology.CONNECTOR).cluster(), uid);
     }
 
-    private RecordKey key() {
-        return new RecordKey(bytes(32));
+    private RecordPublicKey key() {
+        return new RecordPublicKey(bytes(32));
     }
 
     /** Generates a random IKE key with the size of a P-256 SubjectPublicKeyInfo. */

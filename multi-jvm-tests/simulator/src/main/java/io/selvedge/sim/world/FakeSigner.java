@@ -3,10 +3,10 @@
 package io.selvedge.sim.world;
 
 import io.selvedge.model.Bytes;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
+import io.selvedge.replication.record.SignatureVerifier;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.Signer;
-import io.selvedge.replication.record.Verifier;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
@@ -18,13 +18,13 @@ import org.jspecify.annotations.Nullable;
  * signed. Simulated nodes cannot forge signatures, because valid ones are only available through
  * the key's {@link Signer}.
  */
-public final class FakeSigner implements Verifier {
+public final class FakeSigner implements SignatureVerifier {
     private static final int SIGNATURE_SIZE = 64;
 
-    private final Map<RecordKey, Map<String, Bytes>> bodies = new HashMap<>();
-    private final Map<String, Set<RecordKey>> writers = new HashMap<>();
+    private final Map<RecordPublicKey, Map<String, Bytes>> bodies = new HashMap<>();
+    private final Map<String, Set<RecordPublicKey>> writers = new HashMap<>();
     private final Set<Bytes> signed = new HashSet<>();
-    private final Set<RecordKey> dishonest = new HashSet<>();
+    private final Set<RecordPublicKey> dishonest = new HashSet<>();
     private @Nullable String equivocation;
 
     /** Returns a signer whose key is derived from the given number. */
@@ -35,10 +35,10 @@ public final class FakeSigner implements Verifier {
         }
         bytes[0] = (byte) number;
         bytes[1] = (byte) (number >> 8);
-        return new HashSigner(new RecordKey(Bytes.of(bytes)));
+        return new HashSigner(new RecordPublicKey(Bytes.of(bytes)));
     }
 
-    private record HashSigner(RecordKey key) implements Signer {
+    private record HashSigner(RecordPublicKey key) implements Signer {
 
         @Override
         public Bytes sign(Bytes bytes) {
@@ -50,11 +50,11 @@ public final class FakeSigner implements Verifier {
      * Marks a key as hostile, so that conflicting records signed with it are no longer reported as
      * a bug.
      */
-    public void markDishonest(RecordKey key) {
+    public void markDishonest(RecordPublicKey key) {
         dishonest.add(key);
     }
 
-    public boolean isHonest(RecordKey key) {
+    public boolean isHonest(RecordPublicKey key) {
         return !dishonest.contains(key);
     }
 
@@ -63,7 +63,7 @@ public final class FakeSigner implements Verifier {
      * disk. The owner no longer knows which versions it has used, so signing one again must not be
      * reported as a bug.
      */
-    void clearHistory(RecordKey key) {
+    void clearHistory(RecordPublicKey key) {
         bodies.remove(key);
     }
 
@@ -104,7 +104,7 @@ public final class FakeSigner implements Verifier {
      *
      * @param record the record's identifier, in the format {@code "TYPE SUBJECT@VERSION"}
      */
-    public Set<RecordKey> writersOf(String record) {
+    public Set<RecordPublicKey> writersOf(String record) {
         return writers.getOrDefault(record, Set.of());
     }
 
@@ -117,11 +117,11 @@ public final class FakeSigner implements Verifier {
     }
 
     @Override
-    public boolean verify(RecordKey key, Bytes bytes, Bytes signature) {
+    public boolean verify(RecordPublicKey key, Bytes bytes, Bytes signature) {
         return signature.equals(signature(key, bytes));
     }
 
-    private static Bytes signature(RecordKey key, Bytes bytes) {
+    private static Bytes signature(RecordPublicKey key, Bytes bytes) {
         long a = mix(0x9e3779b97f4a7c15L, key.bytes().toArray());
         long b = mix(a, bytes.toArray());
         var signature = new byte[SIGNATURE_SIZE];

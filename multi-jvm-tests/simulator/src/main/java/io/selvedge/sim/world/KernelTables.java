@@ -5,7 +5,7 @@ package io.selvedge.sim.world;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.FilterResource;
-import io.selvedge.plan.HostConfig;
+import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.IpResource;
 import io.selvedge.sim.ike.OverlayPacket;
 import java.util.ArrayList;
@@ -36,7 +36,7 @@ public record KernelTables(
         boolean filtered,
         List<Cidr> protectedCidrs,
         List<Cidr> fabric,
-        Set<FilterResource.Pair> pairs,
+        Set<FilterResource.AllowedPair> pairs,
         List<Cidr> unreachable,
         List<IpAddress> addresses,
         List<IpResource.PathRoute> paths,
@@ -53,19 +53,19 @@ public record KernelTables(
     static KernelTables of(SimHost host) {
         var protectedCidrs = new ArrayList<Cidr>();
         var fabric = new ArrayList<Cidr>();
-        var pairs = new HashSet<FilterResource.Pair>();
+        var pairs = new HashSet<FilterResource.AllowedPair>();
         boolean filtered = false;
         for (var resource : host.filter().installed()) {
             switch (resource) {
-                case FilterResource.Skeleton _ -> filtered = true;
-                case FilterResource.Pair pair -> pairs.add(pair);
-                case FilterResource.Cluster(var cidr) -> protectedCidrs.add(cidr);
-                case FilterResource.Fabric(var cidr) -> {
+                case FilterResource.FixedRules _ -> filtered = true;
+                case FilterResource.AllowedPair pair -> pairs.add(pair);
+                case FilterResource.ClusterCidr(var cidr) -> protectedCidrs.add(cidr);
+                case FilterResource.FabricCidr(var cidr) -> {
                     protectedCidrs.add(cidr);
                     fabric.add(cidr);
                 }
                 case FilterResource.OwnPods _,
-                        FilterResource.Services _,
+                        FilterResource.ServiceCidr _,
                         FilterResource.Underlay _,
                         FilterResource.CloudPods _,
                         FilterResource.OpenEdge _,
@@ -80,11 +80,11 @@ public record KernelTables(
         boolean probeStops = false;
         for (var resource : host.ip().installed()) {
             switch (resource) {
-                case IpResource.Unreachable(var to) -> unreachable.add(to);
+                case IpResource.UnreachableRoute(var to) -> unreachable.add(to);
                 case IpResource.Address(var address, _) -> addresses.add(address);
                 case IpResource.RuleToTable rule -> pathRules.add(rule.v6());
                 case IpResource.RuleToMain(var to, var priority)
-                        when priority == HostConfig.DAEMON_BYPASS_PRIORITY ->
+                        when priority == HostNetworkSettings.DAEMON_BYPASS_PRIORITY ->
                         pathOnlyCidrs.add(to);
                 case IpResource.ProbeRule _ -> probeRules = true;
                 case IpResource.ProbeRejectRule _ -> probeStops = true;

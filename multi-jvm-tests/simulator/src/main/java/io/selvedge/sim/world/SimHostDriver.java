@@ -4,7 +4,7 @@ package io.selvedge.sim.world;
 
 import io.selvedge.model.Subject;
 import io.selvedge.node.core.NodeEffect;
-import io.selvedge.node.core.NodeEffect.Pass;
+import io.selvedge.node.core.NodeEffect.ReconcileKind;
 import io.selvedge.node.core.NodeInput;
 import io.selvedge.node.paths.PathController;
 import io.selvedge.node.paths.ProbeRate;
@@ -131,12 +131,13 @@ final class SimHostDriver {
             node.later(wait, () -> reconcile(pass));
             return;
         }
-        if (pass.kind() == Pass.REASONS_ONLY) {
+        if (pass.kind() == ReconcileKind.REASONS_ONLY) {
             core.accept(new NodeInput.PlanApplied(pass.plan()));
             return;
         }
         try {
-            boolean complete = reconciler.reconcile(pass.plan(), pass.kind() == Pass.DRIFT);
+            boolean complete =
+                    reconciler.reconcile(pass.plan(), pass.kind() == ReconcileKind.DRIFT);
             traceOperations();
             if (!complete) {
                 node.world().trace(node.number(), () -> "failed to apply part of the plan");

@@ -155,7 +155,8 @@ public final class SimProcess {
             case NodeEffect.RecheckPath(var peer) -> node.later(0, () -> host.recheckPath(peer));
             case NodeEffect.AnnounceRelayFallback(var peer) ->
                     input(new ReplicaInput.DirectPathLeft(peer));
-            case NodeEffect.Bind(var address) -> node.later(0, () -> replica.bind(address));
+            case NodeEffect.BindFabricAddress(var address) ->
+                    node.later(0, () -> replica.bind(address));
             case NodeEffect.SetReachablePeers(var peers) ->
                     input(new ReplicaInput.ReachablePeersChanged(peers));
             case NodeEffect.SetObservedEndpoints(var peers) ->

@@ -157,7 +157,7 @@ final class SimReplicaDriver {
     private void perform(ReplicaEffect effect) throws IOException {
         var store = node.store();
         switch (effect) {
-            case ReplicaEffect.Reserve(var upTo) -> store.reserve(upTo);
+            case ReplicaEffect.ReserveVersions(var upTo) -> store.reserve(upTo);
             case ReplicaEffect.Store(var records) -> {
                 records.forEach(this::registerIfOwn);
                 store.append(records);

@@ -5,7 +5,7 @@ package io.selvedge.sim.world;
 import io.selvedge.model.AuthorityConstraints;
 import io.selvedge.model.Payload.TrustBundle;
 import io.selvedge.model.Payload.TrustBundle.Authority;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
@@ -17,7 +17,7 @@ import java.util.List;
  * The offline root key of a simulated fabric, its only authority, and the trust bundle that links
  * them.
  */
-record SimTrustRoot(RecordKey root, Signer authority, SignedRecord bundle) {
+record SimTrustRoot(RecordPublicKey root, Signer authority, SignedRecord bundle) {
     private static final int ROOT_KEY_NUMBER = 10_000;
     private static final int AUTHORITY_KEY_NUMBER = 10_001;
 
@@ -28,7 +28,8 @@ record SimTrustRoot(RecordKey root, Signer authority, SignedRecord bundle) {
                 new TrustBundle(
                         List.of(
                                 new Authority(
-                                        authority.key(), new AuthorityConstraints.Everything())));
+                                        authority.key(),
+                                        new AuthorityConstraints.Unconstrained())));
         var subject = new Subject(SimAuthority.CLUSTER, "trust");
         var bundle = root.sign(subject, new Scope.Fabric(), new RecordVersion(1, 1), payload);
         signatures.register(bundle);

@@ -56,8 +56,8 @@ public final class SimWorkloads {
         return NAMESPACE + "/s" + service;
     }
 
-    public static ServiceFrontend.Entry entry(int service) {
-        return new ServiceFrontend.Entry(
+    public static ServiceFrontend.MatchKey entry(int service) {
+        return new ServiceFrontend.MatchKey(
                 ServiceFrontend.Kind.CLUSTER_IP,
                 IpAddress.parse("10.96.0." + (10 + service)),
                 ServiceFrontend.Protocol.TCP,
@@ -137,7 +137,7 @@ public final class SimWorkloads {
         kubelets.forEach((node, kubelet) -> {
             var address = kubelet.reported.get(service);
             var traits =
-                    ServiceSpec.Traits.DEFAULT
+                    ServiceSpec.PodAttributes.DEFAULT
                             .withCondition(
                                     now - kubelet.lastReportAt < GRACE_MILLIS
                                             ? ServiceSpec.Condition.READY

@@ -3,12 +3,12 @@
 package io.selvedge.sim.world;
 
 import io.selvedge.model.Bytes;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.paths.IkeEndpoint;
-import io.selvedge.plan.HostConfig;
+import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.replication.gossip.SignedDatagram;
+import io.selvedge.replication.record.SignatureVerifier;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.record.Verifier;
 import io.selvedge.sim.ike.IkePacket;
 import io.selvedge.sim.ike.OverlayPacket;
 import io.selvedge.sim.net.LinkFaults;
@@ -30,8 +30,8 @@ import java.util.function.Supplier;
  * authority and the shared virtual clock. All randomness derives from the scenario's seed.
  */
 public final class SimulatedFabric {
-    static final HostConfig DEFAULTS =
-            new HostConfig(
+    static final HostNetworkSettings DEFAULTS =
+            new HostNetworkSettings(
                     "ipsec0",
                     "ipsec1",
                     "selvedge0",
@@ -57,7 +57,7 @@ public final class SimulatedFabric {
 
     private final IdentityHashMap<OverlayPacket, Integer> relayed = new IdentityHashMap<>();
     private final Scenario scenario;
-    private final CodeUnderTest code;
+    private final BugInjectionHooks code;
     private final VirtualTimeScheduler timeline = new VirtualTimeScheduler();
     private final SimUnderlay underlay;
     private final FakeSigner signatures = new FakeSigner();
@@ -71,7 +71,7 @@ public final class SimulatedFabric {
     private LinkFaults links = LinkFaults.NONE;
     private InvariantObserver observer = InvariantObserver.NONE;
 
-    public SimulatedFabric(Scenario scenario, CodeUnderTest code, EventTrace trace) {
+    public SimulatedFabric(Scenario scenario, BugInjectionHooks code, EventTrace trace) {
         this.scenario = scenario;
         this.code = code;
         this.trace = trace;
@@ -124,20 +124,20 @@ public final class SimulatedFabric {
         return signatures;
     }
 
-    public RecordKey root() {
+    public RecordPublicKey root() {
         return trustRoot.root();
     }
 
     /** Returns the public key of the fabric's only authority. */
-    public RecordKey authority() {
+    public RecordPublicKey authority() {
         return trustRoot.authority().key();
     }
 
-    CodeUnderTest code() {
+    BugInjectionHooks code() {
         return code;
     }
 
-    Verifier verifier() {
+    SignatureVerifier verifier() {
         return code.trustsAnySignature() ? (_, _, _) -> true : signatures;
     }
 

@@ -9,7 +9,7 @@ import io.selvedge.sim.scenario.Scenario;
 import io.selvedge.sim.scenario.ScenarioEvent;
 import io.selvedge.sim.scenario.ScenarioNode;
 import io.selvedge.sim.scenario.SiteSpec;
-import io.selvedge.sim.world.CodeUnderTest;
+import io.selvedge.sim.world.BugInjectionHooks;
 import io.selvedge.sim.world.EventTrace;
 import io.selvedge.sim.world.PacketVerdict;
 import io.selvedge.sim.world.ScenarioRunner;
@@ -34,7 +34,7 @@ class RollingUpdateSimulation {
     private static final long DOWNTIME_MILLIS = 3_000;
 
     private final SimulatedFabric world =
-            new SimulatedFabric(scenario(), CodeUnderTest.PRODUCTION, new EventTrace(0));
+            new SimulatedFabric(scenario(), BugInjectionHooks.PRODUCTION, new EventTrace(0));
     private final PacketInvariants packetInvariants = new PacketInvariants(world);
     private long now = START_MILLIS;
     private int pings;

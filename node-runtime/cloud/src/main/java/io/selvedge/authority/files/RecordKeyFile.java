@@ -3,7 +3,7 @@
 package io.selvedge.authority.files;
 
 import io.selvedge.file.SecretFile;
-import io.selvedge.pki.RecordKeys;
+import io.selvedge.pki.RecordKeyPair;
 import io.selvedge.replication.record.RecordSigner;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -30,7 +30,7 @@ public final class RecordKeyFile {
 
     public static RecordSigner read(Path file) throws IOException {
         try {
-            var keys = RecordKeys.fromPem(SecretFile.text(file));
+            var keys = RecordKeyPair.fromPem(SecretFile.text(file));
             return new RecordSigner(keys.privateKey(), keys.recordKey());
         } catch (IllegalArgumentException notAKey) {
             throw new IOException(

@@ -5,7 +5,7 @@ package io.selvedge.authority.files;
 import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IkeKey;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import java.io.IOException;
 import java.io.StringReader;
 import java.security.GeneralSecurityException;
@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param keys the node's latest keys, or null if it has none or their revocation has been published
  */
-public record RegisteredNode(@Nullable NodeKeys keys, SortedSet<RecordKey> revoked) {
+public record RegisteredNode(@Nullable NodeKeys keys, SortedSet<RecordPublicKey> revoked) {
     static final RegisteredNode NONE = new RegisteredNode(null, new TreeSet<>());
 
     private static final String RECORD_KEY = "record-key";
@@ -46,10 +46,10 @@ public record RegisteredNode(@Nullable NodeKeys keys, SortedSet<RecordKey> revok
     static RegisteredNode parse(String text) throws IOException {
         var properties = new Properties();
         properties.load(new StringReader(text));
-        var revoked = new TreeSet<RecordKey>();
+        var revoked = new TreeSet<RecordPublicKey>();
         for (var key : properties.getProperty(REVOKED, "").split(",", -1)) {
             if (!key.isBlank()) {
-                revoked.add(RecordKey.ofHex(key.strip()));
+                revoked.add(RecordPublicKey.ofHex(key.strip()));
             }
         }
         boolean hasOnlyRevoked = !revoked.isEmpty() && !properties.containsKey(RECORD_KEY);
@@ -71,7 +71,7 @@ public record RegisteredNode(@Nullable NodeKeys keys, SortedSet<RecordKey> revok
                     "revoked=%s\n"
                             .formatted(
                                     revoked.stream()
-                                            .map(RecordKey::hex)
+                                            .map(RecordPublicKey::hex)
                                             .collect(Collectors.joining(","))));
         }
         return text.toString();
@@ -122,7 +122,7 @@ public record RegisteredNode(@Nullable NodeKeys keys, SortedSet<RecordKey> revok
             throw new IllegalArgumentException("ike-key: " + noKey.getMessage(), noKey);
         }
         return new NodeKeys(
-                RecordKey.ofHex(required(properties, RECORD_KEY)),
+                RecordPublicKey.ofHex(required(properties, RECORD_KEY)),
                 ike,
                 Bytes.ofHex(properties.getProperty("possession", "").strip()));
     }

@@ -4,7 +4,7 @@ package io.selvedge.authority.files;
 
 import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.disk.AtomicFile;
-import io.selvedge.file.BoundedFile;
+import io.selvedge.file.BoundedFileReader;
 import io.selvedge.file.SecretFile;
 import io.selvedge.intent.directory.DirectorySnapshot;
 import io.selvedge.intent.directory.DirectoryWatcher;
@@ -72,7 +72,7 @@ public record RegistrationStore(Path directory) {
         return switch (DirectorySnapshot.of(directory, RegistrationStore::isRegistration)) {
             case DirectorySnapshot.Unreadable(var reason) ->
                     new Snapshot(new TreeMap<>(), new TreeSet<>(), List.of(reason));
-            case DirectorySnapshot.Whole whole -> read(whole);
+            case DirectorySnapshot.Complete whole -> read(whole);
         };
     }
 
@@ -88,7 +88,7 @@ public record RegistrationStore(Path directory) {
             return RegisteredNode.NONE;
         }
         try {
-            return RegisteredNode.parse(BoundedFile.text(file, SecretFile.MAX_KEY_BYTES));
+            return RegisteredNode.parse(BoundedFileReader.text(file, SecretFile.MAX_KEY_BYTES));
         } catch (IllegalArgumentException invalid) {
             throw new IOException(
                     ("invalid registration file %s: %s; remove the file and register"
@@ -142,7 +142,7 @@ public record RegistrationStore(Path directory) {
         return !fileName.startsWith(".") && fileName.endsWith(SUFFIX);
     }
 
-    private static Snapshot read(DirectorySnapshot.Whole whole) {
+    private static Snapshot read(DirectorySnapshot.Complete whole) {
         var byNode = new TreeMap<String, NodeKeys>();
         var revoked = new TreeSet<String>();
         var problems = new ArrayList<String>();

@@ -18,14 +18,14 @@ import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.model.Payload.Revocation;
 import io.selvedge.model.Payload.TrustBundle;
 import io.selvedge.model.Payload.TrustBundle.Authority;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
 import io.selvedge.node.store.FileRecordStore;
 import io.selvedge.node.store.RecordBundleFile;
-import io.selvedge.pki.RecordKeys;
+import io.selvedge.pki.RecordKeyPair;
 import io.selvedge.replication.record.RecordSigner;
 import io.selvedge.replication.record.RecordVerifier;
 import io.selvedge.replication.record.SignedRecord;
@@ -54,7 +54,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param storedRecords the verified records of all writers
  */
-public record AuthorityRebuilder(AuthorityLocation location, List<SignedRecord> storedRecords) {
+public record AuthorityRebuilder(AuthorityStorage location, List<SignedRecord> storedRecords) {
     private static final String RECORDS_DIR = "records";
 
     public AuthorityRebuilder {
@@ -65,7 +65,7 @@ public record AuthorityRebuilder(AuthorityLocation location, List<SignedRecord> 
      * Reads and verifies the records in the data directories of the given nodes. The nodes may be
      * running.
      */
-    public static AuthorityRebuilder read(AuthorityLocation location, Collection<Path> dataDirs)
+    public static AuthorityRebuilder read(AuthorityStorage location, Collection<Path> dataDirs)
             throws IOException {
         var verifier = new RecordVerifier();
         var storedRecords = new ArrayList<>(location.enrollmentRecords());
@@ -77,7 +77,7 @@ public record AuthorityRebuilder(AuthorityLocation location, List<SignedRecord> 
     }
 
     /** Reads and verifies the records that the authority's own cloud node stores. */
-    public static AuthorityRebuilder read(AuthorityLocation location) throws IOException {
+    public static AuthorityRebuilder read(AuthorityStorage location) throws IOException {
         boolean hasRun = Files.isDirectory(location.dataDir().resolve(RECORDS_DIR));
         return read(location, hasRun ? List.of(location.dataDir()) : List.of());
     }
@@ -88,7 +88,7 @@ public record AuthorityRebuilder(AuthorityLocation location, List<SignedRecord> 
      * @param authorityKey the public key of the lost authority, or null to infer it from the trust
      *     bundle
      */
-    public RebuiltJournal rebuild(@Nullable RecordKey authorityKey) throws IOException {
+    public RebuiltJournal rebuild(@Nullable RecordPublicKey authorityKey) throws IOException {
         var authority = authorityKey == null ? authority() : authorityKey;
         try {
             return RebuiltJournal.of(location.cluster(), location.root(), authority, storedRecords);
@@ -142,9 +142,9 @@ public record AuthorityRebuilder(AuthorityLocation location, List<SignedRecord> 
      * Returns the revoked keys by node name. Includes the keys of nodes that were deleted from the
      * manifests, because deletion also revokes a node's keys.
      */
-    public SortedMap<String, SortedSet<RecordKey>> revoked() {
+    public SortedMap<String, SortedSet<RecordPublicKey>> revoked() {
         var view = view();
-        var revoked = new TreeMap<String, SortedSet<RecordKey>>();
+        var revoked = new TreeMap<String, SortedSet<RecordPublicKey>>();
         for (var decoded : SignedRecords.decoded(storedRecords)) {
             if (decoded.payload() instanceof Revocation revocation
                     && view.isAuthority(decoded.header().writer())
@@ -190,8 +190,8 @@ public record AuthorityRebuilder(AuthorityLocation location, List<SignedRecord> 
      *
      * @param trustBundle the root-signed trust bundle that lists both the lost key and the new key
      */
-    public record Successor(RecordKeys keys, SignedRecord trustBundle) {
-        public RecordKey key() {
+    public record Successor(RecordKeyPair keys, SignedRecord trustBundle) {
+        public RecordPublicKey key() {
             return keys.recordKey();
         }
     }
@@ -202,9 +202,9 @@ public record AuthorityRebuilder(AuthorityLocation location, List<SignedRecord> 
      */
     public Successor createSuccessor(RecordSigner root) throws IOException {
         requireRoot(root);
-        var keys = RecordKeys.generate(new SecureRandom());
+        var keys = RecordKeyPair.generate(new SecureRandom());
         var authorities = new ArrayList<>(listedAuthorities());
-        authorities.add(new Authority(keys.recordKey(), new AuthorityConstraints.Everything()));
+        authorities.add(new Authority(keys.recordKey(), new AuthorityConstraints.Unconstrained()));
         long number = trust().version().sequence() + 1;
         return new Successor(
                 keys, new OfflineRootKey(root, location.cluster()).trust(number, authorities));
@@ -237,9 +237,9 @@ public record AuthorityRebuilder(AuthorityLocation location, List<SignedRecord> 
      * @param orphanedNodes the names of the nodes that have no grant from another authority
      * @param isLast whether the fabric would have no authority left to issue grants and revocations
      */
-    public record Retirement(
+    public record KeyRevocation(
             SignedRecord revocation, SortedSet<String> orphanedNodes, boolean isLast) {
-        public Retirement {
+        public KeyRevocation {
             orphanedNodes = new TreeSet<>(orphanedNodes);
         }
     }
@@ -248,7 +248,7 @@ public record AuthorityRebuilder(AuthorityLocation location, List<SignedRecord> 
      * Returns the public key of the previous authority: the only active authority in the trust
      * bundle other than this node's own. Fails if there is no such authority, or more than one.
      */
-    public RecordKey replacedAuthority() throws IOException {
+    public RecordPublicKey replacedAuthority() throws IOException {
         var own = RecordKeyFile.read(location.key()).key();
         var others = activeAuthorities(view()).stream().filter(key -> !key.equals(own)).toList();
         if (others.size() != 1) {
@@ -262,7 +262,7 @@ public record AuthorityRebuilder(AuthorityLocation location, List<SignedRecord> 
     }
 
     /** Signs the revocation of an authority's key with the root key. Writes nothing to disk. */
-    public Retirement retire(RecordSigner root, RecordKey authority) throws IOException {
+    public KeyRevocation retire(RecordSigner root, RecordPublicKey authority) throws IOException {
         requireRoot(root);
         var before = view();
         if (listedAuthorities().stream().noneMatch(one -> one.key().equals(authority))) {
@@ -284,7 +284,7 @@ public record AuthorityRebuilder(AuthorityLocation location, List<SignedRecord> 
                         orphanedNodes.add(grant.payload().name());
                     }
                 });
-        return new Retirement(revocation, orphanedNodes, activeAuthorities(after).isEmpty());
+        return new KeyRevocation(revocation, orphanedNodes, activeAuthorities(after).isEmpty());
     }
 
     /**
@@ -293,7 +293,7 @@ public record AuthorityRebuilder(AuthorityLocation location, List<SignedRecord> 
      * to this node, and the node cannot start without a grant. The retired authority's records are
      * therefore replaced with those of the remaining authorities.
      */
-    public void saveRetirement(Retirement retirement) throws IOException {
+    public void saveRetirement(KeyRevocation retirement) throws IOException {
         var after = view().with(retirement.revocation());
         var trusted = new ArrayList<>(storedRecords);
         trusted.removeIf(record -> {
@@ -316,7 +316,7 @@ public record AuthorityRebuilder(AuthorityLocation location, List<SignedRecord> 
      * settings. Otherwise the trust bundle must list exactly one active authority, or exactly one
      * that has signed the fabric settings.
      */
-    private RecordKey authority() throws IOException {
+    private RecordPublicKey authority() throws IOException {
         var activeAuthorities = activeAuthorities(view());
         var writers =
                 SignedRecords.decoded(storedRecords).stream()
@@ -334,7 +334,7 @@ public record AuthorityRebuilder(AuthorityLocation location, List<SignedRecord> 
         if (candidates.size() != 1) {
             throw new IOException(
                     ("cannot determine which authority's key was lost: the trust bundle lists %d"
-                            + " candidates %s; select one with --authority")
+                                    + " candidates %s; select one with --authority")
                             .formatted(candidates.size(), candidates));
         }
         return candidates.getFirst();
@@ -344,15 +344,15 @@ public record AuthorityRebuilder(AuthorityLocation location, List<SignedRecord> 
      * Returns the keys of the authorities in the root-signed trust bundle that have unrestricted
      * permissions and are not revoked.
      */
-    private List<RecordKey> activeAuthorities(View view) throws IOException {
+    private List<RecordPublicKey> activeAuthorities(View view) throws IOException {
         return listedAuthorities().stream()
-                .filter(one -> one.limits() instanceof AuthorityConstraints.Everything)
+                .filter(one -> one.limits() instanceof AuthorityConstraints.Unconstrained)
                 .map(Authority::key)
                 .filter(key -> !view.isRevoked(key))
                 .toList();
     }
 
-    private static String shortened(List<RecordKey> keys) {
+    private static String shortened(List<RecordPublicKey> keys) {
         return keys.stream().map("%.8s"::formatted).collect(Collectors.joining(" or "));
     }
 

@@ -4,7 +4,7 @@ package io.selvedge.authority.recovery;
 
 import io.selvedge.authority.files.AuthorityDirectories;
 import io.selvedge.disk.AtomicFile;
-import io.selvedge.file.BoundedFile;
+import io.selvedge.file.BoundedFileReader;
 import io.selvedge.file.SecretFile;
 import io.selvedge.model.Bytes;
 import java.io.IOException;
@@ -80,7 +80,7 @@ public record AuthoritySecrets(List<Path> files) {
 
     private static String text(Path file) throws IOException {
         return file.endsWith(AuthorityDirectories.CA_CERTIFICATE)
-                ? BoundedFile.text(file, SecretFile.MAX_KEY_BYTES).strip()
+                ? BoundedFileReader.text(file, SecretFile.MAX_KEY_BYTES).strip()
                 : SecretFile.text(file);
     }
 }

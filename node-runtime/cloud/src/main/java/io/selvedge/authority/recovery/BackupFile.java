@@ -24,7 +24,7 @@ import java.util.zip.ZipException;
 record BackupFile(Path path) {
     /** Writes the content of a backup to a stream. */
     @FunctionalInterface
-    interface Content {
+    interface ContentWriter {
         void writeTo(OutputStream out) throws IOException;
     }
 
@@ -38,7 +38,7 @@ record BackupFile(Path path) {
      * Writes the backup to a temporary file, verifies it by reading it back, and then renames it
      * atomically. Returns the number of rows.
      */
-    long write(Content content) throws IOException {
+    long write(ContentWriter content) throws IOException {
         if (Files.exists(path)) {
             throw new IOException(path + " already exists; specify a new file");
         }
@@ -80,7 +80,7 @@ record BackupFile(Path path) {
         }
     }
 
-    private void writeOut(Content content) throws IOException {
+    private void writeOut(ContentWriter content) throws IOException {
         try (var channel = SecretFile.create(path)) {
             var file = new BufferedOutputStream(Channels.newOutputStream(channel), 1 << 16);
             if (isCompressed()) {

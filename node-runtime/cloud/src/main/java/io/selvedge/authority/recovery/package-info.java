@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 /**
- * Disaster recovery for the authority. {@link io.selvedge.authority.recovery.AuthorityLocation}
+ * Disaster recovery for the authority. {@link io.selvedge.authority.recovery.AuthorityStorage}
  * exports and imports backups, and {@link io.selvedge.authority.recovery.AuthorityRebuilder}
  * rebuilds a lost journal from the records that nodes store.
  */

@@ -34,9 +34,9 @@ public sealed interface DirectorySnapshot {
      * @param tooLong the names of the files that exceed the size limit for a manifest and were not
      *     read
      */
-    record Whole(SortedMap<String, byte[]> files, SortedSet<String> tooLong)
+    record Complete(SortedMap<String, byte[]> files, SortedSet<String> tooLong)
             implements DirectorySnapshot {
-        public Whole {
+        public Complete {
             files = Collections.unmodifiableSortedMap(new TreeMap<>(files));
             tooLong = Collections.unmodifiableSortedSet(new TreeSet<>(tooLong));
         }
@@ -81,7 +81,7 @@ public sealed interface DirectorySnapshot {
                     }
                 }
                 if (before.equals(DirectoryListing.of(directory, filter))) {
-                    return new Whole(files, tooLong);
+                    return new Complete(files, tooLong);
                 }
             } catch (NoSuchFileException gone) {
                 if (!Files.isDirectory(directory)) {

@@ -3,7 +3,7 @@
 package io.selvedge.intent.directory;
 
 import io.selvedge.disk.AtomicFile;
-import io.selvedge.file.BoundedFile;
+import io.selvedge.file.BoundedFileReader;
 import io.selvedge.intent.manifest.YamlField;
 import java.io.IOException;
 import java.io.InputStream;
@@ -39,12 +39,12 @@ public record ManifestChange(SortedMap<String, byte[]> put, SortedSet<String> re
         if (Files.isDirectory(path)) {
             return switch (new ManifestDirectory(path).snapshot()) {
                 case DirectorySnapshot.Unreadable(var reason) -> throw new IOException(reason);
-                case DirectorySnapshot.Whole(_, var tooLong) when !tooLong.isEmpty() ->
+                case DirectorySnapshot.Complete(_, var tooLong) when !tooLong.isEmpty() ->
                         throw new IOException(tooLong(path.resolve(tooLong.first())));
-                case DirectorySnapshot.Whole(var files, _) when files.isEmpty() ->
+                case DirectorySnapshot.Complete(var files, _) when files.isEmpty() ->
                         throw new IOException(
                                 path + " contains no manifests (*.yaml, *.yml, *.json)");
-                case DirectorySnapshot.Whole(var files, _) ->
+                case DirectorySnapshot.Complete(var files, _) ->
                         new ManifestChange(files, new TreeSet<>());
             };
         }
@@ -61,7 +61,7 @@ public record ManifestChange(SortedMap<String, byte[]> put, SortedSet<String> re
         if (Files.size(path) > YamlField.LENGTH_MAX) {
             throw new IOException(tooLong(path));
         }
-        return put(name, BoundedFile.read(path, YamlField.LENGTH_MAX));
+        return put(name, BoundedFileReader.read(path, YamlField.LENGTH_MAX));
     }
 
     /**
@@ -101,7 +101,7 @@ public record ManifestChange(SortedMap<String, byte[]> put, SortedSet<String> re
      * modifying any files.
      */
     public DirectorySnapshot preview(DirectorySnapshot directory) {
-        if (!(directory instanceof DirectorySnapshot.Whole(var before, var tooLong))) {
+        if (!(directory instanceof DirectorySnapshot.Complete(var before, var tooLong))) {
             return directory;
         }
         var files = new TreeMap<>(before);
@@ -109,11 +109,11 @@ public record ManifestChange(SortedMap<String, byte[]> put, SortedSet<String> re
         files.putAll(put);
         var stillTooLong = new TreeSet<>(tooLong);
         stillTooLong.removeIf(this::touches);
-        return new DirectorySnapshot.Whole(files, stillTooLong);
+        return new DirectorySnapshot.Complete(files, stillTooLong);
     }
 
     /** Returns the change that reverts this one, given the previous content of the directory. */
-    public ManifestChange inverse(DirectorySnapshot.Whole before) {
+    public ManifestChange inverse(DirectorySnapshot.Complete before) {
         var put = new TreeMap<>(before.files());
         put.keySet().removeIf(file -> !touches(file));
         var removed = new TreeSet<>(this.put.keySet());

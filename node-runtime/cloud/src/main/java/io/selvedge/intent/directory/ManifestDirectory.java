@@ -7,7 +7,7 @@ import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.DeclaredObjects.Rejection;
 import io.selvedge.intent.IntentResult;
 import io.selvedge.intent.SourceLocation;
-import io.selvedge.intent.manifest.EffectiveIntent;
+import io.selvedge.intent.manifest.EffectiveIntentBuilder;
 import io.selvedge.intent.manifest.HostResolver;
 import io.selvedge.intent.manifest.ManifestReader;
 import io.selvedge.intent.manifest.YamlField;
@@ -42,11 +42,11 @@ public record ManifestDirectory(Path directory) {
     public DeclaredObjects declared(DirectorySnapshot files) {
         return switch (files) {
             case DirectorySnapshot.Unreadable(var reason) -> new DeclaredObjects.Unreadable(reason);
-            case DirectorySnapshot.Whole whole
+            case DirectorySnapshot.Complete whole
                     when whole.files().isEmpty() && whole.tooLong().isEmpty() ->
                     new DeclaredObjects.Unreadable(
                             directory + " contains no manifests (*.yaml, *.yml, *.json)");
-            case DirectorySnapshot.Whole whole -> declared(whole);
+            case DirectorySnapshot.Complete whole -> declared(whole);
         };
     }
 
@@ -55,7 +55,8 @@ public record ManifestDirectory(Path directory) {
         return switch (declared()) {
             case DeclaredObjects.Unreadable(var reason) -> new IntentResult.Unreadable(reason);
             case DeclaredObjects.Snapshot whole ->
-                    EffectiveIntent.assembleWithoutFallback(name(), whole, resolver).strict();
+                    EffectiveIntentBuilder.assembleWithoutFallback(name(), whole, resolver)
+                            .strict();
         };
     }
 
@@ -71,7 +72,7 @@ public record ManifestDirectory(Path directory) {
         return String.valueOf(directory.getFileName());
     }
 
-    private static DeclaredObjects declared(DirectorySnapshot.Whole whole) {
+    private static DeclaredObjects declared(DirectorySnapshot.Complete whole) {
         var declarations = new ArrayList<DeclaredObject>();
         var rejections = new ArrayList<Rejection>();
         for (String file : whole.tooLong()) {

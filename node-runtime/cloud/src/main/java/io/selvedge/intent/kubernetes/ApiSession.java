@@ -96,7 +96,7 @@ final class ApiSession implements AutoCloseable {
             }
         }
         listener.onList(kind, objects.stream().map(CachedObject::name).collect(Collectors.toSet()));
-        return new WatchUpdate.Complete(latestVersion, objects);
+        return new WatchUpdate.FullList(latestVersion, objects);
     }
 
     /**

@@ -3,7 +3,7 @@
 package io.selvedge.intent.kubernetes;
 
 import io.selvedge.disk.AtomicFile;
-import io.selvedge.file.BoundedFile;
+import io.selvedge.file.BoundedFileReader;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,7 +23,7 @@ public record ClusterVersionFile(Path path) {
     long read() {
         try {
             return Files.exists(path)
-                    ? Long.parseLong(BoundedFile.text(path, LENGTH_MAX).strip())
+                    ? Long.parseLong(BoundedFileReader.text(path, LENGTH_MAX).strip())
                     : 0;
         } catch (IOException | NumberFormatException damaged) {
             LOG.warn("failed to read {}, it will be rewritten: {}", path, damaged.getMessage());

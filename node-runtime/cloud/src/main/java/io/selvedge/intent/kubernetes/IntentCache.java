@@ -79,7 +79,7 @@ final class IntentCache {
         // deletes them all, and a user can confirm that.
         if (kind.hasHighChurn()
                 && kind != IntentKind.BLOCK
-                && update instanceof WatchUpdate.Complete(var version, var all)
+                && update instanceof WatchUpdate.FullList(var version, var all)
                 && all.isEmpty()) {
             of(kind).ignoreUpTo(version);
         } else {
@@ -90,7 +90,7 @@ final class IntentCache {
                 listed.add(kind);
                 denied.add(kind);
             }
-            case WatchUpdate.Complete(_, var objects) -> {
+            case WatchUpdate.FullList(_, var objects) -> {
                 listed.add(kind);
                 denied.remove(kind);
                 objects.forEach(this::readConfirmation);

@@ -141,7 +141,7 @@ public final class KubernetesIntentSource implements IntentSource {
         for (var kind : kinds) {
             var update = session.list(kind);
             cache.apply(kind, update, now());
-            if (update instanceof WatchUpdate.Complete all) {
+            if (update instanceof WatchUpdate.FullList all) {
                 latestVersion = all.version();
             }
         }

@@ -112,7 +112,7 @@ final class ObjectCache {
 
     void apply(WatchUpdate update, Instant now) {
         switch (update) {
-            case WatchUpdate.Complete all -> applyList(all, now);
+            case WatchUpdate.FullList all -> applyList(all, now);
             case WatchUpdate.Changed(var object) -> {
                 if (!isOlder(object)) {
                     pendingDeletions.remove(object.name());
@@ -171,7 +171,7 @@ final class ObjectCache {
         version = Math.max(version, to);
     }
 
-    private void applyList(WatchUpdate.Complete all, Instant now) {
+    private void applyList(WatchUpdate.FullList all, Instant now) {
         long last = version == 0 ? previousVersion : version;
         boolean rolledBack =
                 all.version() < last

@@ -7,8 +7,8 @@ import java.util.List;
 /** An update from the Kubernetes API server about the objects of one kind. */
 sealed interface WatchUpdate {
     /** The complete list of objects at the given resource version. */
-    record Complete(long version, List<CachedObject> objects) implements WatchUpdate {
-        public Complete {
+    record FullList(long version, List<CachedObject> objects) implements WatchUpdate {
+        public FullList {
             objects = List.copyOf(objects);
         }
     }

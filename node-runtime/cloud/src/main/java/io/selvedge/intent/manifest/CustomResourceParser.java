@@ -61,7 +61,7 @@ final class CustomResourceParser {
             members.add(new ValueWithLocation<>(text, member.location()));
         }
         return new DeclaredObject.OfCommunity(
-                ManifestLiterals.name(name), name.location(), members);
+                ManifestValueParser.name(name), name.location(), members);
     }
 
     /**
@@ -75,9 +75,9 @@ final class CustomResourceParser {
                         .allowOnly(Set.of("cidrs", "token", "endpoints"));
         var cidrs = spec.find("cidrs");
         return new DeclaredObject.OfCluster(
-                ManifestLiterals.clusterName(name),
+                ManifestValueParser.clusterName(name),
                 name.location(),
-                cidrs == null ? List.of() : widest(ManifestLiterals.cidrs(cidrs)));
+                cidrs == null ? List.of() : widest(ManifestValueParser.cidrs(cidrs)));
     }
 
     /** Returns the CIDRs that are not contained in another CIDR of the list. */
@@ -135,10 +135,10 @@ final class CustomResourceParser {
             pools.add(podPool(item));
         }
         return new DeclaredObject.OfFabric(
-                ManifestLiterals.clusterName(name),
+                ManifestValueParser.clusterName(name),
                 name.location(),
-                ManifestLiterals.cidrs(clusterCidrs),
-                ManifestLiterals.cidrs(serviceCidrs),
+                ManifestValueParser.cidrs(clusterCidrs),
+                ManifestValueParser.cidrs(serviceCidrs),
                 pools,
                 fabricCidr(spec.find("fabricCIDR")),
                 connectors,
@@ -191,7 +191,7 @@ final class CustomResourceParser {
     }
 
     private static List<Cidr> ranges(YamlField list) throws ManifestException {
-        return ManifestLiterals.cidrs(list).stream().map(ValueWithLocation::value).toList();
+        return ManifestValueParser.cidrs(list).stream().map(ValueWithLocation::value).toList();
     }
 
     static DeclaredObject lab(YamlField document) throws ManifestException {
@@ -210,7 +210,7 @@ final class CustomResourceParser {
                     "specify one IPv4 or IPv6 CIDR; a single fabric CIDR is enough"
                             + " even if pods use both IPv4 and IPv6");
         }
-        var cidr = ManifestLiterals.cidr(field);
+        var cidr = ManifestValueParser.cidr(field);
         var range = cidr.value();
         if (range.base().bits() - range.length() < FABRIC_BITS_MIN || !range.base().isRoutable()) {
             throw field.fault(
@@ -223,7 +223,7 @@ final class CustomResourceParser {
 
     private static ValueWithLocation<PodPool> podPool(YamlField item) throws ManifestException {
         item.allowOnly(Set.of("cidr", "maskSize"));
-        var cidr = ManifestLiterals.cidr(item.get("cidr", "cidr: 10.244.128.0/17"));
+        var cidr = ManifestValueParser.cidr(item.get("cidr", "cidr: 10.244.128.0/17"));
         var maskSize = item.get("maskSize", "maskSize: 24");
         try {
             return new ValueWithLocation<>(
@@ -249,7 +249,7 @@ final class CustomResourceParser {
             throw list.fault("contains no usable address", "add at least one address");
         }
         return new Connector(
-                new ValueWithLocation<>(ManifestLiterals.name(node), node.location()),
+                new ValueWithLocation<>(ManifestValueParser.name(node), node.location()),
                 addresses.addresses(),
                 addresses.hosts(),
                 addresses.port());

@@ -61,7 +61,7 @@ public record LastGoodFile(Path path) {
         var addresses = new ArrayList<IpAddress>();
         for (var item : document.get("addresses", "addresses: []").items()) {
             addresses.add(
-                    ManifestLiterals.address(
+                    ManifestValueParser.address(
                             new ValueWithLocation<>(item.text(), item.location())));
         }
         return addresses;

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.manifest;
 
-import io.selvedge.file.BoundedFile;
+import io.selvedge.file.BoundedFileReader;
 import io.selvedge.intent.DeclaredObject;
 import io.selvedge.intent.IntentKind;
 import java.io.IOException;
@@ -44,7 +44,7 @@ public record ManifestObject(YamlField fields, @Nullable Type listItemType) {
         if (Files.size(file) > YamlField.LENGTH_MAX) {
             throw YamlField.tooLong(name);
         }
-        var text = BoundedFile.text(file, YamlField.LENGTH_MAX);
+        var text = BoundedFileReader.text(file, YamlField.LENGTH_MAX);
         var objects = new ArrayList<ManifestObject>();
         YamlField.forEachDocument(name, text, document -> objects.addAll(of(document)));
         return objects;
@@ -113,7 +113,7 @@ public record ManifestObject(YamlField fields, @Nullable Type listItemType) {
     /** Returns the namespace in an object's metadata, or {@code default} if there is none. */
     static String namespace(YamlField metadata) throws ManifestException {
         var namespace = metadata.find("namespace");
-        return namespace == null ? DEFAULT_NAMESPACE : ManifestLiterals.name(namespace);
+        return namespace == null ? DEFAULT_NAMESPACE : ManifestValueParser.name(namespace);
     }
 
     /**

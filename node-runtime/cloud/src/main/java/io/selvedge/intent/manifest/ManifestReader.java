@@ -90,16 +90,16 @@ public final class ManifestReader {
         var fields = object.fields();
         var type = object.type();
         return switch (type.apiVersion().text() + " " + type.kind().text()) {
-            case "v1 Node" -> NodeManifest.read(fields, onIgnored);
-            case "v1 Service" -> ServiceManifests.service(fields);
-            case "discovery.k8s.io/v1 EndpointSlice" -> ServiceManifests.endpoints(fields);
+            case "v1 Node" -> NodeManifestParser.read(fields, onIgnored);
+            case "v1 Service" -> ServiceManifestParser.service(fields);
+            case "discovery.k8s.io/v1 EndpointSlice" -> ServiceManifestParser.endpoints(fields);
             case "fabedge.io/v1alpha1 Community" -> CustomResourceParser.community(fields);
             case "fabedge.io/v1alpha1 Cluster" -> CustomResourceParser.cluster(fields);
             case "selvedge.io/v1alpha1 Fabric" -> CustomResourceParser.fabric(fields, onIgnored);
-            case "networking.k8s.io/v1 ServiceCIDR" -> ServiceManifests.cidrs(fields);
+            case "networking.k8s.io/v1 ServiceCIDR" -> ServiceManifestParser.cidrs(fields);
             case "selvedge.io/v1alpha1 Lab" -> CustomResourceParser.lab(fields);
-            case "crd.projectcalico.org/v1 IPAMBlock" -> CalicoManifests.block(fields);
-            case "crd.projectcalico.org/v1 IPPool" -> CalicoManifests.pool(fields);
+            case "crd.projectcalico.org/v1 IPAMBlock" -> CalicoManifestParser.block(fields);
+            case "crd.projectcalico.org/v1 IPPool" -> CalicoManifestParser.pool(fields);
             default -> throw unknown(type.apiVersion(), type.kind());
         };
     }

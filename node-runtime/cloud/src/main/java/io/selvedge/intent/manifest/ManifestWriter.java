@@ -18,8 +18,8 @@ import io.selvedge.intent.IntentAssembler;
 import io.selvedge.intent.IntentKind;
 import io.selvedge.intent.ValueWithLocation;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.CloudAccess;
 import io.selvedge.model.CloudNetwork.Cni;
+import io.selvedge.model.CloudToEdgePolicy;
 import io.selvedge.model.Role;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -56,8 +56,8 @@ public final class ManifestWriter {
             case OfCommunity(var name, _, var members) ->
                     object(IntentKind.COMMUNITY, name, Map.of("members", texts(members)));
             case OfFabric fabric -> fabric(fabric);
-            case OfService service -> ServiceWriter.service(service);
-            case OfEndpoints slice -> ServiceWriter.endpoints(slice);
+            case OfService service -> ServiceManifestWriter.service(service);
+            case OfEndpoints slice -> ServiceManifestWriter.endpoints(slice);
             case OfCluster(var name, _, var cidrs) ->
                     object(IntentKind.CLUSTER, name, Map.of("cidrs", texts(cidrs)));
             case OfPool(var name, _, var cidr) ->
@@ -71,7 +71,9 @@ public final class ManifestWriter {
                 var spec = new TreeMap<String, Object>();
                 spec.put("cidr", cidr.value().toString());
                 putUnlessEmpty(
-                        spec, "affinity", node.isEmpty() ? "" : CalicoManifests.HOST_PREFIX + node);
+                        spec,
+                        "affinity",
+                        node.isEmpty() ? "" : CalicoManifestParser.HOST_PREFIX + node);
                 yield object(IntentKind.BLOCK, name, spec);
             }
             case OfServiceCidr(var name, _, var cidrs) ->
@@ -85,25 +87,25 @@ public final class ManifestWriter {
         var node = declared.node();
         var labels = new TreeMap<String, String>();
         if (node.roles().contains(Role.EDGE)) {
-            labels.put(NodeManifest.EDGE, "");
+            labels.put(NodeManifestParser.EDGE, "");
         }
         if (node.roles().contains(Role.CONNECTOR)) {
             labels.put(
                     IntentAssembler.CONNECTOR_LABEL,
-                    node.roles().contains(Role.AGENT) ? NodeManifest.AS_AGENT : "");
+                    node.roles().contains(Role.AGENT) ? NodeManifestParser.AS_AGENT : "");
         }
         if (node.roles().contains(Role.RELAY)) {
-            labels.put(NodeManifest.RELAY, "");
+            labels.put(NodeManifestParser.RELAY, "");
         }
         if (declared.cniMetadata().authority()) {
-            labels.put(NodeManifest.AUTHORITY, "");
+            labels.put(NodeManifestParser.AUTHORITY, "");
         }
         if (node.cloudAccess().denied()) {
-            labels.put(CloudAccess.LABEL, "false");
+            labels.put(CloudToEdgePolicy.LABEL, "false");
         }
-        putUnlessEmpty(labels, NodeManifest.SITE, node.site());
-        putUnlessEmpty(labels, NodeManifest.ZONE, node.zone());
-        putUnlessEmpty(labels, NodeManifest.REGION, node.region());
+        putUnlessEmpty(labels, NodeManifestParser.SITE, node.site());
+        putUnlessEmpty(labels, NodeManifestParser.ZONE, node.zone());
+        putUnlessEmpty(labels, NodeManifestParser.REGION, node.region());
 
         var metadata = new TreeMap<String, Object>();
         metadata.put("name", node.name());
@@ -129,7 +131,7 @@ public final class ManifestWriter {
                                 new TreeMap<>(
                                         Map.of(
                                                 "type",
-                                                NodeManifest.INTERNAL,
+                                                NodeManifestParser.INTERNAL,
                                                 "address",
                                                 each.toString())))
                         .toList();
@@ -143,7 +145,7 @@ public final class ManifestWriter {
         var annotations = new TreeMap<String, String>();
         putUnlessEmpty(
                 annotations,
-                NodeManifest.PUBLIC_ADDRESSES,
+                NodeManifestParser.PUBLIC_ADDRESSES,
                 String.join(
                         ",",
                         new PublicAddresses(
@@ -152,11 +154,13 @@ public final class ManifestWriter {
                                         declared.node().publicPort())
                                 .texts()));
         if (declared.cniMetadata().subnets()) {
-            annotations.put(NodeManifest.SUBNETS, String.join(",", texts(declared.podCidrs())));
+            annotations.put(
+                    NodeManifestParser.SUBNETS, String.join(",", texts(declared.podCidrs())));
         }
         for (var tunnel : declared.cniMetadata().tunnels()) {
             annotations.put(
-                    tunnel.isV6() ? NodeManifest.VXLAN_V6 : NodeManifest.VXLAN, tunnel.toString());
+                    tunnel.isV6() ? NodeManifestParser.VXLAN_V6 : NodeManifestParser.VXLAN,
+                    tunnel.toString());
         }
         return annotations;
     }

@@ -125,7 +125,7 @@ record PublicAddresses(List<IpAddress> addresses, List<ValueWithLocation<String>
     }
 
     private static IpAddress address(ValueWithLocation<String> text) throws ManifestException {
-        var address = ManifestLiterals.address(text);
+        var address = ManifestValueParser.address(text);
         if (!address.isRoutable()) {
             throw new ManifestException(
                     text,

@@ -141,7 +141,8 @@ public record YamlField(String file, String path, Node node) {
             if (fields.put(name, field) != null) {
                 throw new ManifestException(
                         locationOf(key, child(name))
-                                .error("is defined twice",
+                                .error(
+                                        "is defined twice",
                                         "remove one of the two duplicate fields"));
             }
         }

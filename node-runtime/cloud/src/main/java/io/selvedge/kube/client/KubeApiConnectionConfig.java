@@ -5,7 +5,7 @@ package io.selvedge.kube.client;
 import io.fabric8.kubernetes.client.Config;
 import io.fabric8.kubernetes.client.ConfigBuilder;
 import io.fabric8.kubernetes.client.KubernetesClientException;
-import io.selvedge.file.BoundedFile;
+import io.selvedge.file.BoundedFileReader;
 import io.selvedge.file.SecretFile;
 import java.io.IOException;
 import java.io.StringReader;
@@ -68,7 +68,7 @@ public record KubeApiConnectionConfig(@Nullable Path kubeconfig) {
         }
         var text =
                 config.getClientKeyData() == null
-                        ? BoundedFile.text(
+                        ? BoundedFileReader.text(
                                 Path.of(config.getClientKeyFile()), SecretFile.MAX_KEY_BYTES)
                         : new String(
                                 Base64.getMimeDecoder().decode(config.getClientKeyData()),

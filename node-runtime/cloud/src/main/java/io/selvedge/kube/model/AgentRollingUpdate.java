@@ -202,7 +202,8 @@ public final class AgentRollingUpdate {
 
     private boolean isStale(AgentPod pod) {
         return !hasDesiredTemplate(pod)
-                || (!pod.isCloudPod() && !pod.arguments().equals(AgentArguments.of(nodeOf(pod))));
+                || (!pod.isCloudPod()
+                        && !pod.arguments().equals(AgentAnnotationTranslator.of(nodeOf(pod))));
     }
 
     private boolean hasDesiredTemplate(AgentPod pod) {

@@ -3,7 +3,7 @@
 package io.selvedge.kube.model;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.selvedge.intent.manifest.NodeManifest;
+import io.selvedge.intent.manifest.NodeManifestParser;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork.Cni;
 import java.util.ArrayList;
@@ -45,7 +45,7 @@ public record OperatorPlan(List<KubeWriteRequest> writes, boolean requeue) {
                         new KubeWriteRequest.AnnotateNode(
                                 node.name(),
                                 node.uid(),
-                                NodeManifest.SUBNETS,
+                                NodeManifestParser.SUBNETS,
                                 node.allocatedCidrs().stream()
                                         .map(Cidr::toString)
                                         .collect(Collectors.joining(","))));

@@ -5,7 +5,7 @@ package io.selvedge.kube.model;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.selvedge.intent.IntentAssembler;
-import io.selvedge.intent.manifest.NodeManifest;
+import io.selvedge.intent.manifest.NodeManifestParser;
 import io.selvedge.kube.model.OperatorInputs.NodeFacts;
 import io.selvedge.kube.model.OperatorInputs.Workloads;
 import java.io.IOException;
@@ -54,11 +54,16 @@ final class PodTemplates {
                         .addObject()
                         .putArray("matchExpressions");
         if (component.equals(EDGE)) {
-            roles.addObject().put("key", NodeManifest.EDGE).put("operator", "Exists");
-            roles.addObject().put("key", NodeManifest.MIGRATION).put("operator", "DoesNotExist");
+            roles.addObject().put("key", NodeManifestParser.EDGE).put("operator", "Exists");
+            roles.addObject()
+                    .put("key", NodeManifestParser.MIGRATION)
+                    .put("operator", "DoesNotExist");
         } else {
-            roles.addObject().put("key", NodeManifest.CLOUD_AGENT).put("operator", "Exists");
-            List.of(NodeManifest.EDGE, IntentAssembler.CONNECTOR_LABEL, NodeManifest.AUTHORITY)
+            roles.addObject().put("key", NodeManifestParser.CLOUD_AGENT).put("operator", "Exists");
+            List.of(
+                            NodeManifestParser.EDGE,
+                            IntentAssembler.CONNECTOR_LABEL,
+                            NodeManifestParser.AUTHORITY)
                     .forEach(role ->
                             roles.addObject().put("key", role).put("operator", "DoesNotExist"));
         }
@@ -145,7 +150,7 @@ final class PodTemplates {
     private static ObjectNode withArguments(ObjectNode template, Collection<NodeFacts> nodes) {
         var pod = template.deepCopy();
         nodes.stream()
-                .flatMap(node -> AgentArguments.of(node).stream())
+                .flatMap(node -> AgentAnnotationTranslator.of(node).stream())
                 .forEach(argument -> pod.withArray(CONTAINER + "/args").add(argument));
         return pod;
     }
@@ -191,7 +196,7 @@ final class PodTemplates {
         if (!resources.isEmpty()) {
             container.set(ObjectDiff.RESOURCES, resources);
         }
-        var settings = AgentArguments.settings(workloads.arguments());
+        var settings = AgentAnnotationTranslator.settings(workloads.arguments());
         if (component.equals(EDGE) && !settings.isEmpty()) {
             container
                     .withArray("env")

@@ -210,9 +210,10 @@ final class WorkloadReconciler {
                             + " already has a different authority: delete the Secret, or"
                             + " uninstall with uninstall.authority=true to start over");
         }
-        notes.addAll(AgentArguments.ignored("all edges", workloads.arguments()));
+        notes.addAll(AgentAnnotationTranslator.ignored("all edges", workloads.arguments()));
         facts.nodes().values().stream()
-                .flatMap(node -> AgentArguments.ignored(node.name(), node.arguments()).stream())
+                .flatMap(node ->
+                        AgentAnnotationTranslator.ignored(node.name(), node.arguments()).stream())
                 .limit(NOTES_MAX)
                 .forEach(notes::add);
         maps.add(facts.ownedByFabric(ManagedResourceKind.CONFIG_MAP.newObject(STATE_CONFIG_MAP)));

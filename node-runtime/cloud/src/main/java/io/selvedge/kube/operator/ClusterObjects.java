@@ -9,7 +9,7 @@ import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.IntentKind;
 import io.selvedge.intent.ValueWithLocation;
 import io.selvedge.intent.kubernetes.ObjectListener;
-import io.selvedge.intent.manifest.NodeManifest;
+import io.selvedge.intent.manifest.NodeManifestParser;
 import io.selvedge.kube.model.OperatorInputs;
 import io.selvedge.kube.model.OperatorInputs.NodeFacts;
 import io.selvedge.model.Cidr;
@@ -203,8 +203,8 @@ public final class ClusterObjects implements ObjectListener {
                 node.getMetadata().getUid(),
                 kubeletReachable,
                 Objects.requireNonNullElse(node.getMetadata().getLabels(), Map.<String, String>of())
-                        .containsKey(NodeManifest.MIGRATION),
-                annotations.containsKey(NodeManifest.SUBNETS),
+                        .containsKey(NodeManifestParser.MIGRATION),
+                annotations.containsKey(NodeManifestParser.SUBNETS),
                 arguments);
     }
 }

@@ -23,7 +23,8 @@ import org.jspecify.annotations.Nullable;
  * Reconciles agent pods, invitations and Calico IPPools with the Fabric resource. No other part of
  * the fabric waits for the operator.
  */
-public record Operator(ClusterObjects objects, Host host) implements OperatorReconcileLoop.Model {
+public record Operator(ClusterObjects objects, Host host)
+        implements OperatorReconcileLoop.DesiredStateSource {
 
     /** The cloud node on which the operator runs. */
     public interface Host {

@@ -48,7 +48,7 @@ public final class OperatorReconcileLoop implements Runnable {
      * Computes the desired state for the reconcile loop. All methods are called on the loop's
      * thread.
      */
-    public interface Model {
+    public interface DesiredStateSource {
         /**
          * Returns the current inputs, or null while the operator must not act. Must be cheap,
          * because it is polled.
@@ -64,7 +64,7 @@ public final class OperatorReconcileLoop implements Runnable {
     }
 
     private final KubeApiConnectionConfig access;
-    private final Model model;
+    private final DesiredStateSource model;
     private final Semaphore changes;
     private Backoff backoff = Backoff.between(Duration.ofSeconds(1), Duration.ofMinutes(1));
     private int failures;
@@ -74,7 +74,8 @@ public final class OperatorReconcileLoop implements Runnable {
      *
      * @param changes a semaphore that other components release to trigger a new round
      */
-    public OperatorReconcileLoop(KubeApiConnectionConfig access, Model model, Semaphore changes) {
+    public OperatorReconcileLoop(
+            KubeApiConnectionConfig access, DesiredStateSource model, Semaphore changes) {
         this.access = access;
         this.model = model;
         this.changes = changes;
@@ -100,7 +101,7 @@ public final class OperatorReconcileLoop implements Runnable {
     }
 
     private void runRound(OperatorInputs facts) throws InterruptedException {
-        try (var api = new ResourceApi(access)) {
+        try (var api = new KubeResourceClient(access)) {
             long start = System.nanoTime();
             var live = api.list(facts.kinds());
             var listing = Duration.ofNanos(System.nanoTime() - start);
@@ -131,7 +132,7 @@ public final class OperatorReconcileLoop implements Runnable {
      * Applies the writes. A rejected write does not block the others; the last rejection is thrown
      * at the end.
      */
-    private void write(ResourceApi api, List<KubeWriteRequest> writes) {
+    private void write(KubeResourceClient api, List<KubeWriteRequest> writes) {
         KubernetesClientException rejected = null;
         for (var write : writes) {
             if (!model.isLeader()) {

@@ -8,10 +8,10 @@ import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.IntentAssembler;
 import io.selvedge.intent.IntentKind;
 import io.selvedge.intent.IntentResult;
-import io.selvedge.intent.manifest.EffectiveIntent;
+import io.selvedge.intent.manifest.EffectiveIntentBuilder;
 import io.selvedge.intent.manifest.HostResolver;
 import io.selvedge.intent.manifest.ManifestReader;
-import io.selvedge.intent.manifest.NodeManifest;
+import io.selvedge.intent.manifest.NodeManifestParser;
 import io.selvedge.kube.client.KubeApiClient;
 import io.selvedge.kube.model.AgentPod;
 import io.selvedge.kube.model.FabEdgeRollbackPod;
@@ -67,7 +67,7 @@ public record FabEdgeMigration(KubeApiClient cluster, String namespace) {
                 notes.add(
                         ("FabEdge manages %s, but Selvedge does not treat it as an"
                                         + " edge: add the label %s=")
-                                .formatted(name, NodeManifest.EDGE));
+                                .formatted(name, NodeManifestParser.EDGE));
             }
         });
         return new MigrationReport(edges, notes, operator.chartValues());
@@ -125,7 +125,7 @@ public record FabEdgeMigration(KubeApiClient cluster, String namespace) {
         var pod = FabEdgeRollbackPod.forNode(node, fabric().at("/spec/workloads"));
         if (!cluster.send("GET", NODES + node, null)
                 .at("/metadata/annotations")
-                .has(NodeManifest.MIGRATION)) {
+                .has(NodeManifestParser.MIGRATION)) {
             throw new IOException(
                     "cannot roll back %s: FabEdge never managed this node".formatted(node));
         }
@@ -203,7 +203,7 @@ public record FabEdgeMigration(KubeApiClient cluster, String namespace) {
                             kind + "/" + KubeApiClient.name(object), object.toString()));
         }
         var result =
-                EffectiveIntent.assembleWithoutFallback(
+                EffectiveIntentBuilder.assembleWithoutFallback(
                         "the cluster",
                         DeclaredObjects.Snapshot.concat(declared),
                         HostResolver.system());
@@ -227,13 +227,14 @@ public record FabEdgeMigration(KubeApiClient cluster, String namespace) {
             throw new IOException("Node " + name + " does not exist in this cluster");
         }
         if (markOrigin) {
-            node.withObject("/metadata/annotations").put(NodeManifest.MIGRATION, "from-fabedge");
+            node.withObject("/metadata/annotations")
+                    .put(NodeManifestParser.MIGRATION, "from-fabedge");
         }
         var labels = node.withObject("/metadata/labels");
         if (value == null) {
-            labels.remove(NodeManifest.MIGRATION);
+            labels.remove(NodeManifestParser.MIGRATION);
         } else {
-            labels.put(NodeManifest.MIGRATION, value);
+            labels.put(NodeManifestParser.MIGRATION, value);
         }
         cluster.send("PUT", NODES + name, node);
     }

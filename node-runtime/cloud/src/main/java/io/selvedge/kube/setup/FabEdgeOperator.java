@@ -4,7 +4,7 @@ package io.selvedge.kube.setup;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.selvedge.intent.IntentKind;
-import io.selvedge.intent.manifest.NodeManifest;
+import io.selvedge.intent.manifest.NodeManifestParser;
 import io.selvedge.kube.client.KubeApiClient;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -42,17 +42,22 @@ record FabEdgeOperator(ObjectNode deployment) {
      * migrated.
      */
     boolean isPrepared() {
-        return flag(EDGE_LABELS).contains(NodeManifest.MIGRATION);
+        return flag(EDGE_LABELS).contains(NodeManifestParser.MIGRATION);
     }
 
     ObjectNode prepared() {
-        var labels = flag(EDGE_LABELS).isEmpty() ? NodeManifest.EDGE + "=" : flag(EDGE_LABELS);
+        var labels =
+                flag(EDGE_LABELS).isEmpty() ? NodeManifestParser.EDGE + "=" : flag(EDGE_LABELS);
         var changed = deployment.deepCopy();
         changed.withArray(CONTAINER + "/args")
                 .removeIf(each -> each.asText().startsWith("--" + EDGE_LABELS + "="))
                 .add(
                         "--%s=%s,%s=%s"
-                                .formatted(EDGE_LABELS, labels, NodeManifest.MIGRATION, PENDING));
+                                .formatted(
+                                        EDGE_LABELS,
+                                        labels,
+                                        NodeManifestParser.MIGRATION,
+                                        PENDING));
         return changed;
     }
 

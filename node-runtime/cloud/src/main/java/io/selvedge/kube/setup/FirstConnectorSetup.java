@@ -13,7 +13,7 @@ import io.selvedge.enrollment.NodeEnrollment;
 import io.selvedge.enrollment.OfflineGrantIssuer;
 import io.selvedge.intent.IntentKind;
 import io.selvedge.kube.client.KubeApiClient;
-import io.selvedge.node.install.HostInstallation;
+import io.selvedge.node.install.HostInstaller;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -156,7 +156,7 @@ public record FirstConnectorSetup(KubeApiClient cluster, String node, Path confi
                             new OfflineGrantIssuer(journal, UsedHostPrefixes.read()))
                     .enroll(new TreeMap<>(Map.of(node, enrollment)));
         } finally {
-            HostInstallation.delete(manifests);
+            HostInstaller.delete(manifests);
         }
     }
 }

@@ -51,17 +51,20 @@ record StatusCalculator(
 
     private static final StatusCondition NOT_POLLED =
             new StatusCondition(
-                    Status.UNKNOWN, "NotPolled",
-                            "the nodes cannot be polled for their health at the moment");
+                    Status.UNKNOWN,
+                    "NotPolled",
+                    "the nodes cannot be polled for their health at the moment");
 
     /** Two endpoints that should be able to reach each other, ordered by name. */
-    private record Pair(String low, String high) implements Comparable<Pair> {
-        static Pair of(String one, String other) {
-            return one.compareTo(other) < 0 ? new Pair(one, other) : new Pair(other, one);
+    private record EndpointPair(String low, String high) implements Comparable<EndpointPair> {
+        static EndpointPair of(String one, String other) {
+            return one.compareTo(other) < 0
+                    ? new EndpointPair(one, other)
+                    : new EndpointPair(other, one);
         }
 
         @Override
-        public int compareTo(Pair other) {
+        public int compareTo(EndpointPair other) {
             int byLow = low.compareTo(other.low);
             return byLow != 0 ? byLow : high.compareTo(other.high);
         }
@@ -216,7 +219,7 @@ record StatusCalculator(
                     new TunnelCount(0, 0));
         }
 
-        var unreachable = new TreeSet<Pair>();
+        var unreachable = new TreeSet<EndpointPair>();
         poll.nodes()
                 .forEach((node, report) -> {
                     var endpoint = connectors.contains(node) ? CONNECTORS : node;
@@ -226,7 +229,7 @@ record StatusCalculator(
                                     : Set.<String>of()) {
                         var other = connectors.contains(peer) ? CONNECTORS : peer;
                         if (endpoints.contains(other) && !other.equals(endpoint)) {
-                            unreachable.add(Pair.of(endpoint, other));
+                            unreachable.add(EndpointPair.of(endpoint, other));
                         }
                     }
                 });
@@ -320,7 +323,7 @@ record StatusCalculator(
      * cannot reach a connector. This applies if the cloud uses Flannel or Calico: cloud nodes then
      * have no tunnels to edges, and their traffic passes through the connector.
      */
-    private static List<Pair> unreachableViaConnector(
+    private static List<EndpointPair> unreachableViaConnector(
             Set<String> endpoints, Intent intent, NodePollResult poll) {
         var cloud = intent.fabric().cloud();
         if (cloud == null || cloud.cni() == Cni.SELVEDGE) {
@@ -345,7 +348,7 @@ record StatusCalculator(
                                         edge.roles().contains(Role.EDGE)
                                                 && (lostConnector.test(node.name())
                                                         || lostConnector.test(edge.name())))
-                                .map(edge -> Pair.of(node.name(), edge.name())))
+                                .map(edge -> EndpointPair.of(node.name(), edge.name())))
                 .toList();
     }
 }

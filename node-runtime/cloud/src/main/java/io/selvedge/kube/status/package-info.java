@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 /**
  * Publishes the state of the fabric on Kubernetes objects, as status conditions and Events. The
- * entry point is {@link io.selvedge.kube.status.KubernetesStatus}.
+ * entry point is {@link io.selvedge.kube.status.KubeStatusWriter}.
  *
  * <p>{@link io.selvedge.kube.status.StatusCalculator} computes the conditions of an object, and
  * {@link io.selvedge.kube.status.StatusDebouncer} decides when to write them. Neither uses a

@@ -10,7 +10,7 @@ import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.selvedge.enrollment.BoundServiceAccountToken;
 import io.selvedge.enrollment.TokenSettings;
-import io.selvedge.intent.manifest.NodeManifest;
+import io.selvedge.intent.manifest.NodeManifestParser;
 import io.selvedge.join.JoinRejectedException;
 import io.selvedge.kube.client.KubeApiClient;
 import io.selvedge.kube.client.KubeApiConnectionConfig;
@@ -34,7 +34,9 @@ import org.slf4j.LoggerFactory;
  * at a time, because unauthenticated clients can trigger them. Thread-safe.
  */
 public final class TokenReviews
-        implements BoundServiceAccountToken.Review, BoundServiceAccountToken.Nodes, AutoCloseable {
+        implements BoundServiceAccountToken.TokenReviewer,
+                BoundServiceAccountToken.NodeLookup,
+                AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(TokenReviews.class);
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final String EXTRA_PREFIX = "authentication.kubernetes.io/";
@@ -93,13 +95,14 @@ public final class TokenReviews
                 callExclusively(api -> Optional.ofNullable(api.nodes().withName(node).get()))
                         .orElse(null);
         if (found != null
-                && Stream.of(NodeManifest.EDGE, NodeManifest.CLOUD_AGENT)
+                && Stream.of(NodeManifestParser.EDGE, NodeManifestParser.CLOUD_AGENT)
                         .noneMatch(found.getMetadata().getLabels()::containsKey)) {
             throw new JoinRejectedException(
                     ("%s cannot join with a token because it is neither an edge nor"
                                     + " a cloud agent: label it %s or %s, or run 'selvedge invite"
                                     + " %1$s'")
-                            .formatted(node, NodeManifest.EDGE, NodeManifest.CLOUD_AGENT));
+                            .formatted(
+                                    node, NodeManifestParser.EDGE, NodeManifestParser.CLOUD_AGENT));
         }
         return found == null ? null : found.getMetadata().getUid();
     }

@@ -164,7 +164,7 @@ class IntentCacheTest {
         cache.apply(IntentKind.NODE, new WatchUpdate.Changed(node(4, 160)), now);
 
         var backup = List.of(node(1, 100), node(2, 100), node(3, 100));
-        cache.apply(IntentKind.NODE, new WatchUpdate.Complete(120, backup), now);
+        cache.apply(IntentKind.NODE, new WatchUpdate.FullList(120, backup), now);
         assertThat(frozenNodes()).containsExactly("node2", "node4");
         assertThat(errors())
                 .singleElement()
@@ -173,7 +173,7 @@ class IntentCacheTest {
 
         // The kubelet updates its Node, which raises the resource version.
         cache.apply(IntentKind.NODE, new WatchUpdate.Changed(node(2, 124)), now);
-        cache.apply(IntentKind.NODE, new WatchUpdate.Complete(125, backup), now);
+        cache.apply(IntentKind.NODE, new WatchUpdate.FullList(125, backup), now);
         assertThat(frozenNodes()).containsExactly("node2", "node4");
 
         cache.apply(IntentKind.NODE, new WatchUpdate.Changed(node(2, 130, "10.244.99.0/24")), now);
@@ -392,8 +392,8 @@ class IntentCacheTest {
         return new ArrayList<>(errors);
     }
 
-    private static WatchUpdate.Complete list(long version, CachedObject... objects) {
-        return new WatchUpdate.Complete(version, List.of(objects));
+    private static WatchUpdate.FullList list(long version, CachedObject... objects) {
+        return new WatchUpdate.FullList(version, List.of(objects));
     }
 
     private static CachedObject[] nodes(int first, int last) {

@@ -80,7 +80,7 @@ class ObjectCacheProperties {
         void list() {
             now = now.plusSeconds(5);
             var objects = server.keySet().stream().map(this::object).toList();
-            cache.apply(new WatchUpdate.Complete(version, objects), now);
+            cache.apply(new WatchUpdate.FullList(version, objects), now);
             connected = true;
         }
 

@@ -9,8 +9,8 @@ import io.selvedge.intent.IntentAssembler;
 import io.selvedge.intent.IntentResult;
 import io.selvedge.intent.LastGoodObjects;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.CloudAccess;
 import io.selvedge.model.CloudNetwork;
+import io.selvedge.model.CloudToEdgePolicy;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Role;
 import java.io.IOException;
@@ -38,7 +38,7 @@ class CloudAssemblyTest {
                                 "flannel",
                                 node(
                                         "more",
-                                        NodeManifest.AUTHORITY + ": ''",
+                                        NodeManifestParser.AUTHORITY + ": ''",
                                         "10.244.3.0/24",
                                         "10.99.1.4"))
                         .intent();
@@ -99,7 +99,8 @@ class CloudAssemblyTest {
                                 "flannel",
                                 node(
                                         "edge2",
-                                        "%s, %s: '%s'".formatted(EDGE, CloudAccess.LABEL, value),
+                                        "%s, %s: '%s'"
+                                                .formatted(EDGE, CloudToEdgePolicy.LABEL, value),
                                         "10.244.3.0/24",
                                         "192.168.1.1"))
                         .intent();

@@ -52,7 +52,7 @@ class PublicAddressesTest {
                 ManifestReader.read(
                         "a.yaml",
                         "{ apiVersion: v1, kind: Node, metadata: { name: edge1, annotations: { %s: '%s' } } }"
-                                .formatted(NodeManifest.PUBLIC_ADDRESSES, written));
+                                .formatted(NodeManifestParser.PUBLIC_ADDRESSES, written));
 
         var declared = (DeclaredObject.OfNode) read.declarations().getFirst();
         var node = declared.node();

@@ -17,7 +17,7 @@ import io.selvedge.intent.ReservedCidrs;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.pki.IkeKeys;
-import io.selvedge.pki.RecordKeys;
+import io.selvedge.pki.RecordKeyPair;
 import io.selvedge.replication.record.RecordSigner;
 import java.security.SecureRandom;
 import java.util.List;
@@ -148,7 +148,7 @@ class RangeCheckTest {
     void doesNotGrantRangesThatCalicoAllocates() throws Exception {
         assertThat(assemble(fabric() + block("10.244.0.64/26", "node0"))).isEmpty();
         var random = new SecureRandom();
-        var own = RecordKeys.generate(random);
+        var own = RecordKeyPair.generate(random);
         var authority =
                 new InMemoryAuthority(
                         "beijing", new RecordSigner(own.privateKey(), own.recordKey()), random);
@@ -159,7 +159,7 @@ class RangeCheckTest {
             keys.put(
                     node,
                     new NodeKeys(
-                            RecordKeys.generate(random).recordKey(),
+                            RecordKeyPair.generate(random).recordKey(),
                             IkeKeys.generate(random).ikeKey()));
         }
 

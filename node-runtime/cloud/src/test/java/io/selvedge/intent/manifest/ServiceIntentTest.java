@@ -114,17 +114,17 @@ class ServiceIntentTest {
                         pod -> String.valueOf(pod.address()),
                         ServiceSpec.Pod::traits)
                 .containsExactly(
-                        tuple("", "1.2.3.4", ServiceSpec.Traits.DEFAULT),
-                        tuple("till-a", "10.244.1.7", ServiceSpec.Traits.DEFAULT),
+                        tuple("", "1.2.3.4", ServiceSpec.PodAttributes.DEFAULT),
+                        tuple("till-a", "10.244.1.7", ServiceSpec.PodAttributes.DEFAULT),
                         tuple(
                                 "till-b",
                                 "10.244.1.7",
-                                ServiceSpec.Traits.DEFAULT.withCondition(
+                                ServiceSpec.PodAttributes.DEFAULT.withCondition(
                                         ServiceSpec.Condition.UNREADY)),
                         tuple(
                                 "",
                                 "10.244.2.7",
-                                new ServiceSpec.Traits(
+                                new ServiceSpec.PodAttributes(
                                         ServiceSpec.Condition.DRAINING,
                                         "a",
                                         "h",
@@ -208,7 +208,7 @@ class ServiceIntentTest {
         assertThat(till(loaded(text)).spec())
                 .returns(Distribution.NEAREST, ServiceSpec::distribution)
                 .returns(
-                        List.of(ServiceSpec.Nearness.SITE, ServiceSpec.Nearness.ALL),
+                        List.of(ServiceSpec.TopologyLevel.SITE, ServiceSpec.TopologyLevel.ALL),
                         spec -> spec.options().nearness());
     }
 

@@ -4,7 +4,7 @@ package io.selvedge.driver.cni;
 
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.driver.Driver;
-import io.selvedge.file.BoundedFile;
+import io.selvedge.file.BoundedFileReader;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.Conflist;
@@ -179,6 +179,6 @@ public final class CniDriver implements Driver<Conflist> {
      * only fails to match the expected text.
      */
     private String readConflist() throws IOException {
-        return BoundedFile.head(file, MAX_FILE_BYTES);
+        return BoundedFileReader.head(file, MAX_FILE_BYTES);
     }
 }

@@ -3,8 +3,8 @@
 package io.selvedge.driver.cni;
 
 import io.selvedge.disk.AtomicFile;
-import io.selvedge.file.BoundedFile;
-import io.selvedge.plan.HostConfig;
+import io.selvedge.file.BoundedFileReader;
+import io.selvedge.plan.HostNetworkSettings;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -44,7 +44,7 @@ record StickyIpam(@Nullable Path binDir, Path ipamDir) {
         return binDir == null
                 || type().equals(HOST_LOCAL)
                 || (Files.isExecutable(binDir.resolve(SCRIPT_NAME))
-                        && BoundedFile.head(binDir.resolve(SCRIPT_NAME), MAX_SCRIPT_BYTES)
+                        && BoundedFileReader.head(binDir.resolve(SCRIPT_NAME), MAX_SCRIPT_BYTES)
                                 .equals(script()));
     }
 
@@ -68,7 +68,9 @@ record StickyIpam(@Nullable Path binDir, Path ipamDir) {
     private String script() throws IOException {
         try (var in = Objects.requireNonNull(StickyIpam.class.getResourceAsStream(SCRIPT_NAME))) {
             var historyDir =
-                    ipamDir.resolve(HostConfig.NETWORK + ".former").toAbsolutePath().toString();
+                    ipamDir.resolve(HostNetworkSettings.NETWORK + ".former")
+                            .toAbsolutePath()
+                            .toString();
             return new String(in.readAllBytes(), StandardCharsets.UTF_8)
                     .replace("MEMORY", historyDir.replace("'", "'\\''"));
         }

@@ -3,7 +3,7 @@
 
 /**
  * Backs up, removes and restores the state that the FabEdge agent leaves on an edge host, for
- * migration and rollback. The entry point is {@link io.selvedge.driver.fabedge.FabEdgeHost}. A
+ * migration and rollback. The entry point is {@link io.selvedge.driver.fabedge.FabEdgeMigrator}. A
  * running node does not use this package.
  */
 @NullMarked

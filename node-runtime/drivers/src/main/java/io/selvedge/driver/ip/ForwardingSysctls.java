@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.ip;
 
-import io.selvedge.plan.IpResource.Forwarder;
+import io.selvedge.plan.IpResource.DeviceForwarding;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.SequencedMap;
@@ -29,13 +29,14 @@ final class ForwardingSysctls {
      * does not exist, for example because its device has not been created yet, is assumed to have
      * the required value.
      */
-    static Stream<Forwarder> enabledDevices(SortedSet<String> devices, Map<String, String> values) {
+    static Stream<DeviceForwarding> enabledDevices(
+            SortedSet<String> devices, Map<String, String> values) {
         return devices.stream()
                 .filter(device ->
                         settings(device).entrySet().stream()
                                 .allMatch(required ->
                                         values.getOrDefault(required.getKey(), required.getValue())
                                                 .equals(required.getValue())))
-                .map(Forwarder::new);
+                .map(DeviceForwarding::new);
     }
 }

@@ -6,7 +6,7 @@ import static io.selvedge.driver.ip.IpJsonParser.number;
 import static io.selvedge.driver.ip.IpJsonParser.text;
 
 import io.selvedge.model.Cidr;
-import io.selvedge.plan.HostConfig;
+import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.IpResource;
 import java.util.List;
 import java.util.Map;
@@ -35,7 +35,7 @@ record GotoRoutingRules(List<Map<String, Object>> rules, boolean v6) {
     }
 
     /**
-     * Returns one {@link IpResource.Precedence} for each fabric prefix that has exactly the {@code
+     * Returns one {@link IpResource.BypassRule} for each fabric prefix that has exactly the {@code
      * goto} routing rules that it needs to bypass other programs' rules. A prefix with a missing or
      * outdated goto rule is omitted, so that reconciliation repairs it. A prefix that is no longer
      * planned but still has a goto rule is included, so that reconciliation deletes the rule.
@@ -48,7 +48,7 @@ record GotoRoutingRules(List<Map<String, Object>> rules, boolean v6) {
                 Stream.concat(missing(), obsolete()).map(Jump::to).collect(Collectors.toSet());
         return prefixes.stream()
                 .filter(to -> !protectedPrefixes.contains(to) || !incorrect.contains(to))
-                .map(IpResource.Precedence::new);
+                .map(IpResource.BypassRule::new);
     }
 
     /**
@@ -69,8 +69,8 @@ record GotoRoutingRules(List<Map<String, Object>> rules, boolean v6) {
      */
     boolean isReached(Map<String, Object> rule) {
         long priority = number(rule, "priority");
-        return priority < HostConfig.PATH_PRIORITY
-                && (priority >= HostConfig.FIRST_PRIORITY
+        return priority < HostNetworkSettings.PATH_PRIORITY
+                && (priority >= HostNetworkSettings.FIRST_PRIORITY
                         || current().stream().noneMatch(jump -> jump.priority() < priority));
     }
 
@@ -93,7 +93,8 @@ record GotoRoutingRules(List<Map<String, Object>> rules, boolean v6) {
                         .filter(rule ->
                                 !IpJsonParser.isManagedRule(rule)
                                         && number(rule, "priority") > 1
-                                        && number(rule, "priority") < HostConfig.FIRST_PRIORITY
+                                        && number(rule, "priority")
+                                                < HostNetworkSettings.FIRST_PRIORITY
                                         && mayMatch(rule, protectedPrefixes))
                         .toList();
         if (foreignRules.isEmpty()
@@ -104,9 +105,9 @@ record GotoRoutingRules(List<Map<String, Object>> rules, boolean v6) {
         long target =
                 managedRules()
                         .mapToLong(rule -> number(rule, "priority"))
-                        .filter(priority -> priority >= HostConfig.FIRST_PRIORITY)
+                        .filter(priority -> priority >= HostNetworkSettings.FIRST_PRIORITY)
                         .min()
-                        .orElse(HostConfig.LAST_PRIORITY);
+                        .orElse(HostNetworkSettings.LAST_PRIORITY);
         return protectedPrefixes.stream().map(to -> new Jump(to, before, target)).toList();
     }
 
@@ -125,7 +126,7 @@ record GotoRoutingRules(List<Map<String, Object>> rules, boolean v6) {
 
     private Set<Cidr> protectedPrefixes() {
         return managedRules()
-                .filter(rule -> number(rule, "priority") == HostConfig.LAST_PRIORITY)
+                .filter(rule -> number(rule, "priority") == HostNetworkSettings.LAST_PRIORITY)
                 .map(this::to)
                 .collect(Collectors.toCollection(TreeSet::new));
     }

@@ -4,7 +4,7 @@ package io.selvedge.driver.ip;
 
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
-import io.selvedge.plan.HostConfig;
+import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.HostResourceDiff;
 import io.selvedge.plan.IpResource;
 import java.util.ArrayList;
@@ -88,28 +88,28 @@ record IpBatch(
         return diff.add().stream()
                 .anyMatch(each ->
                         each.resource() instanceof IpResource.RuleToTable rule
-                                && rule.table() == HostConfig.EDGE_TABLE);
+                                && rule.table() == HostNetworkSettings.EDGE_TABLE);
     }
 
     private static int creationOrder(IpResource resource) {
         return switch (resource) {
-            case IpResource.Unreachable _ -> 0;
+            case IpResource.UnreachableRoute _ -> 0;
             case IpResource.Device _ -> 1;
             case IpResource.Address _, IpResource.PodBridge _, IpResource.ProbePod _ -> 2;
             case IpResource.DeviceRoute _ -> 3;
-            case IpResource.Rule _, IpResource.Precedence _ -> 4;
+            case IpResource.Rule _, IpResource.BypassRule _ -> 4;
             case IpResource.PathRoute _,
                     IpResource.ProbeRoute _,
                     IpResource.EdgeRoute _,
                     IpResource.UplinkRoute _ ->
                     5;
-            case IpResource.Forwarder _, IpResource.Sysctl _ -> 6;
+            case IpResource.DeviceForwarding _, IpResource.Sysctl _ -> 6;
         };
     }
 
     private void add(IpResource resource, Map<String, List<String>> bridges) {
         switch (resource) {
-            case IpResource.Unreachable(var to) -> first.add("route add " + unreachable(to));
+            case IpResource.UnreachableRoute(var to) -> first.add("route add " + unreachable(to));
             case IpResource.Device(var name) -> {
                 if (!bridges.containsKey(name)) {
                     devices.add("link add dev " + name + " type bridge");
@@ -145,7 +145,7 @@ record IpBatch(
                 first.add("link set dev " + name + " alias " + IpDriver.PODS_ALIAS + " up");
             }
             // These need more than one batch line; see ProbeNamespace and GotoRules.
-            case IpResource.ProbePod _, IpResource.Precedence _ -> {}
+            case IpResource.ProbePod _, IpResource.BypassRule _ -> {}
             case IpResource.DeviceRoute(var to, var device) ->
                     first.add("route add " + deviceRoute(to, device));
             case IpResource.Rule rule -> changeRule("add", rule);
@@ -153,7 +153,7 @@ record IpBatch(
             case IpResource.EdgeRoute route -> last.add("route replace " + edgeRoute(route));
             case IpResource.PathRoute route -> first.add("route replace " + pathRoute(route));
             case IpResource.ProbeRoute route -> first.add("route replace " + probeRoute(route));
-            case IpResource.Forwarder(var device) ->
+            case IpResource.DeviceForwarding(var device) ->
                     ForwardingSysctls.settings(device)
                             .forEach((name, value) -> sysctls.add(name + "=" + value));
             case IpResource.Sysctl(var name, var value) -> sysctls.add(name + "=" + value);
@@ -162,7 +162,7 @@ record IpBatch(
 
     private void remove(IpResource resource) {
         switch (resource) {
-            case IpResource.Unreachable(var to) -> last.add("route del " + unreachable(to));
+            case IpResource.UnreachableRoute(var to) -> last.add("route del " + unreachable(to));
             case IpResource.Device(var name) -> last.add("link del dev " + name);
             case IpResource.Address(var address, var device) ->
                     last.add("address del " + address.asCidr() + " dev " + device);
@@ -170,7 +170,7 @@ record IpBatch(
             // not delete the bridge.
             case IpResource.PodBridge(var name, _) ->
                     last.add("address flush dev " + name + " scope global");
-            case IpResource.ProbePod _, IpResource.Precedence _ -> {}
+            case IpResource.ProbePod _, IpResource.BypassRule _ -> {}
             case IpResource.DeviceRoute(var to, var device) ->
                     last.add("route del " + deviceRoute(to, device));
             case IpResource.Rule rule -> changeRule("del", rule);
@@ -179,7 +179,7 @@ record IpBatch(
             case IpResource.PathRoute route -> last.add("route del " + pathRoute(route));
             case IpResource.ProbeRoute route -> last.add("route del " + probeRoute(route));
             // A sysctl always has a value, so it can be overwritten but not removed.
-            case IpResource.Forwarder _, IpResource.Sysctl _ -> {}
+            case IpResource.DeviceForwarding _, IpResource.Sysctl _ -> {}
         }
     }
 
@@ -243,7 +243,7 @@ record IpBatch(
                         route.device(),
                         route.source(),
                         PROTOCOL,
-                        HostConfig.PATH_TABLE,
+                        HostNetworkSettings.PATH_TABLE,
                         route.mtu() == 0 ? "" : " mtu " + route.mtu());
     }
 
@@ -253,7 +253,7 @@ record IpBatch(
                 hop == null
                         ? "unreachable " + route.to()
                         : route.to() + " " + hop.ipRouteArgs() + " onlink";
-        return target + " proto " + PROTOCOL + " table " + HostConfig.EDGE_TABLE;
+        return target + " proto " + PROTOCOL + " table " + HostNetworkSettings.EDGE_TABLE;
     }
 
     private static String uplinkRoute(IpResource.UplinkRoute route) {
@@ -262,7 +262,7 @@ record IpBatch(
                         route.to(),
                         route.uplink().ipRouteArgs(),
                         route.uplink().router() == null ? "" : " onlink",
-                        HostConfig.UPLINK_METRIC,
+                        HostNetworkSettings.UPLINK_METRIC,
                         PROTOCOL,
                         route.table());
     }
@@ -274,7 +274,7 @@ record IpBatch(
                         route.device(),
                         route.source(),
                         PROTOCOL,
-                        HostConfig.PROBE_TABLE);
+                        HostNetworkSettings.PROBE_TABLE);
     }
 
     private static String probes(IpAddress from) {

@@ -5,7 +5,7 @@ package io.selvedge.driver.ip;
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.Driver;
 import io.selvedge.model.Cidr;
-import io.selvedge.plan.HostConfig;
+import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.HostResourceDiff;
 import io.selvedge.plan.IpResource;
 import io.selvedge.plan.PlannedResource;
@@ -85,7 +85,7 @@ public final class IpDriver implements Driver<IpResource> {
     public static List<String> settingsOf(String device) {
         return Stream.concat(
                         ForwardingSysctls.settings(device).keySet().stream(),
-                        DeviceFaults.settings(device).stream())
+                        DeviceFaultDetector.settings(device).stream())
                 .toList();
     }
 
@@ -103,7 +103,7 @@ public final class IpDriver implements Driver<IpResource> {
         observedLinks = links;
         bridges = IpJsonParser.podBridges(links).toList();
         for (var bridge : bridges) {
-            if (new DetachedVeths(commands).find(bridge, links).isEmpty()) {
+            if (new VethReattacher(commands).find(bridge, links).isEmpty()) {
                 found.add(bridge);
             }
         }
@@ -135,9 +135,10 @@ public final class IpDriver implements Driver<IpResource> {
 
     @Override
     public void apply(HostResourceDiff<IpResource> diff) throws IOException {
-        forwarders.removeIf(each -> diff.remove().contains(new IpResource.Forwarder(each).key()));
+        forwarders.removeIf(
+                each -> diff.remove().contains(new IpResource.DeviceForwarding(each).key()));
         for (var planned : diff.add()) {
-            if (planned.resource() instanceof IpResource.Forwarder(var device)) {
+            if (planned.resource() instanceof IpResource.DeviceForwarding(var device)) {
                 forwarders.add(device);
             }
         }
@@ -167,12 +168,12 @@ public final class IpDriver implements Driver<IpResource> {
                     String.join("\n", earlyFixes) + "\n",
                     List.of("ip", "-force", "-batch", "-"));
         }
-        writeSysctls(DeviceFaults.ipv6Sysctls(diff));
+        writeSysctls(DeviceFaultDetector.ipv6Sysctls(diff));
         batch(batch.first());
         probe(diff);
         for (var planned : diff.add()) {
             if (planned.resource() instanceof IpResource.PodBridge pods) {
-                new DetachedVeths(commands).reattach(pods, links);
+                new VethReattacher(commands).reattach(pods, links);
             }
         }
         applyRules(batch.rules4(), diff, false);
@@ -201,7 +202,7 @@ public final class IpDriver implements Driver<IpResource> {
         if (diff.add().stream()
                 .map(PlannedResource::resource)
                 .anyMatch(each ->
-                        each instanceof IpResource.Forwarder
+                        each instanceof IpResource.DeviceForwarding
                                 || each instanceof IpResource.PodBridge)) {
             repairDevices();
         }
@@ -228,7 +229,7 @@ public final class IpDriver implements Driver<IpResource> {
 
     private List<String> linkFixes(List<Map<String, Object>> links) {
         return forwarders.stream()
-                .flatMap(each -> DeviceFaults.linkFixes(links, each).stream())
+                .flatMap(each -> DeviceFaultDetector.linkFixes(links, each).stream())
                 .toList();
     }
 
@@ -236,10 +237,10 @@ public final class IpDriver implements Driver<IpResource> {
         return commands.run(LIST_COMMANDS, "ip", "-j", "-d", "-batch", "-").lines().toList();
     }
 
-    private DeviceFaults deviceFaults(
+    private DeviceFaultDetector deviceFaults(
             List<Map<String, Object>> links, List<String> listings, Map<String, String> values)
             throws IOException {
-        return new DeviceFaults(
+        return new DeviceFaultDetector(
                 links,
                 IpJsonParser.objects(listings.get(3)),
                 values,
@@ -267,17 +268,17 @@ public final class IpDriver implements Driver<IpResource> {
         }
         if (!foreignRoutes.isEmpty()) {
             return "a foreign route diverts pod traffic; remove it with 'ip route del %s table %d'"
-                    .formatted(foreignRoutes.getFirst(), HostConfig.PATH_TABLE);
+                    .formatted(foreignRoutes.getFirst(), HostNetworkSettings.PATH_TABLE);
         }
         for (var pods : bridges) {
-            var misattached = new DetachedVeths(commands).describeMisattached(pods, observedLinks);
+            var misattached = new VethReattacher(commands).describeMisattached(pods, observedLinks);
             if (misattached != null) {
                 return misattached;
             }
             for (boolean v6 : pods.podCidrs().stream().map(Cidr::isV6).distinct().toList()) {
                 var family = v6 ? "-6" : "-4";
                 var conflict =
-                        ForeignRoutes.firstConflict(
+                        ForeignRouteDetector.firstConflict(
                                 pods,
                                 list(family, "-d", "rule", "show"),
                                 list(family, "route", "show"),
@@ -296,7 +297,7 @@ public final class IpDriver implements Driver<IpResource> {
      * table has no routes.
      */
     private List<String> overridingRoutes(String family) throws IOException {
-        var table = Integer.toString(HostConfig.PATH_TABLE);
+        var table = Integer.toString(HostNetworkSettings.PATH_TABLE);
         var command = List.of("ip", "-j", family, "route", "show", "table", table);
         var listed = commands.attempt(Map.of(), "", command);
         return listed.exit() == 0
@@ -341,7 +342,7 @@ public final class IpDriver implements Driver<IpResource> {
                         diff.remove().stream().map(IpResourceKeyParser::parse));
         if (!lines.isEmpty()
                 || changed.anyMatch(
-                        each -> each instanceof IpResource.Precedence(var to) && to.isV6() == v6)) {
+                        each -> each instanceof IpResource.BypassRule(var to) && to.isV6() == v6)) {
             batch(new GotoRoutingRules(list(family, "-d", "rule", "show"), v6).lines(), family);
         }
     }

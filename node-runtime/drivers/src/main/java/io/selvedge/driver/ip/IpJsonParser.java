@@ -5,7 +5,7 @@ package io.selvedge.driver.ip;
 import com.fasterxml.jackson.jr.ob.JSON;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
-import io.selvedge.plan.HostConfig;
+import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.IpResource;
 import io.selvedge.plan.Uplink;
 import java.io.IOException;
@@ -24,9 +24,9 @@ import org.jspecify.annotations.Nullable;
 /** Parses the JSON output of {@code ip -j} and extracts the resources that Selvedge manages. */
 final class IpJsonParser {
     private static final Path IPV6 = Path.of("/proc/sys/net/ipv6");
-    private static final String PATH_TABLE = "" + HostConfig.PATH_TABLE;
+    private static final String PATH_TABLE = "" + HostNetworkSettings.PATH_TABLE;
     private static final String PROTOCOL = "" + IpBatch.PROTOCOL;
-    private static final String PROBE_TABLE = "" + HostConfig.PROBE_TABLE;
+    private static final String PROBE_TABLE = "" + HostNetworkSettings.PROBE_TABLE;
 
     private IpJsonParser() {}
 
@@ -217,7 +217,7 @@ final class IpJsonParser {
                     return switch (text(route, "type")) {
                         case "unreachable" ->
                                 number(route, "metric") == IpBatch.METRIC_UNREACHABLE
-                                        ? Stream.of(new IpResource.Unreachable(to))
+                                        ? Stream.of(new IpResource.UnreachableRoute(to))
                                         : Stream.of();
                         case "unicast" ->
                                 Stream.of(new IpResource.DeviceRoute(to, text(route, "dev")));
@@ -233,7 +233,7 @@ final class IpJsonParser {
      */
     static Stream<IpResource> edgeRoutes(List<Map<String, Object>> routes) {
         return routes.stream()
-                .filter(route -> text(route, "table").equals("" + HostConfig.EDGE_TABLE))
+                .filter(route -> text(route, "table").equals("" + HostNetworkSettings.EDGE_TABLE))
                 .map(route ->
                         new IpResource.EdgeRoute(
                                 cidr(text(route, "dst"), null, route.containsKey("pref")),
@@ -248,7 +248,7 @@ final class IpJsonParser {
     static Stream<IpResource> uplinkRoutes(List<Map<String, Object>> routes) {
         return routes.stream()
                 .filter(route ->
-                        number(route, "metric") == HostConfig.UPLINK_METRIC
+                        number(route, "metric") == HostNetworkSettings.UPLINK_METRIC
                                 && route.containsKey("prefsrc"))
                 .map(route -> {
                     var source = IpAddress.parse(text(route, "prefsrc"));
@@ -263,9 +263,9 @@ final class IpJsonParser {
                 });
     }
 
-    private static IpResource.@Nullable Hop hop(Map<String, Object> route) {
+    private static IpResource.@Nullable NextHop hop(Map<String, Object> route) {
         return route.containsKey("gateway") && route.containsKey("prefsrc")
-                ? new IpResource.Hop(
+                ? new IpResource.NextHop(
                         IpAddress.parse(text(route, "gateway")),
                         text(route, "dev"),
                         IpAddress.parse(text(route, "prefsrc")))

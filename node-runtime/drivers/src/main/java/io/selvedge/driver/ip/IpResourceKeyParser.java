@@ -22,7 +22,7 @@ final class IpResourceKeyParser {
                     case "device" -> new IpResource.Device(fields[1]);
                     case "address" -> new IpResource.Address(IpAddress.parse(fields[1]), fields[3]);
                     case "rule" -> rule(fields);
-                    case "precedence" -> new IpResource.Precedence(Cidr.parse(fields[1]));
+                    case "precedence" -> new IpResource.BypassRule(Cidr.parse(fields[1]));
                     case "near" ->
                             new IpResource.UnderlayRule(
                                     Cidr.parse(fields[1]), fields[3], Integer.parseInt(fields[5]));
@@ -51,7 +51,7 @@ final class IpResourceKeyParser {
                                     Cidr.parse(fields[1]),
                                     fields.length == 3
                                             ? null
-                                            : new IpResource.Hop(
+                                            : new IpResource.NextHop(
                                                     IpAddress.parse(fields[3]),
                                                     fields[5],
                                                     IpAddress.parse(fields[7])));
@@ -68,9 +68,9 @@ final class IpResourceKeyParser {
                     case "specific" ->
                             new IpResource.NonDefaultRoutesRule(
                                     fields[1].equals("v6"), Integer.parseInt(fields[3]));
-                    case "unreachable" -> new IpResource.Unreachable(Cidr.parse(fields[1]));
+                    case "unreachable" -> new IpResource.UnreachableRoute(Cidr.parse(fields[1]));
                     case "route" -> new IpResource.DeviceRoute(Cidr.parse(fields[1]), fields[3]);
-                    case "forwarding" -> new IpResource.Forwarder(fields[2]);
+                    case "forwarding" -> new IpResource.DeviceForwarding(fields[2]);
                     case "sysctl" -> sysctl(key.substring("sysctl ".length()));
                     default ->
                             throw new IllegalArgumentException("invalid IP resource key: " + key);

@@ -5,7 +5,7 @@ package io.selvedge.driver.ip;
 import io.selvedge.driver.ChildProcess;
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.netlink.Netlink;
-import io.selvedge.plan.HostConfig;
+import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.ratelimit.Throttle;
 import io.selvedge.ratelimit.TokenBucketRate;
 import java.io.IOException;
@@ -138,7 +138,7 @@ public final class KernelMonitor implements AutoCloseable {
                 | (?!.*\\ proto\\ %2$d\\ ).*\\ table\\ %3$d\\ .*
                 | inet6?\\ (?:%1$s|all)\\ .*(?: forwarding\\ off | rp_filter\\ (?:strict|loose) ).*
                 """
-                        .formatted(names, IpBatch.PROTOCOL, HostConfig.PATH_TABLE));
+                        .formatted(names, IpBatch.PROTOCOL, HostNetworkSettings.PATH_TABLE));
     }
 
     /**

@@ -3,7 +3,7 @@
 package io.selvedge.driver.ipsec;
 
 import io.selvedge.driver.CommandRunner;
-import io.selvedge.file.BoundedFile;
+import io.selvedge.file.BoundedFileReader;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -47,7 +47,7 @@ public final class CharonDaemon {
     private final EspBackend configuredEsp;
     private final CharonLauncher launcher;
     private final XfrmDevice xfrm;
-    private final CharonRouting routing;
+    private final CharonRouteRestorer routing;
     private final IkeCpuSchedulingTuner batching =
             new IkeCpuSchedulingTuner(new CommandRunner(List.of()));
     private final @Nullable CharonDaemon predecessor;
@@ -100,7 +100,7 @@ public final class CharonDaemon {
                         new CommandRunner(settings.launcher()),
                         settings.device(),
                         settings.interfaceId());
-        this.routing = new CharonRouting(settings, onRepair);
+        this.routing = new CharonRouteRestorer(settings, onRepair);
         this.predecessor = predecessor;
         this.onRepair = onRepair;
     }
@@ -115,7 +115,7 @@ public final class CharonDaemon {
      */
     public EspBackend esp() {
         try {
-            return BoundedFile.text(settings.configuration(), MAX_CONFIG_BYTES)
+            return BoundedFileReader.text(settings.configuration(), MAX_CONFIG_BYTES)
                             .contains(CharonSettings.LIBIPSEC)
                     ? EspBackend.USERSPACE
                     : EspBackend.KERNEL;
@@ -128,7 +128,7 @@ public final class CharonDaemon {
         return new CharonLog(settings);
     }
 
-    public CharonRouting routing() {
+    public CharonRouteRestorer routing() {
         return routing;
     }
 
@@ -376,7 +376,7 @@ public final class CharonDaemon {
             xfrm.remove();
         }
 
-        TunDevice.require();
+        TunAccessCheck.require();
         return EspBackend.USERSPACE;
     }
 

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.ipsec;
 
-import io.selvedge.file.BoundedFile;
+import io.selvedge.file.BoundedFileReader;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -38,7 +38,7 @@ record CharonLog(CharonSettings settings) {
         var log = settings.log();
         try {
             if (Files.exists(log) && Files.size(log) > MAX_LOG_BYTES) {
-                var ending = BoundedFile.tail(log, RETAINED_BYTES);
+                var ending = BoundedFileReader.tail(log, RETAINED_BYTES);
                 Files.writeString(
                         log,
                         ending.substring(ending.indexOf('\n') + 1),
@@ -57,7 +57,7 @@ record CharonLog(CharonSettings settings) {
         var tail = new ArrayList<String>();
         for (Path file : List.of(settings.output(), settings.log())) {
             if (Files.exists(file)) {
-                var lines = BoundedFile.tail(file, TAIL_BYTES).lines().toList();
+                var lines = BoundedFileReader.tail(file, TAIL_BYTES).lines().toList();
                 tail.addAll(lines.subList(Math.max(0, lines.size() - 5), lines.size()));
             }
         }

@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.ipsec;
 
-import io.selvedge.plan.HostConfig;
-import io.selvedge.plan.IkeWorker;
+import io.selvedge.plan.HostNetworkSettings;
+import io.selvedge.plan.IkeWorkerDaemon;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
@@ -68,7 +68,15 @@ public record CharonSettings(
      * standard IKE ports.
      */
     public CharonSettings(Path directory, Path binary, List<String> launcher) {
-        this(directory, binary, launcher, 500, 4500, 220, BEFORE_MAIN, HostConfig.RELAY_DEVICE);
+        this(
+                directory,
+                binary,
+                launcher,
+                500,
+                4500,
+                220,
+                BEFORE_MAIN,
+                HostNetworkSettings.RELAY_DEVICE);
     }
 
     /**
@@ -83,7 +91,7 @@ public record CharonSettings(
      * Returns the settings for one of a connector's worker daemons, each of which accepts
      * connections on its own port.
      */
-    public static CharonSettings worker(Path dataDir, Path binary, IkeWorker worker) {
+    public static CharonSettings worker(Path dataDir, Path binary, IkeWorkerDaemon worker) {
         return new CharonSettings(
                 daemonDir(dataDir, "ike-" + worker.number()),
                 binary,
@@ -100,7 +108,7 @@ public record CharonSettings(
      */
     public static List<CharonSettings> all(Path dataDir, Path binary) {
         return Stream.concat(
-                        IkeWorker.ALL.reversed().stream()
+                        IkeWorkerDaemon.ALL.reversed().stream()
                                 .map(each -> worker(dataDir, binary, each)),
                         Stream.of(direct(dataDir, binary), relay(dataDir, binary)))
                 .toList();
@@ -119,7 +127,7 @@ public record CharonSettings(
                 0,
                 220,
                 BEFORE_MAIN,
-                HostConfig.RELAY_DEVICE);
+                HostNetworkSettings.RELAY_DEVICE);
     }
 
     /**
@@ -134,9 +142,9 @@ public record CharonSettings(
                 List.of(),
                 500,
                 4500,
-                HostConfig.DIRECT_TABLE,
+                HostNetworkSettings.DIRECT_TABLE,
                 AFTER_MAIN,
-                HostConfig.DIRECT_DEVICE);
+                HostNetworkSettings.DIRECT_DEVICE);
     }
 
     private static Path daemonDir(Path dataDir, String daemon) {

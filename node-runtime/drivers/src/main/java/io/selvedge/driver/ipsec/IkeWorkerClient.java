@@ -15,8 +15,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The driver for the daemon of one {@link io.selvedge.plan.IkeWorker}, an additional IKE daemon on
- * a connector. The daemon runs only while the plan has resources for it. Not thread-safe.
+ * The driver for the daemon of one {@link io.selvedge.plan.IkeWorkerDaemon}, an additional IKE
+ * daemon on a connector. The daemon runs only while the plan has resources for it. Not thread-safe.
  */
 public final class IkeWorkerClient implements Driver<IpsecResource> {
     /**

@@ -3,7 +3,7 @@
 package io.selvedge.driver.ipsec;
 
 import io.selvedge.driver.CommandRunner;
-import io.selvedge.plan.HostConfig;
+import io.selvedge.plan.HostNetworkSettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -51,7 +51,7 @@ record XfrmDevice(CommandRunner host, String name, int id) {
                         "add",
                         name,
                         "mtu",
-                        "" + HostConfig.TUNNEL_MTU,
+                        "" + HostNetworkSettings.TUNNEL_MTU,
                         "type",
                         "xfrm",
                         "if_id",

@@ -3,7 +3,7 @@
 package io.selvedge.driver.memory;
 
 import io.selvedge.driver.ServiceTable;
-import io.selvedge.plan.service.ServiceBaseConfig;
+import io.selvedge.plan.service.LoadBalancerNodeConfig;
 import io.selvedge.plan.service.ServiceFrontend;
 import java.io.IOException;
 import java.util.HashMap;
@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * that does not match its current content. Thread-safe.
  */
 public final class MemoryServiceTable implements ServiceTable {
-    private final Map<ServiceFrontend.Entry, List<ServiceFrontend.Backend>> current =
+    private final Map<ServiceFrontend.MatchKey, List<ServiceFrontend.Backend>> current =
             new HashMap<>();
     private boolean touched;
     private int failuresLeft;
@@ -27,14 +27,15 @@ public final class MemoryServiceTable implements ServiceTable {
      * Returns the backends of a Service frontend, or an empty list if connections to the frontend
      * are rejected.
      */
-    public synchronized List<ServiceFrontend.Backend> backends(ServiceFrontend.Entry entry) {
+    public synchronized List<ServiceFrontend.Backend> backends(ServiceFrontend.MatchKey entry) {
         return current.getOrDefault(entry, List.of());
     }
 
     @Override
-    public synchronized int sync(ServiceBaseConfig baseConfig, Frontends all) throws IOException {
+    public synchronized int sync(LoadBalancerNodeConfig baseConfig, Frontends all)
+            throws IOException {
         failIfInjected();
-        var desired = new HashMap<ServiceFrontend.Entry, List<ServiceFrontend.Backend>>();
+        var desired = new HashMap<ServiceFrontend.MatchKey, List<ServiceFrontend.Backend>>();
         all.forEach(frontend -> {
             if (!frontend.backends().isEmpty()) {
                 desired.putIfAbsent(frontend.entry(), frontend.backends());
@@ -72,7 +73,7 @@ public final class MemoryServiceTable implements ServiceTable {
         return replaceAll(Map.of());
     }
 
-    private int replaceAll(Map<ServiceFrontend.Entry, List<ServiceFrontend.Backend>> desired) {
+    private int replaceAll(Map<ServiceFrontend.MatchKey, List<ServiceFrontend.Backend>> desired) {
         var entries = new HashSet<>(current.keySet());
         entries.addAll(desired.keySet());
         entries.removeIf(entry -> Objects.equals(current.get(entry), desired.get(entry)));

@@ -4,9 +4,9 @@ package io.selvedge.driver.nft;
 
 import io.selvedge.model.Digests;
 import io.selvedge.plan.FilterResource;
+import io.selvedge.plan.FilterResource.AllowedPair;
+import io.selvedge.plan.FilterResource.FixedRules;
 import io.selvedge.plan.FilterResource.OwnPods;
-import io.selvedge.plan.FilterResource.Pair;
-import io.selvedge.plan.FilterResource.Skeleton;
 import io.selvedge.plan.HostResource;
 import io.selvedge.plan.Plan;
 import io.selvedge.plan.PlanReason;
@@ -39,7 +39,7 @@ public record BootFilter(String script) implements HostResource {
         var elements = new TreeSet<NftFilterElement>();
         filter.values().stream()
                 .map(PlannedResource::resource)
-                .filter(each -> each instanceof Pair pair && isLocalPair(filter, pair))
+                .filter(each -> each instanceof AllowedPair pair && isLocalPair(filter, pair))
                 .forEach(each -> NftFilterElement.of(each).forEach(elements::add));
         for (var kind : BASE_KEY_PREFIXES) {
             // '!' follows ' ' in ASCII, so this range covers all keys with the prefix.
@@ -50,7 +50,7 @@ public record BootFilter(String script) implements HostResource {
         }
         var boot = new TreeMap<String, PlannedResource<BootFilter>>();
         for (var planned : filter.tailMap("skeleton ").values()) {
-            if (planned.resource() instanceof Skeleton skeleton) {
+            if (planned.resource() instanceof FixedRules skeleton) {
                 var rules = new BootFilter(NftScript.replaceTable(skeleton, elements));
                 var reason =
                         new PlanReason(
@@ -64,7 +64,7 @@ public record BootFilter(String script) implements HostResource {
 
     /** Returns whether both prefixes of an allowed pair are pod CIDRs of this host. */
     private static boolean isLocalPair(
-            SortedMap<String, PlannedResource<FilterResource>> filter, Pair pair) {
+            SortedMap<String, PlannedResource<FilterResource>> filter, AllowedPair pair) {
         return filter.containsKey(new OwnPods(pair.source()).key())
                 && filter.containsKey(new OwnPods(pair.destination()).key());
     }

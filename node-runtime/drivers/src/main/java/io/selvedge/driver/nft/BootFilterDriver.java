@@ -4,7 +4,7 @@ package io.selvedge.driver.nft;
 
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.driver.Driver;
-import io.selvedge.file.BoundedFile;
+import io.selvedge.file.BoundedFileReader;
 import io.selvedge.plan.HostResourceDiff;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -38,7 +38,7 @@ public final class BootFilterDriver implements Driver<BootFilter> {
     public SortedSet<String> observe() throws IOException {
         var keys = new TreeSet<String>();
         if (Files.exists(file)) {
-            keys.add(new BootFilter(BoundedFile.head(file, MAX_FILE_BYTES)).key());
+            keys.add(new BootFilter(BoundedFileReader.head(file, MAX_FILE_BYTES)).key());
         }
         return keys;
     }

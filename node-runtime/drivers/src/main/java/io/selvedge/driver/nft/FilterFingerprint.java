@@ -3,7 +3,7 @@
 package io.selvedge.driver.nft;
 
 import io.selvedge.disk.AtomicFile;
-import io.selvedge.file.BoundedFile;
+import io.selvedge.file.BoundedFileReader;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Digests;
 import io.selvedge.model.IpAddress;
@@ -32,7 +32,7 @@ final class FilterFingerprint {
     private static final String RULES_DIGEST =
             Digests.sha256Hex(
                     NftScript.replaceTable(
-                            new FilterResource.Skeleton(
+                            new FilterResource.FixedRules(
                                     new TreeSet<>(List.of("tun")),
                                     new TreeSet<>(List.of("local")),
                                     1,
@@ -73,7 +73,7 @@ final class FilterFingerprint {
                 written != null
                         ? written
                         : Files.exists(file)
-                                ? BoundedFile.head(file, MAX_FILE_BYTES).lines().toList()
+                                ? BoundedFileReader.head(file, MAX_FILE_BYTES).lines().toList()
                                 : List.<String>of();
         return lines.size() == 3
                         && lines.get(0).equals(RULES_DIGEST)

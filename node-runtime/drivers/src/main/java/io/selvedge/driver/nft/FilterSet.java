@@ -46,11 +46,11 @@ enum FilterSet {
 
     FilterResource resource(List<Cidr> cidrs) {
         return switch (this) {
-            case PAIRS -> new FilterResource.Pair(cidrs.getFirst(), cidrs.getLast());
+            case PAIRS -> new FilterResource.AllowedPair(cidrs.getFirst(), cidrs.getLast());
             case OWN -> new FilterResource.OwnPods(cidrs.getFirst());
-            case CLUSTER -> new FilterResource.Cluster(cidrs.getFirst());
-            case FABRIC -> new FilterResource.Fabric(cidrs.getFirst());
-            case SERVICES -> new FilterResource.Services(cidrs.getFirst());
+            case CLUSTER -> new FilterResource.ClusterCidr(cidrs.getFirst());
+            case FABRIC -> new FilterResource.FabricCidr(cidrs.getFirst());
+            case SERVICES -> new FilterResource.ServiceCidr(cidrs.getFirst());
             case UNDERLAY -> new FilterResource.Underlay(cidrs.getFirst());
             case LAN -> new FilterResource.Lan(cidrs.getFirst());
             case CLOUD -> new FilterResource.CloudPods(cidrs.getFirst());

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.nft;
 
-import io.selvedge.plan.FilterResource.Skeleton;
+import io.selvedge.plan.FilterResource.FixedRules;
 import io.selvedge.ratelimit.FloodLimits;
 import io.selvedge.ratelimit.TokenBucketRate;
 import java.util.ArrayList;
@@ -27,7 +27,7 @@ final class FloodProtectionRules {
     private FloodProtectionRules() {}
 
     /** Returns the rules of each rate-limiting chain, keyed by chain name. */
-    static SequencedMap<String, List<String>> chains(Skeleton skeleton) {
+    static SequencedMap<String, List<String>> chains(FixedRules skeleton) {
         var chains = new LinkedHashMap<String, List<String>>();
         chains.put(
                 "flood",
@@ -59,7 +59,7 @@ final class FloodProtectionRules {
         return chains;
     }
 
-    private static List<String> otherTrafficRules(Skeleton skeleton) {
+    private static List<String> otherTrafficRules(FixedRules skeleton) {
         var lines = new ArrayList<String>();
         lines.add(
                 "udp dport { %d, %d } return"

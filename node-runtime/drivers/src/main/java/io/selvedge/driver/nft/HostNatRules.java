@@ -3,10 +3,10 @@
 package io.selvedge.driver.nft;
 
 import io.selvedge.model.Digests;
-import io.selvedge.plan.HostConfig;
 import io.selvedge.plan.HostNat;
+import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.HostResource;
-import io.selvedge.plan.IkeWorker;
+import io.selvedge.plan.IkeWorkerDaemon;
 import io.selvedge.plan.Plan;
 import io.selvedge.plan.PlanReason;
 import io.selvedge.plan.PlannedResource;
@@ -47,9 +47,11 @@ public record HostNatRules(String script) implements HostResource {
         var planned = new TreeMap<String, PlannedResource<HostNatRules>>();
         if (!hosts.isEmpty()) {
             var tunnels =
-                    IkeWorker.areEnabled(plan)
-                            ? "{ %s }".formatted(String.join(", ", HostConfig.TUNNEL_DEVICES))
-                            : HostConfig.RELAY_DEVICE;
+                    IkeWorkerDaemon.areEnabled(plan)
+                            ? "{ %s }"
+                                    .formatted(
+                                            String.join(", ", HostNetworkSettings.TUNNEL_DEVICES))
+                            : HostNetworkSettings.RELAY_DEVICE;
             var rules =
                     new HostNatRules(
                             DELETE_SCRIPT

@@ -5,7 +5,7 @@ package io.selvedge.driver.nft;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.Driver;
-import io.selvedge.file.BoundedFile;
+import io.selvedge.file.BoundedFileReader;
 import io.selvedge.model.Digests;
 import io.selvedge.plan.HostResourceDiff;
 import java.io.IOException;
@@ -45,7 +45,8 @@ public final class HostNatRulesDriver implements Driver<HostNatRules> {
     public SortedSet<String> observe() throws IOException {
         var keys = new TreeSet<String>();
         if (Files.exists(fingerprintFile)) {
-            var lines = BoundedFile.head(fingerprintFile, MAX_FINGERPRINT_BYTES).lines().toList();
+            var lines =
+                    BoundedFileReader.head(fingerprintFile, MAX_FINGERPRINT_BYTES).lines().toList();
             keys.add(
                     lines.size() == 2 && lines.getLast().equals(listingDigest())
                             ? lines.getFirst()

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.nft;
 
-import io.selvedge.plan.IkeWorker;
+import io.selvedge.plan.IkeWorkerDaemon;
 import io.selvedge.ratelimit.FloodLimits;
 import io.selvedge.ratelimit.TokenBucketRate;
 import java.util.List;
@@ -97,7 +97,8 @@ enum IkeRateLimit {
      * @param side either {@code sport} or {@code dport}
      */
     static String ikeMatch(String side) {
-        return "meta l4proto udp @th,64,32 0 udp %s { 4500, %s }".formatted(side, IkeWorker.PORTS);
+        return "meta l4proto udp @th,64,32 0 udp %s { 4500, %s }"
+                .formatted(side, IkeWorkerDaemon.PORTS);
     }
 
     /**

@@ -123,7 +123,7 @@ public final class NftDriver implements Driver<FilterResource>, DropCounters {
 
     private void replace(
             Optional<NftTable> old,
-            FilterResource.@Nullable Skeleton skeleton,
+            FilterResource.@Nullable FixedRules skeleton,
             Collection<NftFilterElement> planned)
             throws IOException {
         fingerprint.remove();
@@ -169,10 +169,10 @@ public final class NftDriver implements Driver<FilterResource>, DropCounters {
         throw commands.failed(command, output);
     }
 
-    private static FilterResource.@Nullable Skeleton skeleton(
+    private static FilterResource.@Nullable FixedRules skeleton(
             HostResourceDiff<FilterResource> diff) {
         for (var planned : diff.add()) {
-            if (planned.resource() instanceof FilterResource.Skeleton skeleton) {
+            if (planned.resource() instanceof FilterResource.FixedRules skeleton) {
                 return skeleton;
             }
         }

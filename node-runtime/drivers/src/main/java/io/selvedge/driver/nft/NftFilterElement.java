@@ -21,19 +21,19 @@ record NftFilterElement(FilterSet set, CidrTuple tuple) implements Comparable<Nf
      */
     static Stream<NftFilterElement> of(FilterResource resource) {
         return switch (resource) {
-            case FilterResource.Skeleton _ -> Stream.of();
-            case FilterResource.Pair(var source, var destination) ->
+            case FilterResource.FixedRules _ -> Stream.of();
+            case FilterResource.AllowedPair(var source, var destination) ->
                     Stream.of(
                             new NftFilterElement(
                                     FilterSet.PAIRS, CidrTuple.of(source, destination)));
             case FilterResource.OwnPods(var cidr) -> single(FilterSet.OWN, cidr);
-            case FilterResource.Cluster(var cidr) -> single(FilterSet.CLUSTER, cidr);
-            case FilterResource.Fabric(var cidr) -> single(FilterSet.FABRIC, cidr);
+            case FilterResource.ClusterCidr(var cidr) -> single(FilterSet.CLUSTER, cidr);
+            case FilterResource.FabricCidr(var cidr) -> single(FilterSet.FABRIC, cidr);
             case FilterResource.Underlay(var cidr) -> single(FilterSet.UNDERLAY, cidr);
             case FilterResource.CloudPods(var cidr) -> single(FilterSet.CLOUD, cidr);
             case FilterResource.OpenEdge(var cidr) -> single(FilterSet.OPEN, cidr);
             case FilterResource.Lan(var cidr) -> single(FilterSet.LAN, cidr);
-            case FilterResource.Services(var cidr) -> single(FilterSet.SERVICES, cidr);
+            case FilterResource.ServiceCidr(var cidr) -> single(FilterSet.SERVICES, cidr);
         };
     }
 

@@ -3,7 +3,7 @@
 package io.selvedge.driver.nft;
 
 import io.selvedge.plan.FilterResource;
-import io.selvedge.plan.HostConfig;
+import io.selvedge.plan.HostNetworkSettings;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -49,11 +49,11 @@ final class NftRules {
     private static final String TUNNEL_MARK = "0x800";
 
     private final StringBuilder text = new StringBuilder();
-    private final FilterResource.Skeleton skeleton;
+    private final FilterResource.FixedRules skeleton;
     private final String localDevices;
     private final String internalDevices;
 
-    private NftRules(FilterResource.Skeleton skeleton) {
+    private NftRules(FilterResource.FixedRules skeleton) {
         var devices = new TreeSet<>(skeleton.localDevices());
         this.skeleton = skeleton;
         this.localDevices = names(devices);
@@ -62,7 +62,7 @@ final class NftRules {
         this.internalDevices = names(devices);
     }
 
-    static String render(FilterResource.Skeleton skeleton) {
+    static String render(FilterResource.FixedRules skeleton) {
         var rules = new NftRules(skeleton);
         rules.underlayChain();
         rules.hostNatChain();
@@ -98,7 +98,7 @@ final class NftRules {
         var input = new ArrayList<String>();
         input.add(
                 "udp dport 4500 %s iifname != \"lo\" udp dport set %d"
-                        .formatted(stun("0x0101"), HostConfig.PUNCH_PORT));
+                        .formatted(stun("0x0101"), HostNetworkSettings.PUNCH_PORT));
         var untunnelled =
                 skeleton.tunnelDevices().stream()
                         .map(each -> "iifname != \"%s\" ".formatted(device(each)))
@@ -391,11 +391,11 @@ final class NftRules {
      * replies, as the NAT router does.
      */
     private void natTraversalChain() {
-        var from = "udp sport " + HostConfig.PUNCH_PORT;
+        var from = "udp sport " + HostNetworkSettings.PUNCH_PORT;
         chain(
                 "substitute",
                 "type filter hook output priority raw; policy accept;",
-                "udp sport != %d accept".formatted(HostConfig.PUNCH_PORT),
+                "udp sport != %d accept".formatted(HostNetworkSettings.PUNCH_PORT),
                 "%s %s udp sport set 4500".formatted(from, stun("0x0001")),
                 from + " udp length 9 @th,64,8 0xff udp sport set 4500");
     }

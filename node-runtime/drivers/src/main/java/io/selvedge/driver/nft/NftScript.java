@@ -64,7 +64,7 @@ final class NftScript {
 
     /** Returns a script that replaces the whole filter table, with all counters at zero. */
     static String replaceTable(
-            FilterResource.@Nullable Skeleton skeleton, Collection<NftFilterElement> planned) {
+            FilterResource.@Nullable FixedRules skeleton, Collection<NftFilterElement> planned) {
         return replaceTable(skeleton, planned, Map.of(), Map.of());
     }
 
@@ -72,7 +72,7 @@ final class NftScript {
      * Returns a script that replaces the whole filter table and preserves the given counter values.
      */
     static String replaceTable(
-            FilterResource.@Nullable Skeleton skeleton,
+            FilterResource.@Nullable FixedRules skeleton,
             Collection<NftFilterElement> planned,
             Map<String, NftCounter> counters,
             Map<DeniedCidrPair, NftCounter> deniedPairs) {

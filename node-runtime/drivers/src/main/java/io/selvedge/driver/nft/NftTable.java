@@ -99,7 +99,7 @@ record NftTable(
             for (Object element : elements) {
                 if (name.equals(NftScript.coveredSet(false))
                         || name.equals(NftScript.coveredSet(true))) {
-                    covered.add(NftElements.covered(element));
+                    covered.add(NftElementParser.covered(element));
                 } else if (name.equals(DeniedCidrPair.set(false))
                         || name.equals(DeniedCidrPair.set(true))) {
                     count(element);
@@ -116,13 +116,13 @@ record NftTable(
                 var count =
                         new NftCounter(
                                 number(counter.get("packets")), number(counter.get("bytes")));
-                NftElements.tuples(element)
+                NftElementParser.tuples(element)
                         .forEach(tuple -> deniedPairs.put(DeniedCidrPair.of(tuple), count));
             }
         }
 
         private void addInstalled(String name, FilterSet set, Object element) {
-            var tuples = NftElements.tuples(element);
+            var tuples = NftElementParser.tuples(element);
             tuples.forEach(tuple -> installed.add(new NftFilterElement(set, tuple)));
             if (tuples.size() > 1) {
                 setsWithRanges.add(name);

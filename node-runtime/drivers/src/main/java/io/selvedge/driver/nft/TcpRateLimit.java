@@ -3,7 +3,7 @@
 package io.selvedge.driver.nft;
 
 import io.selvedge.model.IpAddress;
-import io.selvedge.plan.FilterResource.Skeleton;
+import io.selvedge.plan.FilterResource.FixedRules;
 import io.selvedge.ratelimit.FloodLimits;
 import io.selvedge.ratelimit.TokenBucketRate;
 import java.util.ArrayList;
@@ -51,7 +51,7 @@ enum TcpRateLimit {
      * Returns the nftables rules for this limit. The rules of {@link #CONNECTIONS} belong in the
      * output hook, and all other rules in the input hook.
      */
-    List<String> rules(Skeleton skeleton) {
+    List<String> rules(FixedRules skeleton) {
         var rules = new ArrayList<String>();
         for (boolean v6 : List.of(false, true)) {
             var exempt =

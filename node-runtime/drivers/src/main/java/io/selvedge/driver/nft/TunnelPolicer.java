@@ -5,7 +5,7 @@ package io.selvedge.driver.nft;
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.model.IpAddress;
 import io.selvedge.paths.IkeSa;
-import io.selvedge.plan.IkeWorker;
+import io.selvedge.plan.IkeWorkerDaemon;
 import io.selvedge.ratelimit.FloodLimits;
 import io.selvedge.ratelimit.TokenBucketRate;
 import java.io.IOException;
@@ -213,7 +213,7 @@ public final class TunnelPolicer {
                 text.append(
                         limit(
                                 "udp dport { 4500, %s } @th,64,32 { %s }"
-                                        .formatted(IkeWorker.PORTS, String.join(", ", spis)),
+                                        .formatted(IkeWorkerDaemon.PORTS, String.join(", ", spis)),
                                 FloodLimits.POLICED_PACKETS));
             }
             var from = "ip%s saddr %s".formatted(flooder.isV6() ? "6" : "", flooder);

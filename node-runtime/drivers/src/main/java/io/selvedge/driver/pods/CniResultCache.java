@@ -3,8 +3,8 @@
 package io.selvedge.driver.pods;
 
 import com.fasterxml.jackson.jr.ob.JSON;
-import io.selvedge.file.BoundedFile;
-import io.selvedge.plan.HostConfig;
+import io.selvedge.file.BoundedFileReader;
+import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.service.RunningPod;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -33,7 +33,7 @@ record CniResultCache(Path directory) {
     PodSandboxes read() throws IOException {
         var known = new HashSet<String>();
         var running = new ArrayList<RunningPod>();
-        try (var files = Files.newDirectoryStream(directory, HostConfig.NETWORK + "-*")) {
+        try (var files = Files.newDirectoryStream(directory, HostNetworkSettings.NETWORK + "-*")) {
             var results = new ArrayList<Map<String, Object>>();
             for (var file : files) {
                 results.add(read(file));
@@ -62,7 +62,7 @@ record CniResultCache(Path directory) {
     private static Map<String, Object> read(Path file) {
         try {
             return Objects.requireNonNullElse(
-                    JSON.std.mapFrom(BoundedFile.text(file, MAX_FILE_BYTES)), Map.of());
+                    JSON.std.mapFrom(BoundedFileReader.text(file, MAX_FILE_BYTES)), Map.of());
         } catch (IOException unreadable) {
             return Map.of();
         }

@@ -3,7 +3,7 @@
 package io.selvedge.driver.pods;
 
 import io.selvedge.driver.PodSource;
-import io.selvedge.file.BoundedFile;
+import io.selvedge.file.BoundedFileReader;
 import io.selvedge.plan.service.RunningPod;
 import java.io.IOException;
 import java.nio.file.DirectoryIteratorException;
@@ -85,7 +85,7 @@ public final class HostPodSource implements PodSource {
         for (var socket : kubelets) {
             var withKubeletData =
                     Files.exists(socket)
-                            ? attempt(() -> new KubeletPods(socket).enrich(running))
+                            ? attempt(() -> new KubeletPodEnricher(socket).enrich(running))
                             : null;
             if (withKubeletData != null) {
                 return new Snapshot(source + " and the kubelet", withKubeletData);
@@ -99,7 +99,7 @@ public final class HostPodSource implements PodSource {
         var leaseOwners = new HashSet<String>();
         try (var files = Files.newDirectoryStream(leases, "[0-9a-f]*")) {
             for (var file : files) {
-                var lease = attempt(() -> BoundedFile.head(file, MAX_LEASE_BYTES));
+                var lease = attempt(() -> BoundedFileReader.head(file, MAX_LEASE_BYTES));
                 if (lease != null) {
                     lease.lines().findFirst().ifPresent(leaseOwners::add);
                 }

@@ -29,14 +29,14 @@ abstract class IpContract extends DriverContract<IpResource> {
                 new IpResource.Address(IpAddress.parse("100.71.0.11"), "selvedge0"),
                 new IpResource.Address(IpAddress.parse("10.244.1.1"), "selvedge0"),
                 new IpResource.Address(IpAddress.parse("fd71::11"), "selvedge0"),
-                new IpResource.Unreachable(Cidr.parse("10.244.0.0/16")),
-                new IpResource.Unreachable(Cidr.parse("100.71.0.9/32")),
+                new IpResource.UnreachableRoute(Cidr.parse("10.244.0.0/16")),
+                new IpResource.UnreachableRoute(Cidr.parse("100.71.0.9/32")),
                 edgeRoute("10.244.5.0/24", "10.244.0.0", "100.71.0.11"),
                 edgeRoute("fd44:0:0:5::/64", "fd46::1", "fd71::11"),
                 new IpResource.EdgeRoute(Cidr.parse("10.244.6.0/24"), null),
                 new IpResource.EdgeRoute(Cidr.parse("fd44:0:0:6::/64"), null),
-                new IpResource.Unreachable(Cidr.parse("fd44::/48")),
-                new IpResource.Unreachable(Cidr.parse("fd45::1/128")),
+                new IpResource.UnreachableRoute(Cidr.parse("fd44::/48")),
+                new IpResource.UnreachableRoute(Cidr.parse("fd45::1/128")),
                 new IpResource.DeviceRoute(Cidr.parse("10.96.0.0/16"), "selvedge0"),
                 new IpResource.DeviceRoute(Cidr.parse("fd96::/112"), "selvedge0"),
                 new IpResource.PodBridge("cni0", PODS),
@@ -53,7 +53,7 @@ abstract class IpContract extends DriverContract<IpResource> {
                 new IpResource.ProbeRule(IpAddress.parse("fd71::11"), 221, 92),
                 new IpResource.ProbeReplyRule(IpAddress.parse("fd71::11"), "ipsec1", 221, 93),
                 new IpResource.ProbeRejectRule(IpAddress.parse("fd71::11"), 94),
-                new IpResource.Forwarder("lo"),
+                new IpResource.DeviceForwarding("lo"),
                 new IpResource.Sysctl(SETTING, "0"));
     }
 
@@ -63,8 +63,8 @@ abstract class IpContract extends DriverContract<IpResource> {
                 new IpResource.Device("selvedge0"),
                 new IpResource.Address(IpAddress.parse("100.71.0.11"), "selvedge0"),
                 new IpResource.Address(IpAddress.parse("10.244.7.1"), "selvedge0"),
-                new IpResource.Unreachable(Cidr.parse("10.244.0.0/16")),
-                new IpResource.Unreachable(Cidr.parse("10.245.0.0/16")),
+                new IpResource.UnreachableRoute(Cidr.parse("10.244.0.0/16")),
+                new IpResource.UnreachableRoute(Cidr.parse("10.245.0.0/16")),
                 edgeRoute("10.244.6.0/24", "10.244.0.0", "100.71.0.11"),
                 new IpResource.EdgeRoute(Cidr.parse("10.244.5.0/24"), null),
                 new IpResource.EdgeRoute(Cidr.parse("fd44:0:0:5::/64"), null),
@@ -72,13 +72,13 @@ abstract class IpContract extends DriverContract<IpResource> {
                 new IpResource.PodBridge("cni0", OTHER_PODS),
                 new IpResource.ProbePod("cni0", OTHER_PODS),
                 new IpResource.RuleToMain(Cidr.parse("10.244.7.0/24"), 100),
-                new IpResource.Forwarder("lo"),
+                new IpResource.DeviceForwarding("lo"),
                 new IpResource.Sysctl(SETTING, "1"));
     }
 
     private static IpResource edgeRoute(String to, String via, String source) {
         return new IpResource.EdgeRoute(
                 Cidr.parse(to),
-                new IpResource.Hop(IpAddress.parse(via), "selvedge0", IpAddress.parse(source)));
+                new IpResource.NextHop(IpAddress.parse(via), "selvedge0", IpAddress.parse(source)));
     }
 }

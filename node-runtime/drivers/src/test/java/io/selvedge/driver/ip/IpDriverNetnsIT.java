@@ -9,7 +9,7 @@ import io.selvedge.driver.Driver;
 import io.selvedge.driver.testing.NetworkNamespace;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
-import io.selvedge.plan.HostConfig;
+import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.IpResource;
 import java.io.IOException;
 import java.util.List;
@@ -56,7 +56,7 @@ class IpDriverNetnsIT extends IpContract {
             case IpResource.Device _ -> node.exec("ip link del " + rest);
             case IpResource.Address(var address, _) ->
                     node.exec("ip address del %s dev selvedge0".formatted(address.asCidr()));
-            case IpResource.Unreachable _ -> node.exec("ip route del unreachable " + rest);
+            case IpResource.UnreachableRoute _ -> node.exec("ip route del unreachable " + rest);
             case IpResource.EdgeRoute(var to, _) ->
                     node.exec("ip route del %s table 223".formatted(to));
             case IpResource.DeviceRoute _ -> node.exec("ip route del " + rest);
@@ -76,13 +76,13 @@ class IpDriverNetnsIT extends IpContract {
             case IpResource.SourceRule rule -> deleteRule(rule.from(), rule.priority());
             case IpResource.NonDefaultRoutesRule _, IpResource.UplinkRoute _ ->
                     throw new AssertionError("covered by UplinksIT");
-            case IpResource.Precedence _ -> throw new AssertionError("derived from other rules");
+            case IpResource.BypassRule _ -> throw new AssertionError("derived from other rules");
             case IpResource.PodBridge(var name, _) ->
                     node.exec("ip address flush dev %s scope global".formatted(name));
             case IpResource.ProbePod _ -> node.exec("ip link del selvedge-probe");
             case IpResource.PathRoute _, IpResource.ProbeRoute _ ->
                     throw new AssertionError("managed by another driver");
-            case IpResource.Forwarder _, IpResource.Sysctl _ ->
+            case IpResource.DeviceForwarding _, IpResource.Sysctl _ ->
                     throw new AssertionError("a kernel setting cannot be removed");
         }
     }
@@ -236,10 +236,11 @@ class IpDriverNetnsIT extends IpContract {
         var all = Cidr.parse(cluster);
         var plan =
                 List.<IpResource>of(
-                        new IpResource.Unreachable(all),
-                        new IpResource.RuleToMain(Cidr.parse(pods), HostConfig.FIRST_PRIORITY),
-                        new IpResource.RuleToMain(all, HostConfig.LAST_PRIORITY),
-                        new IpResource.Precedence(all));
+                        new IpResource.UnreachableRoute(all),
+                        new IpResource.RuleToMain(
+                                Cidr.parse(pods), HostNetworkSettings.FIRST_PRIORITY),
+                        new IpResource.RuleToMain(all, HostNetworkSettings.LAST_PRIORITY),
+                        new IpResource.BypassRule(all));
         var ip = "ip " + family + " ";
         var initialRules = node.exec(ip + "rule");
         reconcile(plan);

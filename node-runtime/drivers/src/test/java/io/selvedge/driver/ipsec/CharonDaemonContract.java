@@ -12,7 +12,7 @@ import io.selvedge.jvici.ViciClient;
 import io.selvedge.jvici.ViciMessage;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.IpsecResource.Selectors;
-import io.selvedge.testkit.ResetAfterFailure;
+import io.selvedge.testkit.FixtureResetExtension;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Runs the IPsec backend contract against real charon daemons in network namespaces that are joined
  * by a veth pair, and sends packets through the tunnel.
  */
-@ExtendWith(ResetAfterFailure.class)
+@ExtendWith(FixtureResetExtension.class)
 abstract class CharonDaemonContract extends IpsecBackendContract {
     private static final Path BINARY = Path.of("/usr/sbin/charon-systemd");
     static CharonNamespace leftNamespace;

@@ -72,7 +72,7 @@ class UserspaceIpsecIT extends CharonDaemonContract {
     void reportsRestoredRoutesOnceAndOnlyAfterRestore() throws IOException {
         connect();
         var messages = new ArrayList<String>();
-        var routing = new CharonRouting(settings("left", leftNamespace), messages::add);
+        var routing = new CharonRouteRestorer(settings("left", leftNamespace), messages::add);
         var listed = left().listSas();
         leftNamespace.ip("route", "flush", "table", "220");
 

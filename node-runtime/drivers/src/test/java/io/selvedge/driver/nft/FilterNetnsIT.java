@@ -41,9 +41,9 @@ import org.junit.jupiter.params.provider.CsvSource;
  */
 @Tag("kernel")
 class FilterNetnsIT {
-    private static final FilterResource.Pair OUTBOUND_PAIR =
+    private static final FilterResource.AllowedPair OUTBOUND_PAIR =
             NftContract.pair("10.244.1.0/24", "10.244.2.0/24");
-    private static final FilterResource.Pair INBOUND_PAIR =
+    private static final FilterResource.AllowedPair INBOUND_PAIR =
             NftContract.pair("10.244.2.0/24", "10.244.1.0/24");
 
     private final NetworkNamespace node = NetworkNamespace.create("machine-f");
@@ -210,7 +210,7 @@ class FilterNetnsIT {
             throws IOException {
         var limit = port == 7946 ? FloodLimits.NFT_GOSSIP : FloodLimits.NFT_REPORTS;
         var planned = defaultResources();
-        planned.add(new FilterResource.Fabric(Cidr.parse("fd71::/64")));
+        planned.add(new FilterResource.FabricCidr(Cidr.parse("fd71::/64")));
         applyPlan(planned);
         runIp(node, "address add fd71::11/128 dev selvedge0 nodad");
         runIp(
@@ -425,10 +425,10 @@ class FilterNetnsIT {
         return new ArrayList<>(
                 List.of(
                         NftContract.SKELETON,
-                        new FilterResource.Cluster(Cidr.parse("10.244.0.0/16")),
-                        new FilterResource.Cluster(Cidr.parse("fd44::/48")),
-                        new FilterResource.Fabric(Cidr.parse("100.71.0.0/16")),
-                        new FilterResource.Services(Cidr.parse("10.96.0.0/16")),
+                        new FilterResource.ClusterCidr(Cidr.parse("10.244.0.0/16")),
+                        new FilterResource.ClusterCidr(Cidr.parse("fd44::/48")),
+                        new FilterResource.FabricCidr(Cidr.parse("100.71.0.0/16")),
+                        new FilterResource.ServiceCidr(Cidr.parse("10.96.0.0/16")),
                         new FilterResource.OwnPods(Cidr.parse("10.244.1.0/24")),
                         new FilterResource.OwnPods(Cidr.parse("fd44:0:0:1::/64")),
                         NftContract.pair("10.244.1.0/24", "10.244.1.0/24"),

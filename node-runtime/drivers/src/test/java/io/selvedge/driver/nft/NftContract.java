@@ -16,11 +16,11 @@ import java.util.stream.Stream;
  * node, with address pairs that overlap in every possible way.
  */
 abstract class NftContract extends DriverContract<FilterResource> {
-    static final FilterResource.Skeleton SKELETON = skeleton("ipsec0");
+    static final FilterResource.FixedRules SKELETON = skeleton("ipsec0");
 
-    static FilterResource.Skeleton skeleton(String tunnel) {
+    static FilterResource.FixedRules skeleton(String tunnel) {
         var local = new TreeSet<>(List.of("cni0", "selvedge0"));
-        return new FilterResource.Skeleton(
+        return new FilterResource.FixedRules(
                 new TreeSet<>(List.of(tunnel)),
                 local,
                 7946,
@@ -36,22 +36,22 @@ abstract class NftContract extends DriverContract<FilterResource> {
                         .collect(Collectors.toCollection(TreeSet::new)));
     }
 
-    static FilterResource.Pair pair(String source, String destination) {
-        return new FilterResource.Pair(Cidr.parse(source), Cidr.parse(destination));
+    static FilterResource.AllowedPair pair(String source, String destination) {
+        return new FilterResource.AllowedPair(Cidr.parse(source), Cidr.parse(destination));
     }
 
     @Override
     protected List<FilterResource> firstPlan() {
         return List.of(
                 SKELETON,
-                new FilterResource.Cluster(Cidr.parse("10.244.0.0/16")),
-                new FilterResource.Cluster(Cidr.parse("10.244.128.0/17")),
-                new FilterResource.Cluster(Cidr.parse("10.245.0.0/16")),
-                new FilterResource.Cluster(Cidr.parse("fd44::/48")),
-                new FilterResource.Fabric(Cidr.parse("100.71.0.0/16")),
-                new FilterResource.Fabric(Cidr.parse("fd71::/64")),
-                new FilterResource.Services(Cidr.parse("10.96.0.0/16")),
-                new FilterResource.Services(Cidr.parse("fd96::/112")),
+                new FilterResource.ClusterCidr(Cidr.parse("10.244.0.0/16")),
+                new FilterResource.ClusterCidr(Cidr.parse("10.244.128.0/17")),
+                new FilterResource.ClusterCidr(Cidr.parse("10.245.0.0/16")),
+                new FilterResource.ClusterCidr(Cidr.parse("fd44::/48")),
+                new FilterResource.FabricCidr(Cidr.parse("100.71.0.0/16")),
+                new FilterResource.FabricCidr(Cidr.parse("fd71::/64")),
+                new FilterResource.ServiceCidr(Cidr.parse("10.96.0.0/16")),
+                new FilterResource.ServiceCidr(Cidr.parse("fd96::/112")),
                 new FilterResource.OwnPods(Cidr.parse("10.244.1.0/24")),
                 new FilterResource.OwnPods(Cidr.parse("fd44:0:0:1::/64")),
                 pair("10.244.1.0/24", "10.244.1.0/24"),
@@ -69,9 +69,9 @@ abstract class NftContract extends DriverContract<FilterResource> {
     protected List<FilterResource> secondPlan() {
         return List.of(
                 skeleton("tun7"),
-                new FilterResource.Cluster(Cidr.parse("10.244.128.0/17")),
-                new FilterResource.Cluster(Cidr.parse("10.245.0.0/17")),
-                new FilterResource.Cluster(Cidr.parse("10.245.128.0/17")),
+                new FilterResource.ClusterCidr(Cidr.parse("10.244.128.0/17")),
+                new FilterResource.ClusterCidr(Cidr.parse("10.245.0.0/17")),
+                new FilterResource.ClusterCidr(Cidr.parse("10.245.128.0/17")),
                 new FilterResource.OwnPods(Cidr.parse("10.244.1.0/24")),
                 pair("10.244.1.0/24", "10.244.1.0/24"),
                 pair("10.244.1.0/24", "10.244.2.7/32"),

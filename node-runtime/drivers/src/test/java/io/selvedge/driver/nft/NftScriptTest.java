@@ -80,7 +80,7 @@ class NftScriptTest {
     @Test
     void rejectsRuleInjectionThroughDeviceName() {
         var planned =
-                new FilterResource.Skeleton(
+                new FilterResource.FixedRules(
                         new TreeSet<>(List.of("x\" accept")),
                         new TreeSet<>(),
                         1,

@@ -62,7 +62,7 @@ class TcpRateLimitNetnsIT {
                     .exec("ip address add %s%d%s dev ipsec0 nodad".formatted(fabric, node, length));
         }
         var elements =
-                NftFilterElement.of(new FilterResource.Fabric(Cidr.parse(fabric + 0 + length)));
+                NftFilterElement.of(new FilterResource.FabricCidr(Cidr.parse(fabric + 0 + length)));
         peers.exec("ping -c 1 -w 10 " + fabric + CLOUD);
         cloudNode.exec("nft -f -", NftScript.replaceTable(NftContract.SKELETON, elements.toList()));
     }

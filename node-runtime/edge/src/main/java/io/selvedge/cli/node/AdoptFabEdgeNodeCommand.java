@@ -3,12 +3,12 @@
 package io.selvedge.cli.node;
 
 import io.selvedge.cli.support.CommandException;
-import io.selvedge.cli.support.CommandSummary;
+import io.selvedge.cli.support.CommandResultPrinter;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.disk.AtomicFile;
-import io.selvedge.driver.fabedge.FabEdgeHost;
+import io.selvedge.driver.fabedge.FabEdgeMigrator;
 import io.selvedge.model.Payload.NodeGrant;
-import io.selvedge.node.install.HostInstallation;
+import io.selvedge.node.install.HostInstaller;
 import io.selvedge.node.settings.NodeIdentity;
 import java.io.IOException;
 import java.net.BindException;
@@ -47,7 +47,7 @@ final class AdoptFabEdgeNodeCommand implements Callable<Integer> {
     public Integer call() throws IOException {
         var settings = node.settings();
         try (var _ = node.lockDataDir()) {
-            var fabEdge = HostInstallation.fabEdge(settings);
+            var fabEdge = HostInstaller.fabEdge(settings);
             var attachment = fabEdge.attachment();
             if (!fabEdge.isAdopted()) {
                 requireAdoptable(fabEdge, NodeIdentity.load(settings.enrollment()).grant());
@@ -61,7 +61,7 @@ final class AdoptFabEdgeNodeCommand implements Callable<Integer> {
                                         attachment.bridge()));
             }
             fabEdge.adopt();
-            CommandSummary.print(
+            CommandResultPrinter.print(
                     spec.commandLine().getOut(),
                     ("FabEdge's routes, chains, sets and CNI conflist were backed up"
                                     + " to %s; the pods remain on bridge %s with the CIDRs %s")
@@ -75,13 +75,14 @@ final class AdoptFabEdgeNodeCommand implements Callable<Integer> {
         return ExitCode.DONE.code();
     }
 
-    private static void requireAdoptable(FabEdgeHost fabEdge, NodeGrant grant) throws IOException {
+    private static void requireAdoptable(FabEdgeMigrator fabEdge, NodeGrant grant)
+            throws IOException {
         var cidrs = fabEdge.attachment().podCidrs();
         if (!cidrs.equals(grant.podCidrs())) {
             throw rejected(
                     ("FabEdge uses the pod CIDRs %s on this host, but the node was granted %s by"
-                            + " Selvedge: set the annotation fabedge.io/subnets on the Node to"
-                            + " FabEdge's CIDRs")
+                                    + " Selvedge: set the annotation fabedge.io/subnets on the Node to"
+                                    + " FabEdge's CIDRs")
                             .formatted(cidrs, grant.podCidrs()));
         }
         for (var cidr : cidrs) {

@@ -4,12 +4,12 @@ package io.selvedge.cli.node;
 
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.CommandGroup;
-import io.selvedge.cli.support.CommandSummary;
+import io.selvedge.cli.support.CommandResultPrinter;
 import io.selvedge.cli.support.ExitCode;
-import io.selvedge.cli.support.JsonView;
+import io.selvedge.cli.support.JsonFieldReader;
 import io.selvedge.cli.support.OutputOption;
 import io.selvedge.cli.support.TextTable;
-import io.selvedge.file.BoundedFile;
+import io.selvedge.file.BoundedFileReader;
 import io.selvedge.file.SecretFile;
 import io.selvedge.membership.TlsStores;
 import io.selvedge.model.IpAddress;
@@ -75,7 +75,7 @@ final class CertCommand extends CommandGroup {
                 new TextTable("SUBJECT", "ISSUER", "CA", "NAMES", "KEY", "NOT BEFORE", "NOT AFTER");
         for (var certificate : certificates) {
             all.add(fields(certificate));
-            var json = new JsonView(all.getLast());
+            var json = new JsonFieldReader(all.getLast());
             table.row(
                     json.text("subject"),
                     json.text("issuer"),
@@ -140,7 +140,7 @@ final class CertCommand extends CommandGroup {
             throw new CommandException(
                     ExitCode.FAILED, subject + " is not valid: " + String.join("; ", problems));
         }
-        CommandSummary.print(spec.commandLine().getOut(), subject + " is valid");
+        CommandResultPrinter.print(spec.commandLine().getOut(), subject + " is valid");
         return ExitCode.DONE.code();
     }
 
@@ -175,7 +175,7 @@ final class CertCommand extends CommandGroup {
     private static X509Certificate certificate(NodeConfigOption node, @Nullable Path file)
             throws IOException, GeneralSecurityException {
         if (file != null) {
-            return Certificates.fromPem(BoundedFile.text(file, SecretFile.MAX_KEY_BYTES));
+            return Certificates.fromPem(BoundedFileReader.text(file, SecretFile.MAX_KEY_BYTES));
         }
         var stores = TlsStores.in(node.settings().enrollment());
         return readStore(stores.keyStore(), stores).getFirst();

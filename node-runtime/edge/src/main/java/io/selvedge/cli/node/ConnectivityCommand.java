@@ -3,8 +3,8 @@
 package io.selvedge.cli.node;
 
 import io.selvedge.cli.support.ExitCode;
-import io.selvedge.cli.support.FabricApi;
-import io.selvedge.cli.support.JsonView;
+import io.selvedge.cli.support.FabricQueryClient;
+import io.selvedge.cli.support.JsonFieldReader;
 import io.selvedge.cli.support.NoWaitOption;
 import io.selvedge.cli.support.OutputOption;
 import java.io.IOException;
@@ -22,7 +22,7 @@ abstract class ConnectivityCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec;
 
-    @Mixin private final FabricApi api;
+    @Mixin private final FabricQueryClient api;
 
     @Parameters(
             index = "0",
@@ -41,18 +41,18 @@ abstract class ConnectivityCommand implements Callable<Integer> {
     @Mixin private OutputOption output = new OutputOption();
     @Mixin private NoWaitOption waitOption = new NoWaitOption();
 
-    ConnectivityCommand(FabricApi api) {
+    ConnectivityCommand(FabricQueryClient api) {
         this.api = api;
     }
 
     /** Formats a response for humans. Every line ends with a newline. */
-    abstract String text(JsonView answer);
+    abstract String text(JsonFieldReader answer);
 
     /**
      * Formats the differences between the quick first response and the final response, which
      * includes slow nodes. Returns an empty string if nothing has changed.
      */
-    abstract String formatUpdate(JsonView first, JsonView last);
+    abstract String formatUpdate(JsonFieldReader first, JsonFieldReader last);
 
     @Override
     public Integer call() throws IOException {
@@ -77,13 +77,13 @@ abstract class ConnectivityCommand implements Callable<Integer> {
         parameters.put("to", to);
         var first =
                 output.isJson() && waitOption.waits()
-                        ? new JsonView(api.query("explain", parameters))
+                        ? new JsonFieldReader(api.query("explain", parameters))
                         : NoWaitOption.quickQuery(api, "explain", parameters);
         output.print(out, () -> text(withNodeNames(first)), first::fields);
         if (output.isJson() || !waitOption.reportPending(out, first)) {
             return code(first);
         }
-        var last = new JsonView(api.query("explain", parameters));
+        var last = new JsonFieldReader(api.query("explain", parameters));
         var update = formatUpdate(withNodeNames(first), withNodeNames(last));
         out.print(
                 update.isEmpty()
@@ -97,14 +97,14 @@ abstract class ConnectivityCommand implements Callable<Integer> {
      * Returns the exit code for a response. If a node did not respond, the result is unknown and
      * the command does not report success.
      */
-    private static ExitCode code(JsonView answer) {
+    private static ExitCode code(JsonFieldReader answer) {
         if (answer.object("broken") != null) {
             return ExitCode.FAILED;
         }
         return isComplete(answer) ? ExitCode.DONE : ExitCode.UNREACHABLE;
     }
 
-    static boolean isComplete(JsonView answer) {
+    static boolean isComplete(JsonFieldReader answer) {
         return answer.texts("pending").isEmpty()
                 && answer.objects("paths").stream()
                         .allMatch(direction -> direction.text("problem").isEmpty());
@@ -114,14 +114,14 @@ abstract class ConnectivityCommand implements Callable<Integer> {
      * Returns the response with the internal identifiers (subjects) of the two nodes replaced by
      * their names.
      */
-    private static JsonView withNodeNames(JsonView answer) {
+    private static JsonFieldReader withNodeNames(JsonFieldReader answer) {
         var subjects = answer.texts("subjects");
         return answer.mapStrings(text ->
                 text.replace(subjects.getFirst(), answer.text("from"))
                         .replace(subjects.getLast(), answer.text("to")));
     }
 
-    static String title(JsonView direction) {
+    static String title(JsonFieldReader direction) {
         return "%s to %s".formatted(direction.text("from"), direction.text("to"));
     }
 }

@@ -3,8 +3,8 @@
 package io.selvedge.cli.node;
 
 import io.selvedge.cli.support.ExitCode;
-import io.selvedge.cli.support.FabricApi;
-import io.selvedge.cli.support.JsonView;
+import io.selvedge.cli.support.FabricQueryClient;
+import io.selvedge.cli.support.JsonFieldReader;
 import io.selvedge.cli.support.OutputOption;
 import io.selvedge.cli.support.TextTable;
 import java.io.IOException;
@@ -41,7 +41,7 @@ import picocli.CommandLine.Spec;
         })
 public final class ConvergenceCommand implements Callable<Integer> {
     @Spec private CommandSpec spec = CommandSpec.create();
-    @Mixin private final FabricApi api;
+    @Mixin private final FabricQueryClient api;
 
     @Parameters(
             arity = "0..1",
@@ -52,7 +52,7 @@ public final class ConvergenceCommand implements Callable<Integer> {
 
     @Mixin private OutputOption output = new OutputOption();
 
-    public ConvergenceCommand(FabricApi api) {
+    public ConvergenceCommand(FabricQueryClient api) {
         this.api = api;
     }
 
@@ -62,7 +62,7 @@ public final class ConvergenceCommand implements Callable<Integer> {
         if (change != null) {
             parameters.put("change", change);
         }
-        var answer = new JsonView(api.query("convergence", parameters));
+        var answer = new JsonFieldReader(api.query("convergence", parameters));
         output.print(spec.commandLine().getOut(), () -> text(answer), answer::fields);
         boolean converged =
                 answer.objects("nodes").stream()
@@ -70,7 +70,7 @@ public final class ConvergenceCommand implements Callable<Integer> {
         return (converged ? ExitCode.DONE : ExitCode.FAILED).code();
     }
 
-    private String text(JsonView answer) {
+    private String text(JsonFieldReader answer) {
         var sites = answer.objects("sites");
         var nodes = answer.objects("nodes");
         var listed =
@@ -81,7 +81,7 @@ public final class ConvergenceCommand implements Callable<Integer> {
                 .formatted(sites(sites), listed, summary(answer.object("change"), sites));
     }
 
-    private static TextTable sites(List<JsonView> sites) {
+    private static TextTable sites(List<JsonFieldReader> sites) {
         var table =
                 new TextTable(
                         "SITE",
@@ -106,20 +106,20 @@ public final class ConvergenceCommand implements Callable<Integer> {
         return table;
     }
 
-    private static JsonView times(JsonView site, String field) {
+    private static JsonFieldReader times(JsonFieldReader site, String field) {
         return Objects.requireNonNull(site.object(field), field);
     }
 
     /**
      * Formats a latency percentile as a table cell. The cell is empty if no change was measured.
      */
-    private static String percentileCell(JsonView times, String field) {
+    private static String percentileCell(JsonFieldReader times, String field) {
         return times.number("changes") == 0 || times.fields().get(field) != null
                 ? seconds(times, field)
                 : "> 300 s";
     }
 
-    private static String seconds(JsonView of, String field) {
+    private static String seconds(JsonFieldReader of, String field) {
         if (!(of.fields().get(field) instanceof Number number)) {
             return "";
         }
@@ -129,7 +129,7 @@ public final class ConvergenceCommand implements Callable<Integer> {
                 : String.format(Locale.ROOT, "%.1f s", seconds);
     }
 
-    private static TextTable outdatedTable(List<JsonView> nodes) {
+    private static TextTable outdatedTable(List<JsonFieldReader> nodes) {
         var table = new TextTable("NODE", "SITE", "STATE", "DESIRED", "APPLIED", "SINCE", "REASON");
         for (var node : nodes) {
             table.row(
@@ -144,7 +144,7 @@ public final class ConvergenceCommand implements Callable<Integer> {
         return table;
     }
 
-    private static TextTable latencyTable(List<JsonView> nodes) {
+    private static TextTable latencyTable(List<JsonFieldReader> nodes) {
         var table =
                 new TextTable(
                         "NODE", "SITE", "STATE", "TO KERNEL", "TO HEALTHY", "SINCE", "REASON");
@@ -161,7 +161,7 @@ public final class ConvergenceCommand implements Callable<Integer> {
         return table;
     }
 
-    private static String summary(@Nullable JsonView change, List<JsonView> sites) {
+    private static String summary(@Nullable JsonFieldReader change, List<JsonFieldReader> sites) {
         if (change == null) {
             return "%d of %d nodes have converged to the desired state"
                     .formatted(

@@ -4,7 +4,7 @@ package io.selvedge.cli.node;
 
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
-import io.selvedge.cli.support.JsonView;
+import io.selvedge.cli.support.JsonFieldReader;
 import io.selvedge.cli.support.OutputOption;
 import java.io.IOException;
 import java.time.Duration;
@@ -75,7 +75,7 @@ public final class DnsLogCommand implements Callable<Integer> {
                         output.isJson()
                                 ? query.line() + "\n"
                                 : ROW_FORMAT.formatted(
-                                        JsonView.time(Instant.now()),
+                                        JsonFieldReader.time(Instant.now()),
                                         query.text("client"),
                                         query.text("protocol"),
                                         query.text("rcode"),
@@ -88,8 +88,8 @@ public final class DnsLogCommand implements Callable<Integer> {
         return ExitCode.DONE.code();
     }
 
-    private List<JsonView> queriesFrom(long number) throws IOException {
-        return new JsonView(
+    private List<JsonFieldReader> queriesFrom(long number) throws IOException {
+        return new JsonFieldReader(
                         node.query(
                                 "queries",
                                 new LinkedHashMap<>(Map.of("from", String.valueOf(number)))))

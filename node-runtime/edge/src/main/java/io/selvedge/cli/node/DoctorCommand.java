@@ -3,8 +3,8 @@
 package io.selvedge.cli.node;
 
 import io.selvedge.cli.support.ExitCode;
-import io.selvedge.cli.support.FabricApi;
-import io.selvedge.cli.support.JsonView;
+import io.selvedge.cli.support.FabricQueryClient;
+import io.selvedge.cli.support.JsonFieldReader;
 import io.selvedge.cli.support.OutputOption;
 import io.selvedge.cli.support.TextTable;
 import java.io.IOException;
@@ -31,16 +31,16 @@ import picocli.CommandLine.Spec;
         footer = {"  selvedge doctor", "  selvedge doctor -o json"})
 public final class DoctorCommand implements Callable<Integer> {
     @Spec private CommandSpec spec = CommandSpec.create();
-    @Mixin private final FabricApi api;
+    @Mixin private final FabricQueryClient api;
     @Mixin private OutputOption output = new OutputOption();
 
-    public DoctorCommand(FabricApi api) {
+    public DoctorCommand(FabricQueryClient api) {
         this.api = api;
     }
 
     @Override
     public Integer call() throws IOException {
-        var answer = new JsonView(api.query("checks", new LinkedHashMap<>()));
+        var answer = new JsonFieldReader(api.query("checks", new LinkedHashMap<>()));
         var nodes = answer.objects("nodes");
         var problems = answer.texts("problems");
         output.print(spec.commandLine().getOut(), () -> text(nodes, problems), answer::fields);
@@ -50,11 +50,11 @@ public final class DoctorCommand implements Callable<Integer> {
                 .code();
     }
 
-    private static boolean isHealthy(JsonView node) {
+    private static boolean isHealthy(JsonFieldReader node) {
         return node.text("health").equals("healthy") && node.flag("current");
     }
 
-    private static String text(List<JsonView> nodes, List<String> problems) {
+    private static String text(List<JsonFieldReader> nodes, List<String> problems) {
         var table = new TextTable("NODE", "HEALTH", "TUNNELS", "RECORDS");
         var findings = new StringBuilder();
         for (var node : nodes) {

@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.node;
 
-import io.selvedge.cli.support.FabricApi;
-import io.selvedge.cli.support.JsonView;
+import io.selvedge.cli.support.FabricQueryClient;
+import io.selvedge.cli.support.JsonFieldReader;
 import io.selvedge.cli.support.TextTable;
 import java.util.HashSet;
 import java.util.List;
@@ -24,17 +24,17 @@ import picocli.CommandLine.Command;
         },
         footer = {"  selvedge explain edge1 edge2", "  selvedge explain edge1 10.244.2.7 -o json"})
 public final class ExplainCommand extends ConnectivityCommand {
-    public ExplainCommand(FabricApi api) {
+    public ExplainCommand(FabricQueryClient api) {
         super(api);
     }
 
     @Override
-    String text(JsonView answer) {
-        return formatUpdate(new JsonView(Map.of()), answer);
+    String text(JsonFieldReader answer) {
+        return formatUpdate(new JsonFieldReader(Map.of()), answer);
     }
 
     @Override
-    String formatUpdate(JsonView first, JsonView last) {
+    String formatUpdate(JsonFieldReader first, JsonFieldReader last) {
         var printed = new HashSet<String>();
         first.objects("paths")
                 .forEach(direction ->
@@ -62,7 +62,7 @@ public final class ExplainCommand extends ConnectivityCommand {
      * responses. The key omits the step's message, because the message contains elapsed times that
      * always differ.
      */
-    private static String changeKey(JsonView direction, JsonView link) {
+    private static String changeKey(JsonFieldReader direction, JsonFieldReader link) {
         return String.join(
                 "|",
                 title(direction),
@@ -72,7 +72,7 @@ public final class ExplainCommand extends ConnectivityCommand {
                 link.text("fix"));
     }
 
-    private static String table(List<JsonView> links) {
+    private static String table(List<JsonFieldReader> links) {
         var table = new TextTable("LINK", "STATE", "REASON", "RECORDS");
         var fixes = new StringBuilder();
         for (var link : links) {

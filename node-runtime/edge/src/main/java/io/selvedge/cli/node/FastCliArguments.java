@@ -137,13 +137,13 @@ public record FastCliArguments(
                 words ->
                         Objects.requireNonNullElseGet(
                                 HINT_OPTIONS.get(words.get(1)),
-                                () -> CommandHintWriter.options(words, commands));
+                                () -> TargetOptionAppender.options(words, commands));
         try {
-            return answer.print(json ? out : CommandHintWriter.wrap(out, targetOptions, options))
+            return answer.print(json ? out : TargetOptionAppender.wrap(out, targetOptions, options))
                     .code();
         } catch (IOException | RuntimeException failed) {
             return CommandFailure.print(
-                    failed, CommandHintWriter.wrap(err, targetOptions, options));
+                    failed, TargetOptionAppender.wrap(err, targetOptions, options));
         }
     }
 }

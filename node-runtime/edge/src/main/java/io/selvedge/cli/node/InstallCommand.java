@@ -2,12 +2,12 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.node;
 
-import io.selvedge.cli.support.CommandSummary;
+import io.selvedge.cli.support.CommandResultPrinter;
 import io.selvedge.disk.AtomicFile;
-import io.selvedge.node.install.HostInstallation;
+import io.selvedge.node.install.HostInstaller;
 import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.settings.NodeSettings;
-import io.selvedge.plan.HostConfig;
+import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.process.NodeLauncher;
 import io.selvedge.process.SystemdUnits;
 import java.io.IOException;
@@ -62,12 +62,12 @@ final class InstallCommand implements Callable<Integer> {
         var enrollment = underRoot(settings.enrollment().toAbsolutePath());
         var program = NodeLauncher.current();
         var command = program.command(NodeIdentity.load(enrollment), node.config());
-        var filter = HostInstallation.bootFilterFile(settings);
+        var filter = HostInstaller.bootFilterFile(settings);
         var filterFile = underRoot(filter);
         if (!Files.exists(filterFile)) {
-            AtomicFile.write(filterFile, HostInstallation.bootFilter(settings, enrollment));
+            AtomicFile.write(filterFile, HostInstaller.bootFilter(settings, enrollment));
         }
-        var leases = settings.cniIpamDir().resolve(HostConfig.NETWORK);
+        var leases = settings.cniIpamDir().resolve(HostNetworkSettings.NETWORK);
         var units = new SystemdUnits(root);
         units.write(filter, leases, command);
         var out = spec.commandLine().getOut();
@@ -81,14 +81,14 @@ final class InstallCommand implements Callable<Integer> {
         }
         var done = "installed under %s: the node agent will start at each boot".formatted(root);
         if (root.equals(LOCAL_ROOT)) {
-            CommandSummary.print(
+            CommandResultPrinter.print(
                     out,
                     done,
                     "to start it now: systemctl daemon-reload && systemctl start selvedge-filter"
                             + " selvedge",
                     "to check its status: systemctl status selvedge");
         } else {
-            CommandSummary.print(
+            CommandResultPrinter.print(
                     out,
                     done,
                     "the directory %s must also exist on the target host"

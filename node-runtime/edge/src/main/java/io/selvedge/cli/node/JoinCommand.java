@@ -3,13 +3,13 @@
 package io.selvedge.cli.node;
 
 import io.selvedge.cli.support.CommandException;
-import io.selvedge.cli.support.CommandSummary;
+import io.selvedge.cli.support.CommandResultPrinter;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.join.Invitation;
 import io.selvedge.join.InvitationJoin;
-import io.selvedge.join.JoinEndpoint;
 import io.selvedge.join.JoinRejectedException;
+import io.selvedge.join.JoinServerInfo;
 import io.selvedge.join.TokenJoin;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Role;
@@ -85,7 +85,7 @@ public final class JoinCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         var text = token.equals("-") ? readStdin() : token;
-        var endpoint = JoinEndpoint.parse(text);
+        var endpoint = JoinServerInfo.parse(text);
         try {
             if (tokenFile == null) {
                 var joining = new InvitationJoin(Invitation.parse(text), directory);
@@ -103,10 +103,10 @@ public final class JoinCommand implements Callable<Integer> {
         }
     }
 
-    private void finishSetup(JoinEndpoint endpoint, NodeGrant grant) throws IOException {
+    private void finishSetup(JoinServerInfo endpoint, NodeGrant grant) throws IOException {
         var next = next(grant.name(), grant.roles().contains(Role.CLOUD));
         var roles = grant.roles().stream().map(Role::toString).collect(Collectors.joining(" "));
-        CommandSummary.print(
+        CommandResultPrinter.print(
                 spec.commandLine().getOut(),
                 ("this host joined as node %s of fabric %s (roles: %s, fabric"
                                 + " address: %s); its keys are in %s")

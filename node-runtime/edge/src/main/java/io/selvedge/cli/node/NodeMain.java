@@ -5,7 +5,7 @@ package io.selvedge.cli.node;
 import com.fasterxml.jackson.jr.ob.JSON;
 import io.selvedge.cds.CdsTrainingCommand;
 import io.selvedge.cli.support.CommandGroup;
-import io.selvedge.cli.support.FabricApi;
+import io.selvedge.cli.support.FabricQueryClient;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.io.PrintWriter;
@@ -69,7 +69,7 @@ public final class NodeMain extends CommandGroup {
      * which saves startup time. Returns null for other commands.
      */
     public static FastCliArguments.@Nullable Action answer(
-            FastCliArguments fastPath, FabricApi api) {
+            FastCliArguments fastPath, FabricQueryClient api) {
         return switch (fastPath.command()) {
             case "explain" -> new ExplainCommand(api).answer(fastPath);
             case "why-not" -> new WhyNotCommand(api).answer(fastPath);

@@ -5,7 +5,7 @@ package io.selvedge.cli.node;
 import com.fasterxml.jackson.jr.ob.JSON;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
-import io.selvedge.cli.support.FabricApi;
+import io.selvedge.cli.support.FabricQueryClient;
 import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.socket.LineClient;
 import java.io.IOException;
@@ -23,7 +23,7 @@ import picocli.CommandLine.Option;
  * A client that queries the node agent on this host through its Unix domain socket. Also a picocli
  * mixin with the options that locate the socket.
  */
-public final class NodeSocketClient implements FabricApi {
+public final class NodeSocketClient implements FabricQueryClient {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final String SOCKET_ENV = "SELVEDGE_SOCKET";
 
@@ -117,7 +117,7 @@ public final class NodeSocketClient implements FabricApi {
             var answer = JSON.std.mapFrom(new LineClient(socket, TIMEOUT).request(line));
             if (answer.get("status") instanceof Integer status
                     && answer.get("body") instanceof Map<?, ?> body) {
-                return FabricApi.body(status, body);
+                return FabricQueryClient.body(status, body);
             }
             throw new CommandException(
                     ExitCode.REFUSED, "%s: %s".formatted(socket, answer.get("error")));

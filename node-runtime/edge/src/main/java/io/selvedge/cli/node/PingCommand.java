@@ -3,8 +3,8 @@
 package io.selvedge.cli.node;
 
 import io.selvedge.cli.support.ExitCode;
-import io.selvedge.cli.support.FabricApi;
-import io.selvedge.cli.support.JsonView;
+import io.selvedge.cli.support.FabricQueryClient;
+import io.selvedge.cli.support.JsonFieldReader;
 import io.selvedge.cli.support.OutputOption;
 import java.io.IOException;
 import java.util.LinkedHashMap;
@@ -32,7 +32,7 @@ import picocli.CommandLine.Spec;
         footer = {"  selvedge ping edge1 edge2", "  selvedge ping edge1 10.244.2.7 -c 20 -o json"})
 public final class PingCommand implements Callable<Integer> {
     @Spec private CommandSpec spec = CommandSpec.create();
-    @Mixin private final FabricApi api;
+    @Mixin private final FabricQueryClient api;
 
     @Parameters(index = "0", paramLabel = "A", description = "Node from which to send the pings.")
     private String from = "";
@@ -53,7 +53,7 @@ public final class PingCommand implements Callable<Integer> {
 
     @Mixin private OutputOption output = new OutputOption();
 
-    public PingCommand(FabricApi api) {
+    public PingCommand(FabricQueryClient api) {
         this.api = api;
     }
 
@@ -63,7 +63,7 @@ public final class PingCommand implements Callable<Integer> {
         parameters.put("from", from);
         parameters.put("to", to);
         parameters.put("count", Integer.toString(count));
-        var answer = new JsonView(api.query("ping", parameters));
+        var answer = new JsonFieldReader(api.query("ping", parameters));
         var roundTrips = answer.numbers("milliseconds");
         var answered = roundTrips.stream().filter(each -> each >= 0).toList();
         output.print(
@@ -73,7 +73,7 @@ public final class PingCommand implements Callable<Integer> {
         return (answered.isEmpty() ? ExitCode.FAILED : ExitCode.DONE).code();
     }
 
-    private String text(JsonView answer, List<Double> roundTrips, List<Double> answered) {
+    private String text(JsonFieldReader answer, List<Double> roundTrips, List<Double> answered) {
         var line =
                 "%s to %s (%s): %d of %d pings answered"
                         .formatted(

@@ -3,8 +3,8 @@
 package io.selvedge.cli.node;
 
 import io.selvedge.cli.support.ExitCode;
-import io.selvedge.cli.support.FabricApi;
-import io.selvedge.cli.support.JsonView;
+import io.selvedge.cli.support.FabricQueryClient;
+import io.selvedge.cli.support.JsonFieldReader;
 import io.selvedge.cli.support.OutputOption;
 import io.selvedge.cli.support.TextTable;
 import java.io.IOException;
@@ -41,7 +41,7 @@ import picocli.CommandLine.Spec;
         })
 public final class ResolveCommand implements Callable<Integer> {
     @Spec private CommandSpec spec = CommandSpec.create();
-    @Mixin private final FabricApi api;
+    @Mixin private final FabricQueryClient api;
 
     @Parameters(
             paramLabel = "NAME",
@@ -67,7 +67,7 @@ public final class ResolveCommand implements Callable<Integer> {
 
     @Mixin private OutputOption output = new OutputOption();
 
-    public ResolveCommand(FabricApi api) {
+    public ResolveCommand(FabricQueryClient api) {
         this.api = api;
     }
 
@@ -78,12 +78,12 @@ public final class ResolveCommand implements Callable<Integer> {
         if (from != null) {
             parameters.put("from", from);
         }
-        var answer = new JsonView(api.query("resolve", parameters));
+        var answer = new JsonFieldReader(api.query("resolve", parameters));
         output.print(spec.commandLine().getOut(), () -> text(answer), answer::fields);
         return (answer.objects("records").isEmpty() ? ExitCode.FAILED : ExitCode.DONE).code();
     }
 
-    private static String text(JsonView answer) {
+    private static String text(JsonFieldReader answer) {
         var origin =
                 switch (answer.text("origin")) {
                     case "zone" -> "answered from the local zone";
@@ -109,7 +109,7 @@ public final class ResolveCommand implements Callable<Integer> {
         return text.toString();
     }
 
-    private static String table(List<JsonView> rows, String... fields) {
+    private static String table(List<JsonFieldReader> rows, String... fields) {
         var table =
                 new TextTable(
                         Stream.of(fields)

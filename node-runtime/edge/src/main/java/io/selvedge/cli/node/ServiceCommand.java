@@ -3,8 +3,8 @@
 package io.selvedge.cli.node;
 
 import io.selvedge.cli.support.ExitCode;
-import io.selvedge.cli.support.FabricApi;
-import io.selvedge.cli.support.JsonView;
+import io.selvedge.cli.support.FabricQueryClient;
+import io.selvedge.cli.support.JsonFieldReader;
 import io.selvedge.cli.support.OutputOption;
 import io.selvedge.cli.support.TextTable;
 import java.io.IOException;
@@ -35,7 +35,7 @@ import picocli.CommandLine.Spec;
         footer = {"  selvedge service till", "  selvedge service shop/till --from edge1 -o json"})
 public final class ServiceCommand implements Callable<Integer> {
     @Spec private CommandSpec spec = CommandSpec.create();
-    @Mixin private final FabricApi api;
+    @Mixin private final FabricQueryClient api;
 
     @Parameters(paramLabel = "NAME", description = "The service, as NAME or NAMESPACE/NAME.")
     private String name = "";
@@ -51,7 +51,7 @@ public final class ServiceCommand implements Callable<Integer> {
 
     @Mixin private OutputOption output = new OutputOption();
 
-    public ServiceCommand(FabricApi api) {
+    public ServiceCommand(FabricQueryClient api) {
         this.api = api;
     }
 
@@ -61,7 +61,7 @@ public final class ServiceCommand implements Callable<Integer> {
         if (from != null) {
             parameters.put("from", from);
         }
-        var answer = new JsonView(api.query("service", parameters));
+        var answer = new JsonFieldReader(api.query("service", parameters));
         output.print(spec.commandLine().getOut(), () -> text(answer), answer::fields);
         return (answer.objects("ports").stream().anyMatch(ServiceCommand::lacksEndpoint)
                         ? ExitCode.FAILED
@@ -74,12 +74,12 @@ public final class ServiceCommand implements Callable<Integer> {
      * traffic to a NodePort, because with a Local traffic policy most nodes are expected to have no
      * endpoint for that traffic.
      */
-    private static boolean lacksEndpoint(JsonView port) {
+    private static boolean lacksEndpoint(JsonFieldReader port) {
         return Set.of("refused", "kube-proxy").contains(port.text("rule"))
                 && !port.text("at").endsWith("from outside");
     }
 
-    private static String text(JsonView answer) {
+    private static String text(JsonFieldReader answer) {
         var source = answer.text("podSource");
         var text =
                 new StringBuilder(

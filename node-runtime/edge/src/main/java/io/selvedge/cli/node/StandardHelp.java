@@ -42,7 +42,7 @@ final class StandardHelp {
         root.setAllowSubcommandsAsOptionParameters(true);
         return root.setExecutionStrategy(
                         call -> {
-                            CommandHintWriter.install(call, commands);
+                            TargetOptionAppender.install(call, commands);
                             return new CommandLine.RunLast().execute(call);
                         })
                 .setParameterExceptionHandler((error, _) -> printUsageError(error))

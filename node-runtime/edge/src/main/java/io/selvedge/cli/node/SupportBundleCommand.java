@@ -3,12 +3,12 @@
 package io.selvedge.cli.node;
 
 import com.typesafe.config.ConfigRenderOptions;
-import io.selvedge.cli.support.CommandSummary;
+import io.selvedge.cli.support.CommandResultPrinter;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.ipsec.CharonSettings;
-import io.selvedge.file.BoundedFile;
+import io.selvedge.file.BoundedFileReader;
 import io.selvedge.node.diagnostics.FlightRecordWriter;
 import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.socket.LineClient;
@@ -95,7 +95,7 @@ final class SupportBundleCommand implements Callable<Integer> {
         } else {
             AtomicFile.writeSecret(Path.of(to), bytes.toByteArray());
         }
-        CommandSummary.print(
+        CommandResultPrinter.print(
                 spec.commandLine().getErr(),
                 "wrote a support bundle of %d kB%s"
                         .formatted(
@@ -153,12 +153,12 @@ final class SupportBundleCommand implements Callable<Integer> {
         for (var name : Objects.requireNonNullElse(flights.toFile().list(), new String[0])) {
             sources.put(
                     FlightRecordWriter.DIRECTORY + "/" + name,
-                    () -> BoundedFile.tail(flights.resolve(name), LOG_MAX));
+                    () -> BoundedFileReader.tail(flights.resolve(name), LOG_MAX));
         }
         for (var daemon : CharonSettings.all(settings.dataDir(), settings.charon()).reversed()) {
             var name = daemon.directory().getFileName();
             if (Files.exists(daemon.directory())) {
-                sources.put(name + "/log.txt", () -> BoundedFile.tail(daemon.log(), LOG_MAX));
+                sources.put(name + "/log.txt", () -> BoundedFileReader.tail(daemon.log(), LOG_MAX));
                 sources.put(
                         name + "/associations.txt",
                         outputOf(

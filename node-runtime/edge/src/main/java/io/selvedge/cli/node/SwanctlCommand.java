@@ -6,7 +6,7 @@ import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.driver.ipsec.CharonSettings;
 import io.selvedge.node.settings.NodeSettings;
-import io.selvedge.plan.IkeWorker;
+import io.selvedge.plan.IkeWorkerDaemon;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.ArrayList;
@@ -73,7 +73,8 @@ final class SwanctlCommand implements Callable<Integer> {
 
     private CharonSettings daemon(NodeSettings node) {
         if (worker != 0) {
-            return CharonSettings.worker(node.dataDir(), node.charon(), new IkeWorker(worker));
+            return CharonSettings.worker(
+                    node.dataDir(), node.charon(), new IkeWorkerDaemon(worker));
         }
         return direct
                 ? CharonSettings.direct(node.dataDir(), node.charon())

@@ -3,9 +3,9 @@
 package io.selvedge.cli.node;
 
 import io.selvedge.cli.support.CommandException;
-import io.selvedge.cli.support.CommandSummary;
+import io.selvedge.cli.support.CommandResultPrinter;
 import io.selvedge.cli.support.ExitCode;
-import io.selvedge.node.install.HostInstallation;
+import io.selvedge.node.install.HostInstaller;
 import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.process.SystemdUnits;
 import java.io.IOException;
@@ -60,7 +60,7 @@ final class UninstallCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         var settings = node.settings();
-        var fabEdge = HostInstallation.fabEdge(settings);
+        var fabEdge = HostInstaller.fabEdge(settings);
         var next = new ArrayList<String>();
         try (var _ = node.lockDataDir()) {
             if (toFabEdge && !fabEdge.isAdopted() && !fabEdge.isCniActive()) {
@@ -69,7 +69,7 @@ final class UninstallCommand implements Callable<Integer> {
                         "this host was not migrated from FabEdge with 'selvedge"
                                 + " node adopt'; nothing was changed");
             }
-            HostInstallation.remove(settings, toFabEdge);
+            HostInstaller.remove(settings, toFabEdge);
             new SystemdUnits(Path.of("/")).remove();
             next.add(
                     toFabEdge
@@ -85,7 +85,7 @@ final class UninstallCommand implements Callable<Integer> {
                                 .formatted(settings.enrollment(), settings.dataDir()));
             }
         }
-        CommandSummary.print(
+        CommandResultPrinter.print(
                 spec.commandLine().getOut(),
                 "removed Selvedge's tunnels, network interfaces, routes, firewall"
                         + " rules, CNI conflist and systemd units",
@@ -111,8 +111,8 @@ final class UninstallCommand implements Callable<Integer> {
                                     settings.dataDir(),
                                     node.config()));
         }
-        HostInstallation.delete(settings.enrollment());
-        HostInstallation.delete(settings.dataDir());
+        HostInstaller.delete(settings.enrollment());
+        HostInstaller.delete(settings.dataDir());
         Files.delete(node.config());
         for (var path : List.of(settings.dataDir().toAbsolutePath(), node.config())) {
             var directory = path.resolveSibling("");

@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.node;
 
-import io.selvedge.cli.support.FabricApi;
-import io.selvedge.cli.support.JsonView;
+import io.selvedge.cli.support.FabricQueryClient;
+import io.selvedge.cli.support.JsonFieldReader;
 import java.util.Set;
 import picocli.CommandLine.Command;
 
@@ -28,18 +28,18 @@ public final class WhyNotCommand extends ConnectivityCommand {
      */
     private static final Set<String> HOST_LOCAL_LINKS = Set.of("filter", "route");
 
-    public WhyNotCommand(FabricApi api) {
+    public WhyNotCommand(FabricQueryClient api) {
         super(api);
     }
 
     @Override
-    String formatUpdate(JsonView first, JsonView last) {
+    String formatUpdate(JsonFieldReader first, JsonFieldReader last) {
         // Print nothing if the only change is that a note about a pending response has disappeared.
         return text(first).startsWith(text(last)) ? "" : text(last);
     }
 
     @Override
-    String text(JsonView answer) {
+    String text(JsonFieldReader answer) {
         var text = new StringBuilder();
         var broken = answer.object("broken");
         if (broken == null) {

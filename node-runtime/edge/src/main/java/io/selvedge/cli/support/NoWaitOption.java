@@ -44,20 +44,20 @@ public final class NoWaitOption {
     }
 
     /**
-     * Sends a query like {@link FabricApi#query}, but with a short deadline, and returns the
-     * results that are available by then.
+     * Sends a query like {@link FabricQueryClient#query}, but with a short deadline, and returns
+     * the results that are available by then.
      */
-    public static JsonView quickQuery(
-            FabricApi api, String question, SequencedMap<String, String> parameters)
+    public static JsonFieldReader quickQuery(
+            FabricQueryClient api, String question, SequencedMap<String, String> parameters)
             throws IOException {
         var withDeadline = new LinkedHashMap<>(parameters);
         withDeadline.put("within", QUICK_DEADLINE_MILLIS);
         try {
-            return new JsonView(api.query(question, withDeadline));
+            return new JsonFieldReader(api.query(question, withDeadline));
         } catch (CommandException rejected) {
             // Retry without the deadline parameter, which older releases reject. If the error had
             // another cause, the retry fails with the same error.
-            return new JsonView(api.query(question, parameters));
+            return new JsonFieldReader(api.query(question, parameters));
         }
     }
 
@@ -65,7 +65,7 @@ public final class NoWaitOption {
      * Prints the nodes that have not responded yet, and returns whether the command should wait for
      * them.
      */
-    public boolean reportPending(PrintWriter out, JsonView answer) {
+    public boolean reportPending(PrintWriter out, JsonFieldReader answer) {
         var pending = answer.texts("pending");
         if (pending.isEmpty()) {
             return false;

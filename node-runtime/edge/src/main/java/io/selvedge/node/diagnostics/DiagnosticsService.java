@@ -164,7 +164,8 @@ public final class DiagnosticsService {
         if (state == null || senderNode == null) {
             return "";
         }
-        // An edge may query only its own tunnel to this node. Its other queries are not even parsed.
+        // An edge may query only its own tunnel to this node. Its other queries are not even
+        // parsed.
         boolean allowed =
                 isCloud(state, senderNode)
                         || query.equals(new FlightRecord().line())
@@ -254,7 +255,7 @@ public final class DiagnosticsService {
                                         .thenCombine(
                                                 applyTimes(state, node),
                                                 (checked, applyTimes) ->
-                                                        new ConvergenceReport.NodeResponse(
+                                                        new ConvergenceReportBuilder.NodeResponse(
                                                                 node,
                                                                 grant(state, node).site(),
                                                                 checked,
@@ -264,11 +265,11 @@ public final class DiagnosticsService {
         var lastSeen = statusRegistry.tunnels().lastProbeSuccess(time, nanos / 1_000_000);
         var known = changes.changes();
         var report =
-                new ConvergenceReport(
+                new ConvergenceReportBuilder(
                         state().view(),
                         known,
                         nodes,
-                        new ConvergenceReport.QueryTime(time, nanos, lastSeen));
+                        new ConvergenceReportBuilder.QueryTime(time, nanos, lastSeen));
         return change == null ? report.ofAll() : report.of(index(known, change));
     }
 

@@ -9,14 +9,14 @@ import io.selvedge.dns.message.ResourceRecord;
 import io.selvedge.dns.resolve.DnsLookupResult;
 import io.selvedge.dns.resolve.DnsResponseSource;
 import io.selvedge.dns.resolve.QueryLog;
-import io.selvedge.dns.server.NameServers;
+import io.selvedge.dns.server.ResolvConfReader;
 import io.selvedge.dns.zone.ZoneSettings;
 import io.selvedge.explain.ConnectivityExplainer;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.node.dns.DnsController;
 import io.selvedge.node.status.DnsServerState;
 import io.selvedge.node.status.StatusRegistry;
-import io.selvedge.plan.service.DnsEndpoint;
+import io.selvedge.plan.service.DnsRankedEndpoint;
 import io.selvedge.plan.service.EndpointSelector;
 import io.selvedge.replication.trust.View;
 import java.util.ArrayList;
@@ -162,7 +162,7 @@ record DnsDiagnostics(StatusRegistry statusRegistry, View view) {
         return fields;
     }
 
-    private Map<String, Object> endpoint(DnsEndpoint listed) {
+    private Map<String, Object> endpoint(DnsRankedEndpoint listed) {
         var pod = listed.candidate().pod();
         var grant = pod.node() == null ? null : view.grant(pod.node());
         var fields = new LinkedHashMap<String, Object>();
@@ -178,7 +178,7 @@ record DnsDiagnostics(StatusRegistry statusRegistry, View view) {
         return fields;
     }
 
-    private static String reason(DnsEndpoint listed) {
+    private static String reason(DnsRankedEndpoint listed) {
         if (listed.verdict() != EndpointSelector.Verdict.CHOSEN) {
             return ServiceDiagnostics.exclusionReason(listed.verdict(), listed.candidate());
         }
@@ -187,7 +187,7 @@ record DnsDiagnostics(StatusRegistry statusRegistry, View view) {
                         ? "ready"
                         : "ready according to its node, but not yet according to the"
                                 + " Kubernetes API";
-        return listed.nearness() == ServiceSpec.Nearness.ALL
+        return listed.nearness() == ServiceSpec.TopologyLevel.ALL
                 ? ready
                 : ready + "; in the same " + listed.nearness();
     }
@@ -197,7 +197,9 @@ record DnsDiagnostics(StatusRegistry statusRegistry, View view) {
         resolution
                 .upstreams()
                 .forEach((upstream, state) ->
-                        notes.add("upstream %s: %s".formatted(NameServers.text(upstream), state)));
+                        notes.add(
+                                "upstream %s: %s"
+                                        .formatted(ResolvConfReader.text(upstream), state)));
         if (resolution.origin() != DnsResponseSource.ZONE && resolution.upstreams().isEmpty()) {
             notes.add("no upstream DNS server is configured: check selvedge.node.dns.resolv-conf");
         }

@@ -15,7 +15,7 @@ import io.selvedge.node.diagnostics.DiagnosticsService.QueryException;
 import io.selvedge.node.status.MonotonicClock;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.status.StatusRegistry.ViewAndPlan;
-import io.selvedge.plan.ConnectorSelection;
+import io.selvedge.plan.ConnectorRanker;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -167,7 +167,7 @@ record NodePairDiagnostics(
                                 && !destination.isEdge()
                                 && !destination.isConnector()
                                 && isCloud(state, self)
-                        ? ConnectorSelection.forReaching(from, state.view()).stream()
+                        ? ConnectorRanker.forReaching(from, state.view()).stream()
                                 .findFirst()
                                 .orElse(to)
                         : to;

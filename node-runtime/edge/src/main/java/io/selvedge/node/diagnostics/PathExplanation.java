@@ -5,8 +5,8 @@ package io.selvedge.node.diagnostics;
 import static io.selvedge.model.EnumNames.lower;
 
 import io.selvedge.explain.ConnectivityExplanation;
+import io.selvedge.explain.ConnectivityExplanation.Check;
 import io.selvedge.explain.ConnectivityExplanation.CheckResult;
-import io.selvedge.explain.ConnectivityExplanation.Link;
 import io.selvedge.explain.ConnectivityExplanation.State;
 import io.selvedge.model.IpAddress;
 import java.util.Comparator;
@@ -41,10 +41,10 @@ record PathExplanation(String from, String to, List<CheckResult> links, @Nullabl
     static PathExplanation of(String from, String to, UntrustedReply reply) {
         var links =
                 reply.objects("links").stream()
-                        .limit(Link.values().length)
+                        .limit(Check.values().length)
                         .map(link ->
                                 new CheckResult(
-                                        Link.valueOf(upper(link.text("link"))),
+                                        Check.valueOf(upper(link.text("link"))),
                                         State.valueOf(upper(link.text("state"))),
                                         link.text("message"),
                                         link.texts("records"),
@@ -63,7 +63,7 @@ record PathExplanation(String from, String to, List<CheckResult> links, @Nullabl
         return directions.stream()
                 .map(direction ->
                         direction.mapLinks(link ->
-                                link.link() == Link.GRANT && isBroken(link)
+                                link.link() == Check.GRANT && isBroken(link)
                                         ? isolation.orElse(link)
                                         : link))
                 .toList();
@@ -96,7 +96,7 @@ record PathExplanation(String from, String to, List<CheckResult> links, @Nullabl
                 : directions.stream()
                         .map(direction ->
                                 direction.mapLinks(link ->
-                                        link.link() == Link.PROBES ? link.asFailed() : link))
+                                        link.link() == Check.PROBES ? link.asFailed() : link))
                         .toList();
     }
 
@@ -106,9 +106,9 @@ record PathExplanation(String from, String to, List<CheckResult> links, @Nullabl
      */
     PathExplanation withUnresponsivePod(IpAddress pod) {
         return mapLinks(link ->
-                link.link() == Link.PROBES
+                link.link() == Check.PROBES
                         ? new CheckResult(
-                                Link.PROBES,
+                                Check.PROBES,
                                 State.FAILED,
                                 ("the pod %s does not answer pings, although its"
                                                 + " node %s does: the problem is in that pod")
@@ -126,9 +126,9 @@ record PathExplanation(String from, String to, List<CheckResult> links, @Nullabl
      */
     PathExplanation unconfirmed() {
         return mapLinks(link ->
-                link.link() == Link.PROBES && link.state() == State.OK
+                link.link() == Check.PROBES && link.state() == State.OK
                         ? new CheckResult(
-                                Link.PROBES,
+                                Check.PROBES,
                                 State.UNKNOWN,
                                 "waiting for an echo reply; previous result: " + link.message(),
                                 link.records(),
@@ -137,7 +137,7 @@ record PathExplanation(String from, String to, List<CheckResult> links, @Nullabl
     }
 
     boolean lacksTunnel() {
-        return links.stream().anyMatch(link -> link.link() == Link.PATH && isBroken(link));
+        return links.stream().anyMatch(link -> link.link() == Check.PATH && isBroken(link));
     }
 
     /**
@@ -145,7 +145,7 @@ record PathExplanation(String from, String to, List<CheckResult> links, @Nullabl
      * another step such as the route or the firewall.
      */
     private static boolean isProbeFailure(CheckResult link) {
-        return link.link() == Link.PROBES && isBroken(link);
+        return link.link() == Check.PROBES && isBroken(link);
     }
 
     private PathExplanation mapLinks(UnaryOperator<CheckResult> mapper) {

@@ -14,9 +14,9 @@ import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.plan.service.EndpointCandidate;
 import io.selvedge.plan.service.EndpointSelector;
 import io.selvedge.plan.service.EndpointSelector.Evaluation;
-import io.selvedge.plan.service.FrontendTable;
 import io.selvedge.plan.service.PeerLink;
 import io.selvedge.plan.service.ServiceFrontend;
+import io.selvedge.plan.service.ServiceFrontendPlanner;
 import io.selvedge.plan.service.ServicePlanner;
 import io.selvedge.replication.service.TrustedServices;
 import io.selvedge.replication.trust.View;
@@ -118,7 +118,7 @@ final class ServiceDiagnostics {
         var planner =
                 locality == null
                         ? null
-                        : new FrontendTable(serving.services(), locality).planner(service);
+                        : new ServiceFrontendPlanner(serving.services(), locality).planner(service);
         var notes = new ArrayList<String>();
         for (var source : List.of(statusRegistry.faults(), statusRegistry.warnings())) {
             notes.addAll(

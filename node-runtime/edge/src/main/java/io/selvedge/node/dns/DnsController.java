@@ -5,7 +5,7 @@ package io.selvedge.node.dns;
 import io.selvedge.dns.resolve.UpstreamServers;
 import io.selvedge.dns.server.DnsServer;
 import io.selvedge.dns.server.DnsServer.ListenEndpoint;
-import io.selvedge.dns.server.NameServers;
+import io.selvedge.dns.server.ResolvConfReader;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.NodeGrant;
@@ -109,7 +109,8 @@ public final class DnsController implements AutoCloseable {
             if (hasAddress(plan, address)) {
                 listeners.add(
                         new ListenEndpoint(
-                                new InetSocketAddress(address.toInetAddress(), NameServers.PORT),
+                                new InetSocketAddress(
+                                        address.toInetAddress(), ResolvConfReader.PORT),
                                 false));
             }
         }
@@ -155,7 +156,7 @@ public final class DnsController implements AutoCloseable {
                                 ("the DNS server cannot listen on %s (%s): free that"
                                                 + " port, or set selvedge.node.dns.%s")
                                         .formatted(
-                                                NameServers.text(listener.getKey().address()),
+                                                ResolvConfReader.text(listener.getKey().address()),
                                                 listener.getValue(),
                                                 listener.getKey().external()
                                                         ? "global"
@@ -168,7 +169,7 @@ public final class DnsController implements AutoCloseable {
                                 ("the upstream DNS server %s forwards queries back"
                                                 + " to this node: configure a different upstream in"
                                                 + " selvedge.node.dns.forwards")
-                                        .formatted(NameServers.text(each.getKey()))));
+                                        .formatted(ResolvConfReader.text(each.getKey()))));
     }
 
     private static void updateFault(ActiveFaults to, Stream<String> messages) {

@@ -28,7 +28,7 @@ import io.selvedge.paths.PeerHealth;
 import io.selvedge.paths.PeerHealth.Fault;
 import io.selvedge.paths.PeerHealth.Step;
 import io.selvedge.paths.PeerPath;
-import io.selvedge.paths.liveness.RttEstimator;
+import io.selvedge.paths.liveness.LatencyClassifier;
 import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.Plan;
 import io.selvedge.plan.service.FlapDamping;
@@ -143,7 +143,7 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
     private final PathDiagnoser diagnoser;
     private final FpingProber.Listener listener;
     private final HealthProbeHistory history = new HealthProbeHistory();
-    private final RttEstimator latencies = new RttEstimator();
+    private final LatencyClassifier latencies = new LatencyClassifier();
     private final DiagnosisCache diagnoses = new DiagnosisCache();
     private final DiagnosisQueue tasks;
     private final Map<ProberKey, Prober> probers = new HashMap<>();

@@ -3,19 +3,19 @@
 package io.selvedge.node.health;
 
 import io.selvedge.driver.CommandRunner;
-import io.selvedge.driver.nft.PacketTrace;
-import io.selvedge.driver.nft.PacketTrace.Drop;
-import io.selvedge.driver.nft.PacketTrace.Flow;
-import io.selvedge.driver.nft.PacketTrace.FlowResult;
-import io.selvedge.driver.nft.PacketTrace.Results;
+import io.selvedge.driver.nft.NftPacketTracer;
+import io.selvedge.driver.nft.NftPacketTracer.Drop;
+import io.selvedge.driver.nft.NftPacketTracer.Flow;
+import io.selvedge.driver.nft.NftPacketTracer.FlowResult;
+import io.selvedge.driver.nft.NftPacketTracer.Results;
 import io.selvedge.model.IpAddress;
 import io.selvedge.node.health.UnreachablePeer.Kind;
 import io.selvedge.node.paths.IkeProber;
 import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.paths.PeerHealth.Fault;
 import io.selvedge.paths.PeerHealth.Step;
-import io.selvedge.plan.FilterResource.Pair;
-import io.selvedge.plan.IkeWorker;
+import io.selvedge.plan.FilterResource.AllowedPair;
+import io.selvedge.plan.IkeWorkerDaemon;
 import io.selvedge.plan.IpsecResource.Connection;
 import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.PeerPlan.Daemon;
@@ -57,7 +57,7 @@ final class PathDiagnoser {
                     "net.netfilter.nf_conntrack_max");
 
     private final CommandRunner host;
-    private final PacketTrace trace;
+    private final NftPacketTracer trace;
     private final Function<Consumer<IkeEndpoint>, IkeProber> ikeProbers;
 
     /** Sends test packets, and blocks until they have been sent or have timed out. */
@@ -87,7 +87,7 @@ final class PathDiagnoser {
      *     the other end initiates
      * @param ports the UDP ports on which that daemon must respond
      */
-    private record Case(
+    private record PeerDetails(
             UnreachablePeer unreachable,
             String localCidr,
             String remoteCidr,
@@ -126,7 +126,7 @@ final class PathDiagnoser {
          * Creates a case that names the pod CIDRs where possible, so that a suggested firewall rule
          * covers all pods.
          */
-        static Case of(UnreachablePeer unreachable, Plan plan) {
+        static PeerDetails of(UnreachablePeer unreachable, Plan plan) {
             var from = unreachable.probeTarget().from().source();
             var to = unreachable.probeTarget().target();
             var endpoints = endpoints(unreachable.peer(), plan);
@@ -138,10 +138,10 @@ final class PathDiagnoser {
                             .map(Connection::remotePorts)
                             .orElse(List.of(Connection.IKE_PORT, Connection.NAT_PORT));
             for (var planned : plan.filter().values()) {
-                if (planned.resource() instanceof Pair(var localCidr, var remoteCidr)
+                if (planned.resource() instanceof AllowedPair(var localCidr, var remoteCidr)
                         && localCidr.contains(from)
                         && remoteCidr.contains(to)) {
-                    return new Case(
+                    return new PeerDetails(
                             unreachable,
                             localCidr.toString(),
                             remoteCidr.toString(),
@@ -149,7 +149,8 @@ final class PathDiagnoser {
                             ports);
                 }
             }
-            return new Case(unreachable, from.toString(), to.toString(), ikeAddresses, ports);
+            return new PeerDetails(
+                    unreachable, from.toString(), to.toString(), ikeAddresses, ports);
         }
 
         /**
@@ -180,7 +181,7 @@ final class PathDiagnoser {
      */
     PathDiagnoser(CommandRunner host, Function<Consumer<IkeEndpoint>, IkeProber> ikeProbers) {
         this.host = host;
-        this.trace = new PacketTrace(host);
+        this.trace = new NftPacketTracer(host);
         this.ikeProbers = ikeProbers;
     }
 
@@ -189,9 +190,10 @@ final class PathDiagnoser {
      * no cause was found are omitted.
      */
     Map<String, Fault> of(List<UnreachablePeer> unreachablePeers, Plan plan) throws IOException {
-        var cases = unreachablePeers.stream().map(each -> Case.of(each, plan)).toList();
+        var cases = unreachablePeers.stream().map(each -> PeerDetails.of(each, plan)).toList();
         var tunnels =
-                new TreeSet<String>(IkeWorker.areEnabled(plan) ? IkeWorker.DEVICES : List.of());
+                new TreeSet<String>(
+                        IkeWorkerDaemon.areEnabled(plan) ? IkeWorkerDaemon.DEVICES : List.of());
         plan.peers()
                 .values()
                 .forEach(peer -> peer.routes().forEach(route -> tunnels.add(route.device())));
@@ -233,7 +235,7 @@ final class PathDiagnoser {
         }
     }
 
-    private static void send(List<Case> cases, IkeProber ikeProber) {
+    private static void send(List<PeerDetails> cases, IkeProber ikeProber) {
         cases.stream()
                 .flatMap(each ->
                         each.ikeAddresses().stream()
@@ -289,7 +291,7 @@ final class PathDiagnoser {
                 });
     }
 
-    private @Nullable Fault fault(Case problem, Evidence evidence) throws IOException {
+    private @Nullable Fault fault(PeerDetails problem, Evidence evidence) throws IOException {
         var probeTarget = problem.probeTarget();
         if (problem.kind() == Kind.DIRECT_PATH) {
             var end = underlayFault(problem, evidence);
@@ -367,7 +369,7 @@ final class PathDiagnoser {
      * Returns the fault that stops the tunnel's own IKE and ESP packets, checking this host first.
      * Returns null if there is no evidence.
      */
-    private static @Nullable Fault underlayFault(Case problem, Evidence evidence) {
+    private static @Nullable Fault underlayFault(PeerDetails problem, Evidence evidence) {
         if (problem.kind() != Kind.TCP && problem.kind() != Kind.UDP) {
             for (var dropped : evidence.trails().droppedIke().entrySet()) {
                 var endpoints = dropped.getKey();
@@ -428,7 +430,7 @@ final class PathDiagnoser {
      * Describes why a direct tunnel cannot be established. The peer is known to be running, because
      * it responds through the relay.
      */
-    private static String describeDirectFailure(Case problem, Evidence evidence) {
+    private static String describeDirectFailure(PeerDetails problem, Evidence evidence) {
         return problem.ports().stream().anyMatch(port -> isOpen(problem, evidence, port))
                 ? describeIkeStatus(problem, evidence)
                 : ("no response from %s; allow %s in the peer's firewall and in the"
@@ -440,7 +442,7 @@ final class PathDiagnoser {
         return ikeAddresses.stream().map(String::valueOf).collect(Collectors.joining(", "));
     }
 
-    private static String describeIkeStatus(Case problem, Evidence evidence) {
+    private static String describeIkeStatus(PeerDetails problem, Evidence evidence) {
         if (problem.ikeAddresses().isEmpty()) {
             return "no packets have arrived from the peer; it is down or cannot reach this host";
         }
@@ -464,7 +466,7 @@ final class PathDiagnoser {
                                 problem.ports().size() == 1 ? "is" : "are");
     }
 
-    private static boolean isOpen(Case problem, Evidence evidence, int port) {
+    private static boolean isOpen(PeerDetails problem, Evidence evidence, int port) {
         return problem.ikeAddresses().stream()
                 .anyMatch(
                         address -> evidence.responding().contains(new IkeEndpoint(address, port)));

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.health;
 
-import io.selvedge.plan.HostConfig;
+import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.IpResource;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -18,7 +18,7 @@ final class PmtuSearch {
     static final int NONE = -1;
 
     /** The MTU of the tunnel devices, which is the largest size that is tested. */
-    private static final int FULL_SIZE = HostConfig.TUNNEL_MTU;
+    private static final int FULL_SIZE = HostNetworkSettings.TUNNEL_MTU;
 
     private static final int[] SIZES = {576, 800, 1_000, 1_100, 1_200, 1_240, 1_280, 1_320, 1_360};
 

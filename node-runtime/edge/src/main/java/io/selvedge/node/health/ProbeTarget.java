@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.health;
 
-import io.selvedge.driver.nft.PacketTrace.Flow;
+import io.selvedge.driver.nft.NftPacketTracer.Flow;
 import io.selvedge.model.IpAddress;
 
 /** The source and destination of the health probes that verify the path to a peer. */

@@ -3,10 +3,10 @@
 package io.selvedge.node.health;
 
 import io.selvedge.driver.CommandRunner;
-import io.selvedge.driver.nft.NftQuotaAlarm;
-import io.selvedge.driver.nft.PacketTrace;
+import io.selvedge.driver.nft.NftPacketLossAlarm;
+import io.selvedge.driver.nft.NftPacketTracer;
 import io.selvedge.node.status.ActiveFaults;
-import io.selvedge.plan.HostConfig;
+import io.selvedge.plan.HostNetworkSettings;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Comparator;
@@ -18,8 +18,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Finds the firewall chain of another program that drops the traffic that a connector relays
  * between edges. The connector's own probes cannot detect these drops, because they are not
- * relayed. The trace starts when the {@link NftQuotaAlarm#UNRELAYED} alarm fires, and runs for as
- * long as the edges' probes are dropped.
+ * relayed. The trace starts when the {@link NftPacketLossAlarm#UNRELAYED} alarm fires, and runs for
+ * as long as the edges' probes are dropped.
  */
 public record RelayDropTracer(CommandRunner host, ActiveFaults faults) implements Runnable {
     private static final Logger LOG = LoggerFactory.getLogger(RelayDropTracer.class);
@@ -51,7 +51,7 @@ public record RelayDropTracer(CommandRunner host, ActiveFaults faults) implement
     }
 
     private @Nullable String findDrop(Duration time) throws IOException {
-        return new PacketTrace(host)
+        return new NftPacketTracer(host)
                 .listen(time).flows().values().stream()
                         .filter(trail -> isTunnel(trail.inputDevice()) && isTunnel(trail.device()))
                         .filter(trail -> trail.dropped() != null && !trail.dropped().isManaged())
@@ -68,14 +68,14 @@ public record RelayDropTracer(CommandRunner host, ActiveFaults faults) implement
      * Returns the interface pattern for the suggested firewall rule. If an IKE worker's device is
      * involved, the pattern matches all tunnel devices.
      */
-    private static String devices(PacketTrace.FlowResult trail) {
+    private static String devices(NftPacketTracer.FlowResult trail) {
         return Stream.of(trail.inputDevice(), trail.device())
-                        .allMatch(HostConfig.RELAY_DEVICE::equals)
-                ? HostConfig.RELAY_DEVICE
+                        .allMatch(HostNetworkSettings.RELAY_DEVICE::equals)
+                ? HostNetworkSettings.RELAY_DEVICE
                 : "ipsec*";
     }
 
     private static boolean isTunnel(@Nullable String device) {
-        return device != null && HostConfig.TUNNEL_DEVICES.contains(device);
+        return device != null && HostNetworkSettings.TUNNEL_DEVICES.contains(device);
     }
 }

@@ -3,7 +3,7 @@
 package io.selvedge.node.install;
 
 import io.selvedge.disk.AtomicFile;
-import io.selvedge.file.BoundedFile;
+import io.selvedge.file.BoundedFileReader;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,7 +29,7 @@ public final class DataFormatVersionCheck {
      */
     public static void requireSupported(Path directory) throws IOException {
         var file = directory.resolve("format");
-        var stored = Files.exists(file) ? BoundedFile.head(file, 16).strip() : "";
+        var stored = Files.exists(file) ? BoundedFileReader.head(file, 16).strip() : "";
         if (stored.matches("[0-9]{1,9}") && Integer.parseInt(stored) > CURRENT) {
             throw new IllegalArgumentException(
                     ("%s has data format %s, but this release only supports format"

@@ -4,7 +4,7 @@ package io.selvedge.node.install;
 
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.driver.ip.IpDriver;
-import io.selvedge.plan.HostConfig;
+import io.selvedge.plan.HostNetworkSettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -61,7 +61,7 @@ public record SysctlBackup(Path dataDir) {
 
     private void write(String bridge) throws IOException {
         var settings = new ArrayList<Path>();
-        Stream.of(HostConfig.sysctls(), INDIRECT_SYSCTLS, IpDriver.settingsOf(bridge))
+        Stream.of(HostNetworkSettings.sysctls(), INDIRECT_SYSCTLS, IpDriver.settingsOf(bridge))
                 .flatMap(Collection::stream)
                 .forEach(name -> settings.add(PROC_SYS.resolve(name.replace('.', '/'))));
         if (Files.isDirectory(DEVICES_V6)) {

@@ -6,7 +6,7 @@ import io.selvedge.dns.message.Rcode;
 import io.selvedge.dns.resolve.DnsCounters;
 import io.selvedge.dns.resolve.DnsResponseSource;
 import io.selvedge.dns.resolve.UpstreamServers;
-import io.selvedge.dns.server.NameServers;
+import io.selvedge.dns.server.ResolvConfReader;
 import io.selvedge.driver.nft.DropCounters;
 import io.selvedge.driver.nft.NftCounter;
 import io.selvedge.model.Cidr;
@@ -217,7 +217,8 @@ public record NodeMetrics(
                     .upstreams()
                     .forEach((upstream, is) -> {
                         for (var state : UpstreamServers.State.values()) {
-                            text.add(state == is, NameServers.text(upstream), state.toString());
+                            text.add(
+                                    state == is, ResolvConfReader.text(upstream), state.toString());
                         }
                     });
         }

@@ -7,9 +7,9 @@ import io.selvedge.node.status.ActiveFaults;
 import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.paths.NatTraversalActions;
 import io.selvedge.paths.StunResult;
-import io.selvedge.plan.HostConfig;
+import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.IpsecResource;
-import io.selvedge.plan.TcpFallbackPlan;
+import io.selvedge.plan.TcpFallbackPlanRewriter;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;
@@ -54,14 +54,18 @@ public final class HostNatTraversal implements NatTraversal {
         attempt(
                 "tcp-encap",
                 "loopback UDP port %d",
-                TcpFallbackPlan.PORT,
+                TcpFallbackPlanRewriter.PORT,
                 () -> updateTcpClients(actions.tcpForwards()));
         attempt(
                 "tcp",
                 "TCP port %d (the Fabric's connectorTCPPort)",
                 actions.tcpPort(),
                 () -> listen(actions.tcpPort()));
-        attempt("nat-traversal", "UDP port %d", HostConfig.PUNCH_PORT, () -> send(actions));
+        attempt(
+                "nat-traversal",
+                "UDP port %d",
+                HostNetworkSettings.PUNCH_PORT,
+                () -> send(actions));
     }
 
     private interface SocketAction {
@@ -88,7 +92,7 @@ public final class HostNatTraversal implements NatTraversal {
                         || !actions.punches().isEmpty()
                         || !actions.stunServers().isEmpty())) {
             natSocketNeeded = true;
-            natSocket = new NatTraversalSocket(HostConfig.PUNCH_PORT, onStunResult);
+            natSocket = new NatTraversalSocket(HostNetworkSettings.PUNCH_PORT, onStunResult);
         }
         if (natSocket != null) {
             actions.punches().forEach(natSocket::punch);

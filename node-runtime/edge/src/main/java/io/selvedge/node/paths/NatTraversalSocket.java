@@ -6,7 +6,7 @@ import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
 import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.paths.StunResult;
-import io.selvedge.plan.HostConfig;
+import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.socket.DatagramListener;
 import java.io.Closeable;
 import java.io.IOException;
@@ -24,8 +24,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Sends STUN requests and hole punching datagrams that appear to come from the IKE daemon for
  * direct tunnels, so that they use the daemon's NAT mapping. The daemon cannot share its socket, so
- * Selvedge's nftables rules translate {@link HostConfig#PUNCH_PORT} to the daemon's port, and back
- * for the responses. Not thread-safe.
+ * Selvedge's nftables rules translate {@link HostNetworkSettings#PUNCH_PORT} to the daemon's port,
+ * and back for the responses. Not thread-safe.
  */
 final class NatTraversalSocket implements Closeable {
     private static final Logger LOG = LoggerFactory.getLogger(NatTraversalSocket.class);

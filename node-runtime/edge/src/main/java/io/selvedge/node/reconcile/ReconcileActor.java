@@ -6,7 +6,7 @@ import akka.actor.typed.Behavior;
 import akka.actor.typed.PreRestart;
 import akka.actor.typed.javadsl.Behaviors;
 import io.selvedge.node.core.NodeEffect;
-import io.selvedge.node.core.NodeEffect.Pass;
+import io.selvedge.node.core.NodeEffect.ReconcileKind;
 import io.selvedge.node.core.NodeInput;
 import io.selvedge.node.status.StatusRegistry;
 import java.io.IOException;
@@ -52,8 +52,9 @@ public final class ReconcileActor {
             NodeEffect.Reconcile pass, Reconciler reconciler, StatusRegistry statusRegistry) {
         try {
             boolean complete =
-                    pass.kind() == Pass.REASONS_ONLY
-                            || reconciler.reconcile(pass.plan(), pass.kind() == Pass.DRIFT);
+                    pass.kind() == ReconcileKind.REASONS_ONLY
+                            || reconciler.reconcile(
+                                    pass.plan(), pass.kind() == ReconcileKind.DRIFT);
             statusRegistry.publish(new StatusRegistry.HostState(pass.plan(), complete));
             return complete
                     ? new NodeInput.PlanApplied(pass.plan())

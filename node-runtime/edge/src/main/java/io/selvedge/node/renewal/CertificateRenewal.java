@@ -3,7 +3,7 @@
 package io.selvedge.node.renewal;
 
 import io.selvedge.model.Bytes;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.pki.CertificateAuthority;
 import io.selvedge.pki.Certificates;
 import io.selvedge.replication.record.RecordVerifier;
@@ -60,11 +60,13 @@ public record CertificateRenewal(X509Certificate certificate, List<X509Certifica
      */
     static CertificateRenewal read(
             String line,
-            Predicate<RecordKey> isAuthority,
+            Predicate<RecordPublicKey> isAuthority,
             Supplier<Set<X509Certificate>> trustedCas) {
         var words = List.of(line.split(" ", -1));
         var writer =
-                words.size() < 6 || !line.startsWith(PREFIX) ? null : RecordKey.ofHex(words.get(1));
+                words.size() < 6 || !line.startsWith(PREFIX)
+                        ? null
+                        : RecordPublicKey.ofHex(words.get(1));
         if (writer == null
                 || !isAuthority.test(writer)
                 || !new RecordVerifier()

@@ -13,7 +13,7 @@ import akka.actor.typed.javadsl.TimerScheduler;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
 import io.selvedge.node.core.NodeInput;
@@ -99,7 +99,7 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
     public record PublishOwn(Payload payload) implements Command {}
 
     /** A request for all stored records that were signed with the given key. */
-    public record GetRecords(RecordKey writer, CompletableFuture<List<SignedRecord>> answer)
+    public record GetRecords(RecordPublicKey writer, CompletableFuture<List<SignedRecord>> answer)
             implements Command {}
 
     /** Updates the set of peers that are currently reachable. */
@@ -139,7 +139,7 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
     private final BiConsumer<String, String> onRejected;
     private final InstantSource clock = MonotonicClock.CLOCK;
     private final RandomGenerator random = new SplittableRandom();
-    private final UnderlayAddresses underlay;
+    private final UnderlayAddressReader underlay;
     private final RecordReplica replica;
     private final LanAnnouncer lan;
     private final MailboxQuota<IpAddress> datagrams = new MailboxQuota<>();
@@ -187,7 +187,7 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
                                 actor.tell(new AnnouncementReceived(announcement));
                             }
                         });
-        this.underlay = UnderlayAddresses.of(settings);
+        this.underlay = UnderlayAddressReader.of(settings);
         this.replica =
                 new RecordReplica(
                         new RecordReplica.Identity(self, identity.signer(), identity.root()),
@@ -399,7 +399,7 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
     private void perform(List<ReplicaEffect> effects) throws IOException {
         for (var effect : effects) {
             switch (effect) {
-                case ReplicaEffect.Reserve(var upTo) -> versions.reserve(upTo);
+                case ReplicaEffect.ReserveVersions(var upTo) -> versions.reserve(upTo);
                 case ReplicaEffect.Store(var records) -> {
                     file.append(records);
                     debouncer.stored(records.size(), MonotonicClock.nowMillis());

@@ -4,7 +4,7 @@ package io.selvedge.node.report;
 
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.trust.View;
 import java.util.SortedSet;
@@ -60,7 +60,7 @@ final class GatewaySelector {
      * Returns whether the view contains a connector that accepts reports and has the given fabric
      * address and record key.
      */
-    static boolean isGateway(View view, IpAddress address, RecordKey key) {
+    static boolean isGateway(View view, IpAddress address, RecordPublicKey key) {
         var node = view.nodeAt(address);
         var grant = node == null ? null : view.grant(node);
         return grant != null

@@ -114,9 +114,9 @@ public final class OutboxFile {
     }
 
     /** Writes the pending lines, and returns once they are durable. */
-    public void write(Outbox.Pending pending) throws IOException {
+    public void write(Outbox.PendingWrite pending) throws IOException {
         switch (pending) {
-            case Outbox.Nothing _ -> {}
+            case Outbox.NoWrite _ -> {}
             case Outbox.Append(var lines) -> append(lines);
             case Outbox.Rewrite(var lines) -> rewrite(lines);
         }

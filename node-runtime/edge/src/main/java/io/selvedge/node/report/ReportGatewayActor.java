@@ -205,7 +205,7 @@ public final class ReportGatewayActor extends AbstractBehavior<ReportGatewayActo
         }
         var now = clock.next(wallClock.instant());
         return switch (receipt) {
-            case ReportAck.Opened(long epoch, long previousUpTo, boolean first) ->
+            case ReportAck.EpochOpened(long epoch, long previousUpTo, boolean first) ->
                     new ReportMessage.Welcome(
                             node, nonce(received.message()), epoch, previousUpTo, first, now);
             case ReportAck.Journaled(long epoch, long upTo) ->

@@ -5,7 +5,7 @@ package io.selvedge.node.report;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.NodeGrant;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.Subject;
 import io.selvedge.node.status.MonotonicClock;
 import io.selvedge.node.status.QueueStats;
@@ -59,7 +59,7 @@ final class ReportRouter implements BiConsumer<IpAddress, Bytes> {
      *
      * @param bytes the size of the datagram
      */
-    record Sender(IpAddress address, RecordKey key, int bytes) {}
+    record Sender(IpAddress address, RecordPublicKey key, int bytes) {}
 
     /**
      * Receives each accepted message. The receiver must run {@code done} exactly once, after it has

@@ -81,7 +81,7 @@ public final class ReportsActor extends AbstractBehavior<ReportsActor.Command> {
         }
     }
 
-    private record Answer(
+    private record GatewayReply(
             ReportRouter.Sender from, ReportMessage.FromGateway message, Runnable done)
             implements Command {}
 
@@ -177,7 +177,7 @@ public final class ReportsActor extends AbstractBehavior<ReportsActor.Command> {
     public Receive<Command> createReceive() {
         return newReceiveBuilder()
                 .onMessage(Tick.class, _ -> onTick())
-                .onMessage(Answer.class, this::onAnswer)
+                .onMessage(GatewayReply.class, this::onAnswer)
                 .onMessage(AddressAssigned.class, this::onAddressAssigned)
                 .onMessage(UpdateView.class, this::onUpdateView)
                 .onMessage(UpdateReachable.class, this::onUpdateReachable)
@@ -204,7 +204,7 @@ public final class ReportsActor extends AbstractBehavior<ReportsActor.Command> {
         return this;
     }
 
-    private Behavior<Command> onAnswer(Answer answer) {
+    private Behavior<Command> onAnswer(GatewayReply answer) {
         answer.done().run();
         boolean forThisNode = answer.message().node().equals(deps.signer().key());
         var currentView = view;
@@ -348,7 +348,7 @@ public final class ReportsActor extends AbstractBehavior<ReportsActor.Command> {
         @Override
         public void answer(
                 ReportRouter.Sender from, ReportMessage.FromGateway message, Runnable done) {
-            self.tell(new Answer(from, message, done));
+            self.tell(new GatewayReply(from, message, done));
         }
 
         @Override

@@ -18,9 +18,9 @@ import io.selvedge.paths.PathHealth;
 import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.service.EndpointLocality;
 import io.selvedge.plan.service.FlapDamping;
-import io.selvedge.plan.service.FrontendTable;
 import io.selvedge.plan.service.LocalPodReporter;
 import io.selvedge.plan.service.ServiceDnsSnapshot;
+import io.selvedge.plan.service.ServiceFrontendPlanner;
 import io.selvedge.replication.service.TrustedServices;
 import java.io.IOException;
 import java.time.Duration;
@@ -66,7 +66,7 @@ public final class ServiceController {
     private NodeEffect.@Nullable UpdateServices desired;
     private PodSource.@Nullable Snapshot pods;
     private boolean podsRead;
-    private @Nullable FrontendTable frontends;
+    private @Nullable ServiceFrontendPlanner frontends;
     private @Nullable LocalPodReporter podReporter;
 
     private RulesState rulesState = RulesState.UNKNOWN;
@@ -238,7 +238,7 @@ public final class ServiceController {
                         ? null
                         : frontends.next(services, locality);
         if (change == null || !tryApply(change)) {
-            var all = new FrontendTable(services, locality);
+            var all = new ServiceFrontendPlanner(services, locality);
             frontends = all;
             recordOperations(
                     deps.table().sync(locality.baseConfig(), all::forEach),
@@ -250,7 +250,7 @@ public final class ServiceController {
         }
     }
 
-    private boolean tryApply(FrontendTable.Change change) {
+    private boolean tryApply(ServiceFrontendPlanner.Change change) {
         try {
             if (!change.isEmpty()) {
                 var first =

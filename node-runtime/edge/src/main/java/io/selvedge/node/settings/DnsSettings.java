@@ -6,7 +6,7 @@ import com.typesafe.config.Config;
 import io.selvedge.dns.message.DomainName;
 import io.selvedge.dns.resolve.ResolveSettings;
 import io.selvedge.dns.server.DnsServer;
-import io.selvedge.dns.server.NameServers;
+import io.selvedge.dns.server.ResolvConfReader;
 import io.selvedge.dns.zone.ZoneSettings;
 import io.selvedge.model.IpAddress;
 import java.net.InetSocketAddress;
@@ -110,7 +110,7 @@ public record DnsSettings(
             var zone = DomainName.parse(forward.getString("zone"));
             var to =
                     forward.getStringList("to").stream()
-                            .map(NameServers::parse)
+                            .map(ResolvConfReader::parse)
                             .distinct()
                             .toList();
             if (zone.isIn(zones.domain()) || zone.isIn(ZoneSettings.GLOBAL)) {

@@ -2,14 +2,14 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.settings;
 
-import io.selvedge.file.BoundedFile;
+import io.selvedge.file.BoundedFileReader;
 import io.selvedge.file.SecretFile;
 import io.selvedge.model.Payload.NodeGrant;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.Subject;
 import io.selvedge.node.store.RecordBundleFile;
 import io.selvedge.pki.IkeKeys;
-import io.selvedge.pki.RecordKeys;
+import io.selvedge.pki.RecordKeyPair;
 import io.selvedge.replication.record.RecordSigner;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.View;
@@ -30,7 +30,7 @@ import java.util.List;
 public record NodeIdentity(
         Subject subject,
         NodeGrant grant,
-        RecordKey root,
+        RecordPublicKey root,
         RecordSigner signer,
         Path ikeKeyFile,
         List<SignedRecord> records) {
@@ -45,12 +45,12 @@ public record NodeIdentity(
      */
     public static NodeIdentity load(Path enrollment) throws IOException {
         var root =
-                RecordKey.ofHex(
-                        BoundedFile.text(
+                RecordPublicKey.ofHex(
+                        BoundedFileReader.text(
                                         requireFile(enrollment, "root.pub"),
                                         SecretFile.MAX_KEY_BYTES)
                                 .strip());
-        var keys = RecordKeys.fromPem(SecretFile.text(requireFile(enrollment, "record.key")));
+        var keys = RecordKeyPair.fromPem(SecretFile.text(requireFile(enrollment, "record.key")));
         var records = RecordBundleFile.read(enrollment.resolve("records"));
         var decoded = records.stream().flatMap(record -> record.decode().stream()).toList();
         var view = View.of(decoded, root);

@@ -7,7 +7,7 @@ import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigFactory;
 import io.selvedge.model.Backoff;
 import io.selvedge.model.Role;
-import io.selvedge.plan.HostConfig;
+import io.selvedge.plan.HostNetworkSettings;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -154,10 +154,10 @@ public record NodeSettings(
     }
 
     /** Returns the host-specific planner inputs for a node with the given roles. */
-    public HostConfig hostConfig(Set<Role> roles) {
-        return new HostConfig(
-                HostConfig.RELAY_DEVICE,
-                HostConfig.DIRECT_DEVICE,
+    public HostNetworkSettings hostConfig(Set<Role> roles) {
+        return new HostNetworkSettings(
+                HostNetworkSettings.RELAY_DEVICE,
+                HostNetworkSettings.DIRECT_DEVICE,
                 ownDevice,
                 cniBridge,
                 controlPort,
@@ -187,8 +187,8 @@ public record NodeSettings(
      * addresses.
      */
     public Set<String> managedDevices() {
-        var devices = new HashSet<>(HostConfig.TUNNEL_DEVICES);
-        devices.addAll(List.of(ownDevice, cniBridge, HostConfig.OWN_DEVICE_WITH_CALICO));
+        var devices = new HashSet<>(HostNetworkSettings.TUNNEL_DEVICES);
+        devices.addAll(List.of(ownDevice, cniBridge, HostNetworkSettings.OWN_DEVICE_WITH_CALICO));
         return Set.copyOf(devices);
     }
 

@@ -26,9 +26,11 @@ public record ConfigFaults(ActiveFaults faults) {
         if (cause == null) {
             faults.clear("plan");
         } else {
-            LOG.atError().setCause(cause).log(
-                    "failed to compute a plan (this node's desired network configuration) from"
-                            + " the current records");
+            LOG.atError()
+                    .setCause(cause)
+                    .log(
+                            "failed to compute a plan (this node's desired network configuration) from"
+                                    + " the current records");
             faults.raise(
                     "plan",
                     "cannot compute a plan from the current records, so the previous plan (this"

@@ -16,12 +16,12 @@ import org.jspecify.annotations.Nullable;
  */
 public record UplinkState(
         String device,
-        Use use,
+        Status use,
         @Nullable IpAddress address,
         @Nullable DataBudget budget,
         DataBudget.@Nullable Usage usage) {
     /** The current role or availability of an uplink. */
-    public enum Use {
+    public enum Status {
         ACTIVE,
         STANDBY,
         /**

@@ -5,7 +5,7 @@ package io.selvedge.node.store;
 import io.selvedge.disk.DirectoryFileStorage;
 import io.selvedge.disk.FileStorage;
 import io.selvedge.model.Bytes;
-import io.selvedge.replication.index.RecordBodies;
+import io.selvedge.replication.index.RecordBodyReader;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.wire.MalformedRecord;
 import java.io.IOException;
@@ -35,7 +35,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Calls block on the disk. Not thread-safe. The directory is locked against other processes.
  */
-public final class FileRecordStore implements RecordBodies, AutoCloseable {
+public final class FileRecordStore implements RecordBodyReader, AutoCloseable {
     /** The total file size in bytes below which the store is never compacted. */
     private static final long COMPACTION_THRESHOLD = 256 * 1024;
 
@@ -125,9 +125,9 @@ public final class FileRecordStore implements RecordBodies, AutoCloseable {
             throws IOException {
         disk.lock();
         try {
-            var known = StoreKey.read(disk);
+            var known = StoreHmacKey.read(disk);
             var recovery = StoreRecovery.of(disk, known, verifier);
-            var key = known == null ? StoreKey.generate(disk, random) : known;
+            var key = known == null ? StoreHmacKey.generate(disk, random) : known;
             return new StoreRepair(disk, key, recovery).open(threshold);
         } catch (IOException | RuntimeException notOpened) {
             disk.close();
@@ -147,7 +147,7 @@ public final class FileRecordStore implements RecordBodies, AutoCloseable {
         }
         var disk = DirectoryFileStorage.at(directory);
         for (int attempt = 0; attempt < MAX_PEEK_ATTEMPTS; attempt++) {
-            var recovery = StoreRecovery.of(disk, StoreKey.read(disk), verifier);
+            var recovery = StoreRecovery.of(disk, StoreHmacKey.read(disk), verifier);
             if (StoreRecovery.generation(disk) == recovery.generation()) {
                 return recovery.records();
             }
@@ -187,8 +187,8 @@ public final class FileRecordStore implements RecordBodies, AutoCloseable {
     }
 
     /**
-     * Reads a record by its hash, as specified by {@link RecordBodies}. A record that has become
-     * corrupt is removed from the index, so that it can be appended again.
+     * Reads a record by its hash, as specified by {@link RecordBodyReader}. A record that has
+     * become corrupt is removed from the index, so that it can be appended again.
      *
      * @throws UncheckedIOException if the disk cannot be read
      */
@@ -254,7 +254,7 @@ public final class FileRecordStore implements RecordBodies, AutoCloseable {
         disk.close();
     }
 
-    private List<FrameLocation> appendFrames(List<StoreFrame> frames) throws IOException {
+    private List<RecordFileLocation> appendFrames(List<StoreFrame> frames) throws IOException {
         initialRecords = null;
         if (frames.isEmpty()) {
             return List.of();

@@ -18,7 +18,7 @@ record FrameScan(List<LocatedFrame> valid, int end, int corruptBytes) {
         valid = List.copyOf(valid);
     }
 
-    record LocatedFrame(StoreFrame frame, FrameLocation location) {}
+    record LocatedFrame(StoreFrame frame, RecordFileLocation location) {}
 
     /** Decides whether a parsed frame is authentic. */
     @FunctionalInterface
@@ -26,7 +26,7 @@ record FrameScan(List<LocatedFrame> valid, int end, int corruptBytes) {
         boolean isValid(LocatedFrame located, byte[] content);
     }
 
-    static FrameScan of(StoreFile file, byte[] content, Validator validator) {
+    static FrameScan of(RecordStoreFileName file, byte[] content, Validator validator) {
         var valid = new ArrayList<LocatedFrame>();
         int end = 0;
         int corruptBytes = 0;
@@ -35,7 +35,8 @@ record FrameScan(List<LocatedFrame> valid, int end, int corruptBytes) {
             var located =
                     frame == null
                             ? null
-                            : new LocatedFrame(frame, new FrameLocation(file, at, frame.size()));
+                            : new LocatedFrame(
+                                    frame, new RecordFileLocation(file, at, frame.size()));
             if (located == null || !validator.isValid(located, content)) {
                 at++;
                 continue;

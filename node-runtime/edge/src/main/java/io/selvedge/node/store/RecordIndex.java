@@ -30,7 +30,7 @@ final class RecordIndex {
      * The index entry of a stored record: its hash, slot, version and location on disk. The slot is
      * the key that all versions of the same record share.
      */
-    record Entry(Bytes hash, Bytes slot, RecordVersion version, FrameLocation location) {}
+    record Entry(Bytes hash, Bytes slot, RecordVersion version, RecordFileLocation location) {}
 
     /**
      * Returns whether a record would be accepted, is already stored, is superseded, or conflicts
@@ -58,7 +58,7 @@ final class RecordIndex {
      * Adds a record unless it is already known or superseded, and removes the entries that it
      * supersedes.
      */
-    void merge(SignedRecord record, FrameLocation location) {
+    void merge(SignedRecord record, RecordFileLocation location) {
         var entry = new Entry(record.hash(), record.slotHash(), record.version(), location);
         var existing = bySlot.getOrDefault(entry.slot(), List.of());
         switch (judge(record)) {
@@ -79,7 +79,7 @@ final class RecordIndex {
         }
     }
 
-    @Nullable FrameLocation location(Bytes hash) {
+    @Nullable RecordFileLocation location(Bytes hash) {
         var entry = byHash.get(hash);
         return entry == null ? null : entry.location();
     }
@@ -98,7 +98,7 @@ final class RecordIndex {
      * Updates the locations of all records after a compaction, and removes the records that have no
      * new location.
      */
-    void relocate(Map<Bytes, FrameLocation> locations) {
+    void relocate(Map<Bytes, RecordFileLocation> locations) {
         var moved = List.copyOf(byHash.values());
         byHash.clear();
         bySlot.clear();

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  */
 record StoreFrame(Kind kind, Bytes body) {
     private static final int HEADER_SIZE = 5;
-    private static final int OVERHEAD = HEADER_SIZE + StoreKey.HMAC_SIZE;
+    private static final int OVERHEAD = HEADER_SIZE + StoreHmacKey.HMAC_SIZE;
 
     enum Kind {
         /** The body is a signed record. */
@@ -50,7 +50,7 @@ record StoreFrame(Kind kind, Bytes body) {
     }
 
     /** Encodes the frame, including its HMAC, for the given location. */
-    byte[] encode(StoreKey key, FrameLocation location) {
+    byte[] encode(StoreHmacKey key, RecordFileLocation location) {
         byte[] bytes =
                 ByteBuffer.allocate(size())
                         .putInt(body.size())

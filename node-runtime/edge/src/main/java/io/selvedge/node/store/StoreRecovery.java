@@ -5,7 +5,7 @@ package io.selvedge.node.store;
 import io.selvedge.disk.FileStorage;
 import io.selvedge.model.Bytes;
 import io.selvedge.node.store.FrameScan.LocatedFrame;
-import io.selvedge.node.store.StoreFile.Part;
+import io.selvedge.node.store.RecordStoreFileName.Kind;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.wire.MalformedRecord;
 import java.io.IOException;
@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class StoreRecovery {
     private final FileStorage disk;
-    private final @Nullable StoreKey key;
+    private final @Nullable StoreHmacKey key;
     private final Predicate<SignedRecord> verifier;
     private final long generation;
     private final RecordIndex index = new RecordIndex();
@@ -42,7 +42,7 @@ final class StoreRecovery {
 
     private StoreRecovery(
             FileStorage disk,
-            @Nullable StoreKey key,
+            @Nullable StoreHmacKey key,
             Predicate<SignedRecord> verifier,
             long generation) {
         this.disk = disk;
@@ -52,7 +52,7 @@ final class StoreRecovery {
     }
 
     static StoreRecovery of(
-            FileStorage disk, @Nullable StoreKey key, Predicate<SignedRecord> verifier)
+            FileStorage disk, @Nullable StoreHmacKey key, Predicate<SignedRecord> verifier)
             throws IOException {
         long generation = generation(disk);
         var recovery = new StoreRecovery(disk, key, verifier, generation);
@@ -70,8 +70,8 @@ final class StoreRecovery {
      */
     static long generation(FileStorage disk) throws IOException {
         return disk.list().stream()
-                .flatMap(name -> StoreFile.parse(name).stream())
-                .mapToLong(StoreFile::generation)
+                .flatMap(name -> RecordStoreFileName.parse(name).stream())
+                .mapToLong(RecordStoreFileName::generation)
                 .max()
                 .orElse(0);
     }
@@ -141,8 +141,8 @@ final class StoreRecovery {
     }
 
     private void readFiles() throws IOException {
-        var snapshotFile = new StoreFile(Part.SNAPSHOT, generation);
-        var logFile = new StoreFile(Part.LOG, generation);
+        var snapshotFile = new RecordStoreFileName(Kind.SNAPSHOT, generation);
+        var logFile = new RecordStoreFileName(Kind.LOG, generation);
         byte[] snapshotBytes = content(snapshotFile);
         byte[] logBytes = content(logFile);
         var snapshot = FrameScan.of(snapshotFile, snapshotBytes, this::hasValidHmac);
@@ -165,7 +165,7 @@ final class StoreRecovery {
         tornBytes = (long) logBytes.length - log.end();
     }
 
-    private byte[] content(StoreFile file) throws IOException {
+    private byte[] content(RecordStoreFileName file) throws IOException {
         try {
             return disk.read(file.name());
         } catch (NoSuchFileException absent) {
@@ -202,7 +202,7 @@ final class StoreRecovery {
         }
     }
 
-    private void merge(SignedRecord record, FrameLocation location) {
+    private void merge(SignedRecord record, RecordFileLocation location) {
         index.merge(record, location);
         bodies.put(record.hash(), record);
     }
@@ -246,7 +246,8 @@ final class StoreRecovery {
         for (var record : LegacyRecordLog.records(disk.read(LegacyRecordLog.NAME))) {
             if (verifier.test(record)) {
                 var placeholder =
-                        new FrameLocation(new StoreFile(Part.LOG, 0), 0, record.bytes().size());
+                        new RecordFileLocation(
+                                new RecordStoreFileName(Kind.LOG, 0), 0, record.bytes().size());
                 merge(record, placeholder);
             }
         }
@@ -255,7 +256,7 @@ final class StoreRecovery {
     private void findOutdated() throws IOException {
         for (var name : disk.list()) {
             boolean older =
-                    StoreFile.parse(name)
+                    RecordStoreFileName.parse(name)
                             .filter(file -> file.generation() < generation)
                             .isPresent();
             if (older) {

@@ -23,7 +23,7 @@ final class StoreRepair {
     private final StoreRecovery recovery;
     private final StoreWriter files;
 
-    StoreRepair(FileStorage disk, StoreKey key, StoreRecovery recovery) {
+    StoreRepair(FileStorage disk, StoreHmacKey key, StoreRecovery recovery) {
         this.disk = disk;
         this.recovery = recovery;
         this.files =

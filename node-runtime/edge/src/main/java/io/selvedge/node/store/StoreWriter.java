@@ -5,7 +5,7 @@ package io.selvedge.node.store;
 import io.selvedge.disk.FileStorage;
 import io.selvedge.model.Bytes;
 import io.selvedge.node.store.RecordIndex.Entry;
-import io.selvedge.node.store.StoreFile.Part;
+import io.selvedge.node.store.RecordStoreFileName.Kind;
 import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
 import java.io.IOException;
@@ -28,9 +28,9 @@ final class StoreWriter {
     private static final Logger LOG = LoggerFactory.getLogger(StoreWriter.class);
 
     private final FileStorage disk;
-    private final StoreKey key;
-    private StoreFile snapshot;
-    private StoreFile log;
+    private final StoreHmacKey key;
+    private RecordStoreFileName snapshot;
+    private RecordStoreFileName log;
     private long snapshotEnd;
     private long logEnd;
     private long highest;
@@ -39,16 +39,17 @@ final class StoreWriter {
 
     /** Provides the record bodies during a compaction. */
     @FunctionalInterface
-    interface Bodies {
+    interface RecordBodySource {
         /** Returns the body of a record, or null to omit the record from the new snapshot. */
         @Nullable Bytes of(Entry entry) throws IOException;
     }
 
-    StoreWriter(FileStorage disk, StoreKey key, long generation, long snapshotEnd, long logEnd) {
+    StoreWriter(
+            FileStorage disk, StoreHmacKey key, long generation, long snapshotEnd, long logEnd) {
         this.disk = disk;
         this.key = key;
-        this.snapshot = new StoreFile(Part.SNAPSHOT, generation);
-        this.log = new StoreFile(Part.LOG, generation);
+        this.snapshot = new RecordStoreFileName(Kind.SNAPSHOT, generation);
+        this.log = new RecordStoreFileName(Kind.LOG, generation);
         this.snapshotEnd = snapshotEnd;
         this.logEnd = logEnd;
         this.highest = generation;
@@ -63,7 +64,7 @@ final class StoreWriter {
      * Returns the body of the frame at a location, or null if the frame is missing or its HMAC is
      * invalid.
      */
-    @Nullable Bytes read(FrameLocation location) throws IOException {
+    @Nullable Bytes read(RecordFileLocation location) throws IOException {
         try {
             byte[] bytes = disk.read(location.file().name(), location.offset(), location.size());
             var frame = StoreFrame.parse(bytes, 0);
@@ -103,11 +104,11 @@ final class StoreWriter {
      * Appends frames to the log and returns their locations. Must only be called after a successful
      * {@link #prepareAppend} or {@link #rewrite}.
      */
-    List<FrameLocation> append(Collection<StoreFrame> frames) throws IOException {
+    List<RecordFileLocation> append(Collection<StoreFrame> frames) throws IOException {
         var bytes = new ByteArrayOutputStream();
-        var locations = new ArrayList<FrameLocation>();
+        var locations = new ArrayList<RecordFileLocation>();
         for (var frame : frames) {
-            var location = new FrameLocation(log, logEnd + bytes.size(), frame.size());
+            var location = new RecordFileLocation(log, logEnd + bytes.size(), frame.size());
             bytes.writeBytes(frame.encode(key, location));
             locations.add(location);
         }
@@ -127,9 +128,10 @@ final class StoreWriter {
      * Starts the next generation with a snapshot of the given records, and returns their new
      * locations by hash.
      */
-    Map<Bytes, FrameLocation> rewrite(Collection<Entry> entries, Bodies bodies) throws IOException {
-        var next = new SnapshotWriter(new StoreFile(Part.SNAPSHOT, ++highest));
-        var locations = new HashMap<Bytes, FrameLocation>();
+    Map<Bytes, RecordFileLocation> rewrite(Collection<Entry> entries, RecordBodySource bodies)
+            throws IOException {
+        var next = new SnapshotWriter(new RecordStoreFileName(Kind.SNAPSHOT, ++highest));
+        var locations = new HashMap<Bytes, RecordFileLocation>();
         try {
             disk.replace(
                     next.file.name(),
@@ -154,15 +156,15 @@ final class StoreWriter {
 
     /** Appends frames to a new snapshot file and tracks its size. */
     private final class SnapshotWriter {
-        private final StoreFile file;
+        private final RecordStoreFileName file;
         private long end;
 
-        SnapshotWriter(StoreFile file) {
+        SnapshotWriter(RecordStoreFileName file) {
             this.file = file;
         }
 
-        FrameLocation add(StoreFrame frame, OutputStream out) throws IOException {
-            var location = new FrameLocation(file, end, frame.size());
+        RecordFileLocation add(StoreFrame frame, OutputStream out) throws IOException {
+            var location = new RecordFileLocation(file, end, frame.size());
             out.write(frame.encode(key, location));
             end += frame.size();
             return location;
@@ -173,7 +175,7 @@ final class StoreWriter {
      * Deletes a new snapshot file whose write failed. If the file remained, the next start would
      * treat it as the current generation and would ignore the log that is still in use.
      */
-    private void discardSnapshot(StoreFile next) {
+    private void discardSnapshot(RecordStoreFileName next) {
         try {
             disk.delete(next.name());
         } catch (IOException failed) {
@@ -181,10 +183,10 @@ final class StoreWriter {
         }
     }
 
-    private void moveTo(StoreFile next) {
+    private void moveTo(RecordStoreFileName next) {
         var outdated = List.of(snapshot, log);
         snapshot = next;
-        log = new StoreFile(Part.LOG, next.generation());
+        log = new RecordStoreFileName(Kind.LOG, next.generation());
         logEnd = 0;
         hasTornTail = false;
         needsRewrite = false;

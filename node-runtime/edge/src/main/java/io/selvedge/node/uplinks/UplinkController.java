@@ -3,18 +3,18 @@
 package io.selvedge.node.uplinks;
 
 import io.selvedge.disk.AtomicFile;
-import io.selvedge.file.BoundedFile;
+import io.selvedge.file.BoundedFileReader;
 import io.selvedge.model.EnumNames;
 import io.selvedge.model.IpAddress;
 import io.selvedge.node.paths.IkeProber;
 import io.selvedge.node.paths.UdpIkeProber;
 import io.selvedge.node.replication.AddressScanSchedule;
-import io.selvedge.node.replication.UnderlayAddresses;
+import io.selvedge.node.replication.UnderlayAddressReader;
 import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.node.settings.UplinkSettings;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.status.UplinkState;
-import io.selvedge.node.status.UplinkState.Use;
+import io.selvedge.node.status.UplinkState.Status;
 import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.paths.PathHealth;
 import io.selvedge.paths.select.UplinkSelector;
@@ -62,7 +62,7 @@ public final class UplinkController implements AutoCloseable {
     private static final int GRACE_ROUNDS = 3;
 
     private final UplinkSettings settings;
-    private final UnderlayAddresses host;
+    private final UnderlayAddressReader host;
     private final AddressScanSchedule scanSchedule;
     private final StatusRegistry statusRegistry;
     private final Path choiceFile;
@@ -84,7 +84,7 @@ public final class UplinkController implements AutoCloseable {
     public UplinkController(
             NodeSettings node, LongSupplier changes, StatusRegistry statusRegistry) {
         this.settings = node.uplinks();
-        this.host = UnderlayAddresses.of(node);
+        this.host = UnderlayAddressReader.of(node);
         this.scanSchedule = new AddressScanSchedule(changes);
         this.statusRegistry = statusRegistry;
         this.choiceFile = node.dataDir().resolve("uplink");
@@ -201,7 +201,7 @@ public final class UplinkController implements AutoCloseable {
     private UplinkSelector selector() {
         if (selector == null) {
             try {
-                savedChoice = isManaged() ? BoundedFile.text(choiceFile, 256) : "";
+                savedChoice = isManaged() ? BoundedFileReader.text(choiceFile, 256) : "";
             } catch (IOException none) {
                 savedChoice = "";
             }
@@ -237,7 +237,7 @@ public final class UplinkController implements AutoCloseable {
     private List<Candidate> candidates(List<Uplink> usable) {
         var peers =
                 peers().filter(peer ->
-                                peer.via() == PeerPlan.Via.DIRECT
+                                peer.via() == PeerPlan.PathType.DIRECT
                                         && peer.alternates().punch() == null
                                         && UplinkChoice.usesDefaultRoute(peer, localNetwork))
                         .sorted(Comparator.comparing(PeerPlan::daemon))
@@ -325,15 +325,15 @@ public final class UplinkController implements AutoCloseable {
                             .findFirst()
                             .orElse(null);
             var waiting =
-                    states.stream().anyMatch(each -> each.use() == Use.ACTIVE)
-                            ? Use.STANDBY
-                            : Use.FAILING;
+                    states.stream().anyMatch(each -> each.use() == Status.ACTIVE)
+                            ? Status.STANDBY
+                            : Status.FAILING;
             var use =
                     active
-                            ? Use.ACTIVE
+                            ? Status.ACTIVE
                             : isExhausted(device)
-                                    ? Use.EXHAUSTED
-                                    : address == null ? Use.DOWN : waiting;
+                                    ? Status.EXHAUSTED
+                                    : address == null ? Status.DOWN : waiting;
             var meter = meters.get(device);
             states.add(
                     new UplinkState(
@@ -346,7 +346,7 @@ public final class UplinkController implements AutoCloseable {
         statusRegistry.publish(states);
         var problems =
                 states.stream()
-                        .filter(each -> each.use() != Use.ACTIVE && each.use() != Use.STANDBY)
+                        .filter(each -> each.use() != Status.ACTIVE && each.use() != Status.STANDBY)
                         .map(each -> each.device() + " is " + EnumNames.lower(each.use()))
                         .collect(Collectors.joining(", "));
         if (chosen == null) {

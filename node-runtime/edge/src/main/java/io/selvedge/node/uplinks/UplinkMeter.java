@@ -3,7 +3,7 @@
 package io.selvedge.node.uplinks;
 
 import io.selvedge.disk.AtomicFile;
-import io.selvedge.file.BoundedFile;
+import io.selvedge.file.BoundedFileReader;
 import io.selvedge.paths.DataBudget;
 import io.selvedge.paths.DataBudget.Reading;
 import io.selvedge.paths.DataBudget.Usage;
@@ -54,7 +54,7 @@ final class UplinkMeter {
 
     private static @Nullable Usage read(Path file) {
         try {
-            var fields = BoundedFile.text(file, 256).strip().split(" ", -1);
+            var fields = BoundedFileReader.text(file, 256).strip().split(" ", -1);
             return fields.length == 4
                     ? new Usage(
                             LocalDate.parse(fields[0]),

@@ -40,7 +40,7 @@ class DiagnosisCacheTest {
                         PeerPlan.Kind.COMMUNITY,
                         address,
                         List.of(),
-                        PeerPlan.Via.RELAY,
+                        PeerPlan.PathType.RELAY,
                         null,
                         List.of(),
                         new PlanReason("a test", List.of()),

@@ -9,7 +9,7 @@ import io.selvedge.dns.message.DomainName;
 import io.selvedge.dns.resolve.ResolveSettings;
 import io.selvedge.dns.resolve.UpstreamServers;
 import io.selvedge.dns.server.DnsServer;
-import io.selvedge.dns.server.NameServers;
+import io.selvedge.dns.server.ResolvConfReader;
 import io.selvedge.dns.zone.ZoneSettings;
 import io.selvedge.driver.nft.DeniedCidrPair;
 import io.selvedge.driver.nft.DropCounters;
@@ -167,7 +167,7 @@ class NodeMetricsTest {
                 List.of(
                         new UplinkState(
                                 "wwan0",
-                                UplinkState.Use.ACTIVE,
+                                UplinkState.Status.ACTIVE,
                                 null,
                                 budget,
                                 budget.first(new DataBudget.Reading("boot", 0), LocalDate.EPOCH))));
@@ -208,7 +208,7 @@ class NodeMetricsTest {
                             new DnsServer.Status(
                                     Map.of(),
                                     Map.of(
-                                            NameServers.parse("10.0.0.53"),
+                                            ResolvConfReader.parse("10.0.0.53"),
                                             UpstreamServers.State.DOWN),
                                     false)));
         }

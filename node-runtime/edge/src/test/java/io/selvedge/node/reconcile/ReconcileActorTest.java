@@ -11,7 +11,7 @@ import akka.actor.typed.SupervisorStrategy;
 import akka.actor.typed.javadsl.Behaviors;
 import io.selvedge.driver.memory.MemoryDriver;
 import io.selvedge.node.core.NodeEffect;
-import io.selvedge.node.core.NodeEffect.Pass;
+import io.selvedge.node.core.NodeEffect.ReconcileKind;
 import io.selvedge.node.core.NodeInput;
 import io.selvedge.node.status.DriverOperationCounter;
 import io.selvedge.node.status.StatusRegistry;
@@ -43,7 +43,7 @@ class ReconcileActorTest {
 
     @Test
     void reportsPlanAfterApplyingIt() {
-        spawn().tell(new NodeEffect.Reconcile(plan, Pass.CHANGE));
+        spawn().tell(new NodeEffect.Reconcile(plan, ReconcileKind.CHANGE));
         core.expectMessage(new NodeInput.PlanApplied(plan));
         assertThat(ip.observe()).isEqualTo(plan.ip().keySet());
         assertThat(statusRegistry.host().fullyApplied()).isTrue();
@@ -53,10 +53,10 @@ class ReconcileActorTest {
     void reportsFaultUntilPassSucceeds() {
         ip.failNext(1);
         var actor = spawn();
-        actor.tell(new NodeEffect.Reconcile(plan, Pass.CHANGE));
+        actor.tell(new NodeEffect.Reconcile(plan, ReconcileKind.CHANGE));
         core.expectMessage(new NodeInput.ReconcileFailed());
         assertThat(statusRegistry.faults().active().get("routes")).contains("apply again");
-        actor.tell(new NodeEffect.Reconcile(plan, Pass.CHANGE));
+        actor.tell(new NodeEffect.Reconcile(plan, ReconcileKind.CHANGE));
         core.expectMessage(new NodeInput.PlanApplied(plan));
         assertThat(statusRegistry.faults().active()).isEmpty();
     }
@@ -64,10 +64,10 @@ class ReconcileActorTest {
     @Test
     void repairsDrift() {
         var actor = spawn();
-        actor.tell(new NodeEffect.Reconcile(plan, Pass.CHANGE));
+        actor.tell(new NodeEffect.Reconcile(plan, ReconcileKind.CHANGE));
         core.expectMessage(new NodeInput.PlanApplied(plan));
         ip.drift("unreachable 10.244.0.0/16");
-        actor.tell(new NodeEffect.Reconcile(plan, Pass.DRIFT));
+        actor.tell(new NodeEffect.Reconcile(plan, ReconcileKind.DRIFT));
         core.expectMessage(new NodeInput.PlanApplied(plan));
         assertThat(ip.observe()).contains("unreachable 10.244.0.0/16");
     }
@@ -76,10 +76,10 @@ class ReconcileActorTest {
     void runsNextPassAfterUnexpectedException() {
         injectBug.set(true);
         var actor = spawn();
-        actor.tell(new NodeEffect.Reconcile(plan, Pass.CHANGE));
+        actor.tell(new NodeEffect.Reconcile(plan, ReconcileKind.CHANGE));
         core.expectMessage(new NodeInput.ReconcileFailed());
         assertThat(statusRegistry.host().fullyApplied()).isFalse();
-        actor.tell(new NodeEffect.Reconcile(plan, Pass.CHANGE));
+        actor.tell(new NodeEffect.Reconcile(plan, ReconcileKind.CHANGE));
         core.expectMessage(new NodeInput.PlanApplied(plan));
     }
 

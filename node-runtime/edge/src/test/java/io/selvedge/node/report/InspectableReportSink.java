@@ -12,11 +12,11 @@ public interface InspectableReportSink {
     ReportSink sink();
 
     /** Returns the journaled entries, oldest first. */
-    List<MemorySink.JournalEntry> journal();
+    List<InMemoryReportSink.JournalEntry> journal();
 
     /** Returns an in-memory sink that never evicts entries. */
     static InspectableReportSink ofMemory() {
-        var sink = new MemorySink(Integer.MAX_VALUE);
+        var sink = new InMemoryReportSink(Integer.MAX_VALUE);
         return new InspectableReportSink() {
             @Override
             public ReportSink sink() {
@@ -24,7 +24,7 @@ public interface InspectableReportSink {
             }
 
             @Override
-            public List<MemorySink.JournalEntry> journal() {
+            public List<InMemoryReportSink.JournalEntry> journal() {
                 return sink.journal();
             }
         };

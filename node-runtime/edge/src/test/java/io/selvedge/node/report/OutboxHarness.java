@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.disk.InMemoryFileStorage;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.HybridTimestamp;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.Report;
 import io.selvedge.model.Report.Gap;
 import io.selvedge.model.Report.Stage;
@@ -46,7 +46,7 @@ public final class OutboxHarness {
     public static final Subject NODE = new Subject("beijing", "edge1");
     public static final Subject PEER = new Subject("beijing", "edge2");
 
-    private static final RecordKey KEY = RecordKey.ofHex("11".repeat(32));
+    private static final RecordPublicKey KEY = RecordPublicKey.ofHex("11".repeat(32));
 
     private static final Instant START_TIME = Instant.parse("2026-03-01T12:00:00Z");
 
@@ -234,8 +234,8 @@ public final class OutboxHarness {
         long number = 0;
         long gaps = 0;
         for (var journaled : destination.journal()) {
-            assertThat(journaled).isInstanceOf(MemorySink.Entry.class);
-            var entry = (MemorySink.Entry) journaled;
+            assertThat(journaled).isInstanceOf(InMemoryReportSink.Entry.class);
+            var entry = (InMemoryReportSink.Entry) journaled;
             assertThat(entry.number()).isEqualTo(entry.epoch() > epoch ? 1 : number + 1);
             if (!diskDamaged || entry.epoch() == epoch) { // the logical clock is also stored on the
                 // disk
@@ -268,7 +268,7 @@ public final class OutboxHarness {
     /** Returns the number of reports that the journaled gaps with the given reason cover. */
     long inGaps(Gap.Why reason) {
         return destination.journal().stream()
-                .map(each -> ((MemorySink.Entry) each).what().report())
+                .map(each -> ((InMemoryReportSink.Entry) each).what().report())
                 .filter(report -> report instanceof Gap gap && gap.why() == reason)
                 .mapToLong(Report::numbers)
                 .sum();
@@ -317,7 +317,7 @@ public final class OutboxHarness {
     private ReportMessage respond(FromNode message, ReportAck receipt) {
         var clock = new HybridTimestamp(Math.max(0, START_TIME.toEpochMilli() + millis), 0);
         return switch (receipt) {
-            case ReportAck.Opened(long epoch, long previousUpTo, boolean first) ->
+            case ReportAck.EpochOpened(long epoch, long previousUpTo, boolean first) ->
                     new ReportMessage.Welcome(
                             KEY,
                             ((ReportMessage.Hello) message).nonce(),

@@ -56,7 +56,7 @@ class ReportGatewayActorTest {
         ReportSink sink =
                 (_, _) -> {
                     sinkCalls.incrementAndGet();
-                    return CompletableFuture.completedFuture(new ReportAck.Opened(1, 0, true));
+                    return CompletableFuture.completedFuture(new ReportAck.EpochOpened(1, 0, true));
                 };
         var gateway =
                 kit.spawn(
@@ -120,7 +120,7 @@ class ReportGatewayActorTest {
     @Test
     void sendsCorrectTimeAfterClockIsSetBack() {
         ReportSink sink =
-                (_, _) -> CompletableFuture.completedFuture(new ReportAck.Opened(1, 0, true));
+                (_, _) -> CompletableFuture.completedFuture(new ReportAck.EpochOpened(1, 0, true));
         var wallClock = new AtomicReference<>(NOW.plus(Duration.ofDays(365)));
         var gateway = kit.spawn(ReportGatewayActor.create(fabric.signer(0), sink, wallClock::get));
         gateway.tell(new ReportGatewayActor.UpdateView(fabric.view()));

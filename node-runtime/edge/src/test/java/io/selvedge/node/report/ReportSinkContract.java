@@ -9,8 +9,8 @@ import io.selvedge.model.Report;
 import io.selvedge.model.ReportCause;
 import io.selvedge.model.TimestampedReport;
 import io.selvedge.report.ReportAck;
+import io.selvedge.report.ReportAck.EpochOpened;
 import io.selvedge.report.ReportAck.Journaled;
-import io.selvedge.report.ReportAck.Opened;
 import io.selvedge.wire.ReportMessage.Batch;
 import io.selvedge.wire.ReportMessage.FromNode;
 import io.selvedge.wire.ReportMessage.Hello;
@@ -29,7 +29,7 @@ public abstract class ReportSinkContract {
 
     @Test
     void journalsEachSequenceNumberOnce() throws Exception {
-        assertThat(submit(new Hello(7, 0))).isEqualTo(new Opened(1, 0, true));
+        assertThat(submit(new Hello(7, 0))).isEqualTo(new EpochOpened(1, 0, true));
         assertThat(submit(batch(1, 1, 3))).isEqualTo(new Journaled(1, 3));
         assertThat(submit(batch(1, 1, 3))).isEqualTo(new Journaled(1, 3));
         assertThat(submit(batch(1, 3, 4))).isEqualTo(new Journaled(1, 4));
@@ -47,8 +47,8 @@ public abstract class ReportSinkContract {
     void newEpochReturnsLastNumberOfPreviousEpoch() throws Exception {
         submit(new Hello(7, 0));
         submit(batch(1, 1, 3));
-        assertThat(submit(new Hello(8, 1))).isEqualTo(new Opened(2, 3, false));
-        assertThat(submit(new Hello(8, 1))).isEqualTo(new Opened(2, 3, false));
+        assertThat(submit(new Hello(8, 1))).isEqualTo(new EpochOpened(2, 3, false));
+        assertThat(submit(new Hello(8, 1))).isEqualTo(new EpochOpened(2, 3, false));
         assertThat(submit(batch(1, 4, 4))).isEqualTo(new Journaled(2, 0));
         assertThat(journaled()).containsExactly(1L, 2L, 3L);
     }

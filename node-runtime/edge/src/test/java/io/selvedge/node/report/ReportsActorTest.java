@@ -41,7 +41,7 @@ class ReportsActorTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
     private final SmallFabric fabric = new SmallFabric("127.0.87.0/24", 1);
-    private final MemorySink sink = new MemorySink(10_000);
+    private final InMemoryReportSink sink = new InMemoryReportSink(10_000);
     private final InMemoryFileStorage disk = new InMemoryFileStorage();
     private final AtomicBoolean partitioned = new AtomicBoolean();
     private final SplittableRandom random = new SplittableRandom(1);
@@ -239,7 +239,7 @@ class ReportsActorTest {
 
     private List<Report> journaled() {
         return sink.journal().stream()
-                .map(each -> ((MemorySink.Entry) each).what().report())
+                .map(each -> ((InMemoryReportSink.Entry) each).what().report())
                 .toList();
     }
 

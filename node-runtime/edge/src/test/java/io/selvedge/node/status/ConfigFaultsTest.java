@@ -5,14 +5,14 @@ package io.selvedge.node.status;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.node.testing.SmallFabric;
-import io.selvedge.plan.HostConfig;
+import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.Planner;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class ConfigFaultsTest {
-    private static final HostConfig WITHOUT_IPV6 =
-            new HostConfig(
+    private static final HostNetworkSettings WITHOUT_IPV6 =
+            new HostNetworkSettings(
                     "ipsec0",
                     "ipsec1",
                     "selvedge0",

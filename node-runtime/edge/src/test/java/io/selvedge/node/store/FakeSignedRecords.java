@@ -5,7 +5,7 @@ package io.selvedge.node.store;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Payload;
 import io.selvedge.model.RecordHeader;
-import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
@@ -22,7 +22,7 @@ import java.util.List;
  * than a real signature.
  */
 final class FakeSignedRecords {
-    private static final RecordKey WRITER = new RecordKey(Bytes.of(new byte[32]));
+    private static final RecordPublicKey WRITER = new RecordPublicKey(Bytes.of(new byte[32]));
 
     private FakeSignedRecords() {}
 

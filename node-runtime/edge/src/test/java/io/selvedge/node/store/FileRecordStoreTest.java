@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import io.selvedge.disk.InMemoryFileStorage;
-import io.selvedge.node.store.StoreFile.Part;
+import io.selvedge.node.store.RecordStoreFileName.Kind;
 import io.selvedge.replication.index.RecordSet;
 import io.selvedge.replication.record.SignedRecord;
 import java.io.ByteArrayOutputStream;
@@ -28,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 class FileRecordStoreTest {
     private static final List<SignedRecord> RECORDS =
             IntStream.range(0, 4).mapToObj(i -> record(i, 1)).toList();
-    private static final String LOG = new StoreFile(Part.LOG, 1).name();
+    private static final String LOG = new RecordStoreFileName(Kind.LOG, 1).name();
     private static final FileRecordStore.RecoveryReport NO_DAMAGE = found(0, false, false);
 
     private final InMemoryFileStorage disk = new InMemoryFileStorage();
@@ -131,7 +131,7 @@ class FileRecordStoreTest {
     @Test
     void verifiesEachRecordOnceWhenStoreKeyIsLost() throws IOException {
         append(RECORDS);
-        disk.delete(StoreKey.NAME);
+        disk.delete(StoreHmacKey.NAME);
 
         assertThat(load()).isEqualTo(new FileRecordStore.Loaded(RECORDS, found(0, false, true)));
         assertThat(verified).isEqualTo(RECORDS.size());
@@ -143,7 +143,7 @@ class FileRecordStoreTest {
     void treatsCorruptStoreKeyAsLost() throws IOException {
         for (int bit = 0; bit < 36 * 8; bit += 7) {
             append(RECORDS);
-            disk.flipBit(StoreKey.NAME, bit);
+            disk.flipBit(StoreHmacKey.NAME, bit);
             assertThat(load())
                     .isEqualTo(new FileRecordStore.Loaded(RECORDS, found(0, false, true)));
         }
@@ -152,7 +152,7 @@ class FileRecordStoreTest {
     @Test
     void treatsReplacedStoreKeyAsLost() throws IOException {
         append(RECORDS);
-        StoreKey.generate(disk, new SplittableRandom(77));
+        StoreHmacKey.generate(disk, new SplittableRandom(77));
 
         assertThat(load()).isEqualTo(new FileRecordStore.Loaded(RECORDS, found(0, false, true)));
         assertThat(load().report()).isEqualTo(NO_DAMAGE);
@@ -189,7 +189,7 @@ class FileRecordStoreTest {
         append(RECORDS);
         byte[] log = disk.read(LOG);
         disk.delete(LOG);
-        var later = new StoreFile(Part.LOG, 2).name();
+        var later = new RecordStoreFileName(Kind.LOG, 2).name();
         put(later, log);
         try (var file = open(1)) {
             assertThat(file.load().report().signaturesVerified()).isTrue();

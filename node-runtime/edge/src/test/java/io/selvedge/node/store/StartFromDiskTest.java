@@ -9,7 +9,7 @@ import io.selvedge.model.Payload;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
-import io.selvedge.pki.RecordKeys;
+import io.selvedge.pki.RecordKeyPair;
 import io.selvedge.replication.record.RecordSigner;
 import io.selvedge.replication.record.RecordVerifier;
 import io.selvedge.replication.record.SignedRecord;
@@ -42,7 +42,7 @@ class StartFromDiskTest {
         start("HMACs");
         assertThat(verified).hasValue(0);
 
-        DirectoryFileStorage.at(directory).delete(StoreKey.NAME);
+        DirectoryFileStorage.at(directory).delete(StoreHmacKey.NAME);
         start("signatures");
         assertThat(verified).hasValue(RECORDS);
 
@@ -73,7 +73,7 @@ class StartFromDiskTest {
     }
 
     private static List<SignedRecord> records() {
-        var keys = RecordKeys.generate(new SecureRandom());
+        var keys = RecordKeyPair.generate(new SecureRandom());
         var signer = new RecordSigner(keys.privateKey(), keys.recordKey());
         return IntStream.range(0, RECORDS)
                 .mapToObj(number -> {

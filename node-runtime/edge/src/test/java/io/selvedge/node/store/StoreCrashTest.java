@@ -145,7 +145,7 @@ class StoreCrashTest {
                                             || loaded.report().tornBytes() > 0)
                             .as("flipped bit %d of %s is detected", bit, name)
                             .isTrue();
-                    if (!name.equals(StoreKey.NAME)) {
+                    if (!name.equals(StoreHmacKey.NAME)) {
                         assertThat(loaded.records().size())
                                 .isGreaterThan(possibleHashes.size() - 2);
                     }

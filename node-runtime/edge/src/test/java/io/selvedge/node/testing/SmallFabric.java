@@ -12,8 +12,8 @@ import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
 import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.pki.IkeKeys;
-import io.selvedge.pki.RecordKeys;
-import io.selvedge.plan.HostConfig;
+import io.selvedge.pki.RecordKeyPair;
+import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.Plan;
 import io.selvedge.plan.Planner;
 import io.selvedge.replication.record.RecordSigner;
@@ -35,8 +35,8 @@ import java.util.stream.IntStream;
  * nodes can exchange real datagrams.
  */
 public final class SmallFabric {
-    public static final HostConfig DEFAULTS =
-            new HostConfig(
+    public static final HostNetworkSettings DEFAULTS =
+            new HostNetworkSettings(
                     "ipsec0",
                     "ipsec1",
                     "selvedge0",
@@ -53,8 +53,8 @@ public final class SmallFabric {
 
     private final Cidr prefix;
     private final int connector;
-    private final RecordSigner authority = signer(RecordKeys.generate(RANDOM));
-    private final List<RecordKeys> keys = new ArrayList<>();
+    private final RecordSigner authority = signer(RecordKeyPair.generate(RANDOM));
+    private final List<RecordKeyPair> keys = new ArrayList<>();
     private final List<IkeKeys> ikeKeys = new ArrayList<>();
     private final List<SignedRecord> records = new ArrayList<>();
     private long sequence;
@@ -77,7 +77,7 @@ public final class SmallFabric {
         this.connector = connector;
         this.prefix = Cidr.parse(prefix);
         for (int node = 0; node <= edges; node++) {
-            keys.add(RecordKeys.generate(RANDOM));
+            keys.add(RecordKeyPair.generate(RANDOM));
             ikeKeys.add(IkeKeys.generate(RANDOM));
         }
         publishSettings();
@@ -196,7 +196,7 @@ public final class SmallFabric {
         records.add(authority.sign(subject, scope, new RecordVersion(1, ++sequence), payload));
     }
 
-    private static RecordSigner signer(RecordKeys keys) {
+    private static RecordSigner signer(RecordKeyPair keys) {
         return new RecordSigner(keys.privateKey(), keys.recordKey());
     }
 

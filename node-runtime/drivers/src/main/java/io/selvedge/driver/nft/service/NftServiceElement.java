@@ -94,7 +94,7 @@ record NftServiceElement(NftServiceSet set, boolean v6, Bytes key, Bytes data) {
         return new NftServiceElement(set, v6, key, Bytes.EMPTY);
     }
 
-    private static ByteBuffer frontendKey(ServiceFrontend.Entry entry) {
+    private static ByteBuffer frontendKey(ServiceFrontend.MatchKey entry) {
         return port(address(entry), entry);
     }
 
@@ -102,7 +102,7 @@ record NftServiceElement(NftServiceSet set, boolean v6, Bytes key, Bytes data) {
      * Encodes the address of a frontend. NodePorts use a placeholder address: all zeros, or all
      * ones for the variant with node-local backends only.
      */
-    private static ByteBuffer address(ServiceFrontend.Entry entry) {
+    private static ByteBuffer address(ServiceFrontend.MatchKey entry) {
         var address = entry.address().bytes().toArray();
         switch (entry.kind()) {
             case CLUSTER_IP, HOST_PORT -> {}
@@ -112,7 +112,7 @@ record NftServiceElement(NftServiceSet set, boolean v6, Bytes key, Bytes data) {
         return fields().put(address);
     }
 
-    private static ByteBuffer port(ByteBuffer fields, ServiceFrontend.Entry entry) {
+    private static ByteBuffer port(ByteBuffer fields, ServiceFrontend.MatchKey entry) {
         return fields.putInt(entry.protocol().number() << 24).putInt(entry.port() << Short.SIZE);
     }
 

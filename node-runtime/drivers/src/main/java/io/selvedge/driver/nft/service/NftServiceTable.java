@@ -5,7 +5,7 @@ package io.selvedge.driver.nft.service;
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.ServiceTable;
 import io.selvedge.driver.netlink.Netlink;
-import io.selvedge.plan.service.ServiceBaseConfig;
+import io.selvedge.plan.service.LoadBalancerNodeConfig;
 import io.selvedge.plan.service.ServiceFrontend;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -78,7 +78,7 @@ public final class NftServiceTable implements ServiceTable {
     }
 
     @Override
-    public int sync(ServiceBaseConfig baseConfig, Frontends all) throws IOException {
+    public int sync(LoadBalancerNodeConfig baseConfig, Frontends all) throws IOException {
         rules = null;
         generation = netlink.generation();
         var listing = listing();
@@ -141,7 +141,8 @@ public final class NftServiceTable implements ServiceTable {
         }
         int operations =
                 transact(remove, add)
-                        + removeStale(StaleFlows.between(installed.baseConfig(), before, after));
+                        + removeStale(
+                                StaleFlowFinder.between(installed.baseConfig(), before, after));
         rules = installed;
         return operations;
     }
@@ -158,7 +159,7 @@ public final class NftServiceTable implements ServiceTable {
         return 1
                 + (installed == null
                         ? 0
-                        : new StaleFlows(installed.baseConfig())
+                        : new StaleFlowFinder(installed.baseConfig())
                                 .includeUnknown()
                                 .deleteUdpFlows(netlink, commands));
     }
@@ -185,11 +186,11 @@ public final class NftServiceTable implements ServiceTable {
         private final Set<NftServiceElement> surplus = new HashSet<>();
         private final Set<NftServiceElement> keys = new HashSet<>();
         private final List<NftServiceElement> missing = new ArrayList<>();
-        private final StaleFlows stale;
+        private final StaleFlowFinder stale;
         private boolean hasDuplicateKeys;
 
-        ElementDiff(ServiceBaseConfig baseConfig) throws IOException {
-            stale = new StaleFlows(baseConfig).includeUnknown();
+        ElementDiff(LoadBalancerNodeConfig baseConfig) throws IOException {
+            stale = new StaleFlowFinder(baseConfig).includeUnknown();
             counts.clear();
             affinities.clear();
             for (var set : NftServiceSet.PLANNED) {
@@ -221,7 +222,7 @@ public final class NftServiceTable implements ServiceTable {
         }
     }
 
-    private int removeStale(StaleFlows stale) throws IOException {
+    private int removeStale(StaleFlowFinder stale) throws IOException {
         return transact(stale.clients(sets), List.of()) + stale.deleteUdpFlows(netlink, commands);
     }
 
@@ -243,7 +244,7 @@ public final class NftServiceTable implements ServiceTable {
         return one + other == 0 ? null : one + other;
     }
 
-    private ServiceRules needed(ServiceBaseConfig baseConfig) {
+    private ServiceRules needed(LoadBalancerNodeConfig baseConfig) {
         return new ServiceRules(
                 baseConfig, new TreeSet<>(counts.keySet()), new TreeSet<>(affinities.keySet()));
     }
@@ -264,7 +265,8 @@ public final class NftServiceTable implements ServiceTable {
      * Returns whether the table contains only chains and sets that Selvedge defines, so that
      * rewriting the rules leaves nothing foreign behind.
      */
-    private static boolean hasOnlyManagedObjects(String listing, ServiceBaseConfig baseConfig) {
+    private static boolean hasOnlyManagedObjects(
+            String listing, LoadBalancerNodeConfig baseConfig) {
         var names =
                 new HashSet<>(
                         new ServiceRules(baseConfig, new TreeSet<>(), new TreeSet<>())

@@ -3,9 +3,9 @@
 package io.selvedge.driver.nft.service;
 
 import io.selvedge.disk.AtomicFile;
-import io.selvedge.file.BoundedFile;
+import io.selvedge.file.BoundedFileReader;
 import io.selvedge.model.Digests;
-import io.selvedge.plan.service.ServiceBaseConfig;
+import io.selvedge.plan.service.LoadBalancerNodeConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -52,12 +52,12 @@ final class ServiceFingerprint {
      * Returns the installed rules, or null if they have been modified, were written by a different
      * release, or use a different base configuration.
      */
-    @Nullable ServiceRules installedRules(ServiceBaseConfig baseConfig, String listing)
+    @Nullable ServiceRules installedRules(LoadBalancerNodeConfig baseConfig, String listing)
             throws IOException {
         var recorded =
                 text != null
                         ? text
-                        : Files.exists(file) ? BoundedFile.head(file, MAX_FILE_BYTES) : "";
+                        : Files.exists(file) ? BoundedFileReader.head(file, MAX_FILE_BYTES) : "";
         var lines = recorded.lines().toList();
         var rules =
                 lines.size() < 3

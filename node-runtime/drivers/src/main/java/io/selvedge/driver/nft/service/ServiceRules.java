@@ -3,7 +3,7 @@
 package io.selvedge.driver.nft.service;
 
 import io.selvedge.model.Cidr;
-import io.selvedge.plan.service.ServiceBaseConfig;
+import io.selvedge.plan.service.LoadBalancerNodeConfig;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -28,7 +28,9 @@ import java.util.stream.Stream;
  * @param affinities the supported session affinity timeouts, in seconds
  */
 record ServiceRules(
-        ServiceBaseConfig baseConfig, SortedSet<Integer> counts, SortedSet<Integer> affinities) {
+        LoadBalancerNodeConfig baseConfig,
+        SortedSet<Integer> counts,
+        SortedSet<Integer> affinities) {
     private static final String TRANSPORTS = "meta l4proto { tcp, udp, sctp }";
     private static final String PORT = "meta l4proto . th dport";
     private static final String ORIGINAL_PORT = "meta l4proto . ct original proto-dst";

@@ -98,7 +98,7 @@ final class ServiceTestTopology implements AutoCloseable {
     private void installFilter(Path state) throws IOException {
         var all = new ArrayList<FilterResource>();
         all.add(
-                new FilterResource.Skeleton(
+                new FilterResource.FixedRules(
                         new TreeSet<>(List.of("ipsec0", "ipsec1")),
                         new TreeSet<>(List.of("cni0", "selvedge0")),
                         7946,
@@ -108,7 +108,7 @@ final class ServiceTestTopology implements AutoCloseable {
                         false,
                         new TreeSet<>(),
                         new TreeSet<>()));
-        all.add(new FilterResource.Services(Cidr.parse("10.100.0.0/24")));
+        all.add(new FilterResource.ServiceCidr(Cidr.parse("10.100.0.0/24")));
         for (var family :
                 List.of(
                         "10.244.0.0/16 100.71.0.0/16 10.96.0.0/16 10.244.1.0/24 10.244.2.0/24",
@@ -117,13 +117,13 @@ final class ServiceTestTopology implements AutoCloseable {
             var own = cidrs.get(3);
             all.addAll(
                     List.of(
-                            new FilterResource.Cluster(cidrs.get(0)),
-                            new FilterResource.Fabric(cidrs.get(1)),
-                            new FilterResource.Services(cidrs.get(2)),
+                            new FilterResource.ClusterCidr(cidrs.get(0)),
+                            new FilterResource.FabricCidr(cidrs.get(1)),
+                            new FilterResource.ServiceCidr(cidrs.get(2)),
                             new FilterResource.OwnPods(own),
-                            new FilterResource.Pair(own, own),
-                            new FilterResource.Pair(own, cidrs.get(4)),
-                            new FilterResource.Pair(cidrs.get(4), own)));
+                            new FilterResource.AllowedPair(own, own),
+                            new FilterResource.AllowedPair(own, cidrs.get(4)),
+                            new FilterResource.AllowedPair(cidrs.get(4), own)));
         }
         new NftDriver(node.commands(), state)
                 .apply(

@@ -1,0 +1,140 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.actors.audit;
+
+import io.selvedge.actors.entity.EntityId;
+import io.selvedge.actors.entity.IntentVersion;
+import io.selvedge.actors.fabric.FabricEvent;
+import io.selvedge.actors.node.NodeEvent;
+import io.selvedge.actors.resource.ResourceEvent;
+import io.selvedge.actors.tunnel.TunnelEvent;
+import io.selvedge.model.HybridTimestamp;
+import io.selvedge.model.RecordVersion;
+import io.selvedge.model.ReportCause;
+import io.selvedge.replication.record.SignedRecord;
+import java.time.Instant;
+import java.util.List;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Converts a journaled entity event to an audit event. An instance collects the event's
+ * human-readable summary, its cause and its changes to the entity's state in the audit log.
+ *
+ * @param origin the reporting node and the report's timestamps, or null for a decision of the
+ *     authority
+ */
+record AuditEventMapper(
+        String summary,
+        @Nullable ReportCause cause,
+        @Nullable Origin origin,
+        List<AuditFactChange> changes,
+        @Nullable String name) {
+    /**
+     * The node that reported an event, and the times at which the event happened and was received.
+     */
+    record Origin(
+            String reporter, Instant nodeTime, HybridTimestamp happened, Instant receivedAt) {}
+
+    /**
+     * Converts an event of any entity kind to an audit event.
+     *
+     * @param writtenAt the time at which the event was journaled
+     * @param details the event as JSON
+     */
+    static AuditEvent read(
+            EntityId entity, long sequence, Object event, Instant writtenAt, String details) {
+        var read = read(entity, event);
+        var reported = read.origin;
+        var entry =
+                new HistoryEntry(
+                        entity,
+                        sequence,
+                        eventName(event),
+                        read.summary,
+                        reported == null
+                                ? new HybridTimestamp(Math.max(0, writtenAt.toEpochMilli()), 0)
+                                : reported.happened(),
+                        reported == null ? null : reported.nodeTime(),
+                        reported == null ? writtenAt : reported.receivedAt(),
+                        reported == null ? null : reported.reporter(),
+                        read.cause,
+                        details);
+        return new AuditEvent(entry, read.changes, read.name);
+    }
+
+    private static AuditEventMapper read(EntityId entity, Object event) {
+        return switch (event) {
+            case FabricEvent of -> FabricEventMapper.read(of);
+            case NodeEvent of -> NodeEventMapper.read(entity, of);
+            case TunnelEvent of -> TunnelEventMapper.read(entity, of);
+            case ResourceEvent of -> ResourceEventMapper.read(of);
+            default -> summarize(event.toString());
+        };
+    }
+
+    static AuditEventMapper summarize(String summary) {
+        return new AuditEventMapper(TextSanitizer.of(summary), null, null, List.of(), null);
+    }
+
+    static AuditEventMapper published(SignedRecord record) {
+        return summarize("published record " + name(record)).because(of(record, "published"));
+    }
+
+    static AuditEventMapper recovered(SignedRecord record) {
+        return summarize("recovered record " + name(record) + " from the fabric")
+                .because(of(record, "recovered"));
+    }
+
+    AuditEventMapper because(@Nullable ReportCause why) {
+        var sanitized =
+                why == null
+                        ? null
+                        : ReportCause.of(
+                                TextSanitizer.of(why.rule()),
+                                why.records().stream().map(TextSanitizer::of).toList());
+        return new AuditEventMapper(summary, sanitized, origin, changes, name);
+    }
+
+    /**
+     * Returns a copy whose cause is a change of the fabric's desired state (the intent).
+     *
+     * @param intent the version of the desired state that caused the event
+     * @param rule a human-readable reason, such as "declared in a manifest"
+     */
+    AuditEventMapper causedByIntent(IntentVersion intent, String rule) {
+        var version = new RecordVersion(intent.epoch(), intent.revision());
+        return because(ReportCause.of(rule, List.of("intent@" + version)));
+    }
+
+    AuditEventMapper reportedBy(Origin reportOrigin) {
+        return new AuditEventMapper(summary, cause, reportOrigin, changes, name);
+    }
+
+    AuditEventMapper withChanges(AuditFactChange... factChanges) {
+        return new AuditEventMapper(summary, cause, origin, List.of(factChanges), name);
+    }
+
+    AuditEventMapper withName(String displayName) {
+        return new AuditEventMapper(summary, cause, origin, changes, displayName);
+    }
+
+    private static ReportCause of(SignedRecord record, String rule) {
+        return ReportCause.of(rule, List.of(name(record) + "@" + record.header().version()));
+    }
+
+    private static String name(SignedRecord record) {
+        return record.header().type() + " " + record.header().subject();
+    }
+
+    /**
+     * Returns the event's class name in kebab case, for example {@code node-admitted} for {@code
+     * NodeAdmitted}.
+     */
+    private static String eventName(Object event) {
+        return event.getClass()
+                .getSimpleName()
+                .replaceAll("(?<=[a-z])(?=[A-Z])", "-")
+                .toLowerCase(Locale.ROOT);
+    }
+}

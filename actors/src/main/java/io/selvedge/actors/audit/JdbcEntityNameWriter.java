@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.actors.audit;
+
+import io.selvedge.actors.persistence.Sql;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.SQLException;
+
+/**
+ * Writes entity names to the audit tables. If several entities have had the same name, the name
+ * refers to the entity that received it last.
+ */
+final class JdbcEntityNameWriter implements AutoCloseable {
+    private final PreparedStatement update;
+    private final PreparedStatement insert;
+
+    JdbcEntityNameWriter(Connection connection) throws SQLException {
+        update =
+                connection.prepareStatement(
+                        "UPDATE entity_name SET entity = CASE WHEN since <= ? THEN ? ELSE entity END,"
+                                + " since = GREATEST(since, ?) WHERE kind = ? AND name = ?");
+        insert = connection.prepareStatement("INSERT INTO entity_name VALUES (?, ?, ?, ?)");
+    }
+
+    void record(AuditEvent event) throws SQLException {
+        if (event.entry().sequence() == 1) {
+            name(event, event.entity().id(), 0);
+        }
+        if (event.name() != null) {
+            name(event, event.name(), event.millis());
+        }
+    }
+
+    private void name(AuditEvent event, String name, long since) throws SQLException {
+        var kind = event.entity().kind().name();
+        var id = event.entity().id();
+        if (Sql.bind(update, since, id, since, kind, name).executeUpdate() == 0) {
+            Sql.bind(insert, kind, name, id, since).executeUpdate();
+        }
+    }
+
+    @Override
+    public void close() throws SQLException {
+        update.close();
+        insert.close();
+    }
+}

@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.paths.sa;
+
+import io.selvedge.paths.IkeSa;
+import io.selvedge.paths.IkeSas;
+import io.selvedge.paths.ObservedPaths;
+import io.selvedge.paths.PathAction;
+import io.selvedge.paths.PeerSas;
+import io.selvedge.plan.PeerPlan;
+import io.selvedge.plan.Plan;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Maintains the CHILD_SAs over which connectors relay traffic to each other. Also deletes the IKE
+ * SA of a node that has failed over to another connector, because packets sent into that SA would
+ * be lost instead of being forwarded to the other connector. Runs on connectors. Not thread-safe.
+ */
+public final class ConnectorSaManager {
+    private final TransitSaManager transits = new TransitSaManager();
+
+    /**
+     * The time allowed for a node's latest records to arrive after its tunnel is established. Until
+     * then, the connector's copy of the node's list of active connectors may be out of date.
+     */
+    public static final long RECORD_DELAY_MILLIS = 8_000;
+
+    /**
+     * The time without inbound packets after which a tunnel is considered idle. A node sends to its
+     * active connectors more often than this.
+     */
+    public static final long IDLE_MILLIS = 2_000;
+
+    private Map<Long, SaActivity> activities = Map.of();
+
+    /**
+     * The inbound packet activity of one IKE SA that relays traffic.
+     *
+     * @param confirmed whether the node listed this connector as active when the SA was at least
+     *     {@link #RECORD_DELAY_MILLIS} old
+     */
+    private record SaActivity(long since, long packets, long lastPacketAt, boolean confirmed) {
+        SaActivity next(long count, boolean active, long now) {
+            return new SaActivity(
+                    since,
+                    count,
+                    count == packets ? lastPacketAt : now,
+                    confirmed || (active && now - since >= RECORD_DELAY_MILLIS));
+        }
+    }
+
+    public void step(Plan plan, ObservedPaths observed, long now, List<PathAction> actions) {
+        var otherConnectors = new ArrayList<PeerPlan>();
+        var next = new HashMap<Long, SaActivity>();
+        for (var peer : plan.peers().values()) {
+            var connection = peer.connection();
+            if (connection == null || connection.transit() == null) {
+                continue;
+            }
+            if (connection.initiator()) {
+                otherConnectors.add(peer);
+            }
+            for (var sa : observed.with(peer)) {
+                if (!sa.wide(plan.ownAddress()).isEmpty()) {
+                    boolean failedOver = peer.alternates().usesOtherConnector();
+                    long packets =
+                            IkeSas.packetsIn(sa)
+                                    + sa.transit().stream().mapToLong(IkeSa.Child::packetsIn).sum();
+                    var activity =
+                            activities
+                                    .getOrDefault(sa.id(), new SaActivity(now, packets, now, false))
+                                    .next(packets, !failedOver, now);
+                    next.put(sa.id(), activity);
+                    boolean idle = now - activity.lastPacketAt() >= IDLE_MILLIS;
+                    if (failedOver && (activity.confirmed() || idle)) {
+                        actions.add(
+                                SaReconciler.terminate(
+                                        peer.daemon(),
+                                        sa,
+                                        "the node has failed over to another connector"));
+                    } else if (idle && isSuperseded(sa, peer, observed)) {
+                        actions.add(
+                                SaReconciler.terminate(
+                                        peer.daemon(),
+                                        sa,
+                                        "the node has established a newer IKE SA and no"
+                                                + " longer uses this SA"));
+                    }
+                }
+            }
+        }
+        activities = next;
+
+        transits.observe(otherConnectors, plan, observed, now);
+        transits.createMissing(otherConnectors, observed, _ -> true, now, actions);
+    }
+
+    /**
+     * Returns whether packets from the node arrive through an IKE SA that is newer than {@code
+     * oldSa}. This detects a reconnected node early, before the node has added a CHILD_SA for
+     * relayed traffic or its failover record has arrived.
+     */
+    private static boolean isSuperseded(IkeSa oldSa, PeerPlan peer, ObservedPaths observed) {
+        return PeerSas.with(peer, observed)
+                .all()
+                .anyMatch(each ->
+                        each.isNewerThan(oldSa) && !each.initiator() && IkeSas.packetsIn(each) > 0);
+    }
+}

@@ -1,0 +1,217 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.plan;
+
+import io.selvedge.model.Cidr;
+import io.selvedge.model.IpAddress;
+import java.util.List;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * The host properties that the planner needs: device names, ports and kernel capabilities. Device
+ * names and ports are the same on every node of a fabric, except for the CNI bridge.
+ *
+ * @param relayDevice the device for tunnels to connectors
+ * @param directDevice the device for tunnels between members of a Community
+ * @param ownDevice the device to which the node's overlay addresses are assigned
+ * @param bridge the CNI bridge
+ * @param controlPort the UDP port for gossip
+ * @param gatewayPort the UDP port for reports
+ * @param clusterPort the TCP port of the Akka cluster
+ * @param apiPort the TCP port of the authority's API; 0 on nodes that neither serve nor call the
+ *     API
+ * @param ipv6 whether the kernel supports IPv6; if not, no IPv6 resources are planned
+ * @param inCloud whether the node was enrolled in a role other than edge; pods that use another CNI
+ *     plugin then keep working if the node loses its grant
+ * @param nameServers the addresses to which local pods send DNS queries
+ */
+public record HostNetworkSettings(
+        String relayDevice,
+        String directDevice,
+        String ownDevice,
+        String bridge,
+        int controlPort,
+        int gatewayPort,
+        int clusterPort,
+        int apiPort,
+        boolean ipv6,
+        boolean inCloud,
+        List<IpAddress> nameServers) {
+    public HostNetworkSettings {
+        nameServers = List.copyOf(nameServers);
+    }
+
+    /**
+     * The default device for tunnels to connectors. Userspace ESP numbers its devices in the order
+     * in which the IKE daemons start, and the relay daemon starts first.
+     */
+    public static final String RELAY_DEVICE = "ipsec0";
+
+    public static final String DIRECT_DEVICE = "ipsec1";
+
+    /**
+     * The names of all devices that a node's IKE daemons can create. On a connector, the second
+     * device belongs to an IKE worker.
+     */
+    public static final List<String> TUNNEL_DEVICES =
+            Stream.concat(Stream.of(RELAY_DEVICE), IkeWorkerDaemon.DEVICES.stream()).toList();
+
+    /**
+     * The MTU of every tunnel device, in bytes. It equals the MTU that userspace ESP sets on its
+     * device, so that all ends agree.
+     */
+    public static final int TUNNEL_MTU = 1400;
+
+    /**
+     * The name of Selvedge's own device on nodes that run Calico. Calico takes the address of the
+     * newest device as the node address, unless the device name matches its exclusion list, as this
+     * name does.
+     */
+    public static final String OWN_DEVICE_WITH_CALICO = "dummy-selvedge";
+
+    /**
+     * The UDP source port for hole punching and NAT mapping discovery. The packet filter rewrites
+     * it to the IKE port.
+     */
+    public static final int PUNCH_PORT = 4502;
+
+    /**
+     * The name of the CNI network. It must never change on a node, because host-local IPAM stores
+     * its allocations under this name.
+     */
+    public static final String NETWORK = "selvedge";
+
+    /** The routing table that contains the routes of the currently healthy paths. */
+    public static final int PATH_TABLE = 219;
+
+    /**
+     * The routing table into which the IKE daemon for direct tunnels installs its own routes. No
+     * routing rule refers to this table.
+     */
+    public static final int DIRECT_TABLE = 221;
+
+    /**
+     * The routing table that lets probes use every established direct tunnel, whether or not the
+     * tunnel is healthy.
+     */
+    public static final int PROBE_TABLE = 222;
+
+    /** The routing table that contains the {@link IpResource.EdgeRoute}s to edge pods. */
+    public static final int EDGE_TABLE = 223;
+
+    /** The routing table that contains the routes to peers through the selected uplink. */
+    public static final int UPLINK_TABLE = 224;
+
+    /**
+     * The metric of Selvedge's uplink routes. The unusual value distinguishes them from the host's
+     * own routes.
+     */
+    public static final long UPLINK_METRIC = 4278198273L;
+
+    static final int EDGE_PRIORITY = 230;
+
+    /** The priority of the routing rule that selects {@link #PATH_TABLE}. */
+    public static final int PATH_PRIORITY = 210;
+
+    /**
+     * The priority of the routing rules that bypass the routes installed by the IKE daemon for
+     * connector tunnels. The kernel evaluates these rules after the rule for {@link #PATH_TABLE}
+     * and before the daemon's own rule.
+     */
+    public static final int DAEMON_BYPASS_PRIORITY = 215;
+
+    /**
+     * The priority of the first routing rule that Selvedge manages, which routes traffic to local
+     * pods.
+     */
+    public static final int FIRST_PRIORITY = 206;
+
+    static final int PROBE_PRIORITY = FIRST_PRIORITY + 1;
+    static final int UNDERLAY_PRIORITY = PATH_PRIORITY - 1;
+
+    /**
+     * The priority of the routing rules that send fabric traffic to the main table if no tunnel
+     * route matched. They come directly after the IKE daemon's rule, so that a later rule of
+     * another program cannot capture this traffic.
+     */
+    public static final int LAST_PRIORITY = 221;
+
+    /**
+     * The sysctls that every node needs in order to forward pod traffic: IPv4 forwarding on,
+     * reverse path filtering and ICMP redirects off.
+     */
+    static final List<IpResource.Sysctl> SYSCTLS =
+            List.of(
+                    new IpResource.Sysctl("net.ipv4.ip_forward", "1"),
+                    new IpResource.Sysctl("net.ipv4.conf.all.rp_filter", "0"),
+                    new IpResource.Sysctl("net.ipv4.conf.default.rp_filter", "0"),
+                    new IpResource.Sysctl("net.ipv4.conf.all.send_redirects", "0"),
+                    new IpResource.Sysctl("net.ipv4.conf.default.send_redirects", "0"));
+
+    /** The sysctl that enables IPv6 forwarding. It is planned only if pods use IPv6. */
+    static final IpResource.Sysctl FORWARDING_V6 =
+            new IpResource.Sysctl("net.ipv6.conf.all.forwarding", "1");
+
+    /**
+     * Returns the routing table number of an uplink. It is derived from the device name, so it does
+     * not change when other uplinks are added or removed.
+     */
+    static int uplinkTable(String device) {
+        return 0x5e000000 + (device.hashCode() & 0xffffff);
+    }
+
+    /** Returns the names of the sysctls that every plan sets. */
+    public static SortedSet<String> sysctls() {
+        var names = new TreeSet<String>();
+        SYSCTLS.forEach(sysctl -> names.add(sysctl.name()));
+        return names;
+    }
+
+    /** Returns the prefixes whose IP family the host supports. */
+    SortedSet<Cidr> supported(SortedSet<Cidr> prefixes) {
+        return ipv6
+                ? prefixes
+                : prefixes.stream()
+                        .filter(this::supports)
+                        .collect(Collectors.toCollection(TreeSet::new));
+    }
+
+    /** Returns whether the host supports the IP family of the prefix. */
+    public boolean supports(Cidr prefix) {
+        return ipv6 || !prefix.isV6();
+    }
+
+    SortedSet<String> tunnelDevices() {
+        return new TreeSet<>(List.of(relayDevice, directDevice));
+    }
+
+    /**
+     * Returns the devices between which pod traffic is forwarded: the tunnel devices and the CNI
+     * bridge.
+     */
+    public SortedSet<String> forwardingDevices() {
+        return new TreeSet<>(List.of(relayDevice, directDevice, bridge));
+    }
+
+    SortedSet<String> localDevices() {
+        return new TreeSet<>(List.of(ownDevice, bridge));
+    }
+
+    HostNetworkSettings forCalico() {
+        return new HostNetworkSettings(
+                relayDevice,
+                directDevice,
+                OWN_DEVICE_WITH_CALICO,
+                bridge,
+                controlPort,
+                gatewayPort,
+                clusterPort,
+                apiPort,
+                ipv6,
+                inCloud,
+                nameServers);
+    }
+}

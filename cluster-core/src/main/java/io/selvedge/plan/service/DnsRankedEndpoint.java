@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.plan.service;
+
+import io.selvedge.model.ServiceSpec;
+import io.selvedge.model.ServiceSpec.Condition;
+import io.selvedge.model.ServiceSpec.TopologyLevel;
+import io.selvedge.plan.service.EndpointSelector.Verdict;
+import java.util.Comparator;
+import java.util.List;
+
+/**
+ * A Service endpoint with its rank in DNS answers. Unlike {@link EndpointSelector}, DNS omits only
+ * endpoints that are not ready and still lists unreachable ones, because the members of a
+ * StatefulSet must find each other during a network partition.
+ *
+ * @param nearness the first topology level that the endpoint shares with this node; {@code ALL} if
+ *     no topology preference applies
+ */
+public record DnsRankedEndpoint(
+        EndpointCandidate candidate, Verdict verdict, TopologyLevel nearness) {
+    /**
+     * The endpoint selection results in the order in which DNS answers list them, best first.
+     * Results that exclude an endpoint from DNS answers come last.
+     */
+    private static final List<Verdict> RANKS =
+            List.of(
+                    Verdict.CHOSEN,
+                    Verdict.FLAPPING,
+                    Verdict.DOWN,
+                    Verdict.NOT_ALLOWED,
+                    Verdict.DRAINING,
+                    Verdict.UNREADY,
+                    Verdict.STALE);
+
+    /** Orders endpoints from best to worst, by verdict and then by topological distance. */
+    public static final Comparator<DnsRankedEndpoint> ORDER =
+            Comparator.comparingInt((DnsRankedEndpoint each) -> RANKS.indexOf(each.verdict))
+                    .thenComparing(DnsRankedEndpoint::nearness);
+
+    static DnsRankedEndpoint of(
+            EndpointCandidate candidate,
+            ServiceSpec spec,
+            boolean nearest,
+            EndpointLocality locality) {
+        var pod = candidate.pod();
+        var steps =
+                !spec.options().nearness().isEmpty()
+                        ? spec.options().nearness()
+                        : nearest ? List.of(TopologyLevel.values()) : List.<TopologyLevel>of();
+        return new DnsRankedEndpoint(
+                candidate,
+                verdict(candidate, spec, locality),
+                steps.stream()
+                        .filter(step -> locality.shares(step, pod.node(), pod.traits().zone()))
+                        .findFirst()
+                        .orElse(TopologyLevel.ALL));
+    }
+
+    /** Returns whether the endpoint is included in DNS answers. */
+    public boolean isPublished() {
+        return RANKS.indexOf(verdict) <= RANKS.indexOf(Verdict.NOT_ALLOWED);
+    }
+
+    private static Verdict verdict(
+            EndpointCandidate candidate, ServiceSpec spec, EndpointLocality locality) {
+        var condition = candidate.pod().traits().condition();
+        if (candidate.isGone()) {
+            return Verdict.STALE;
+        }
+        if (condition != Condition.READY && !spec.options().unreadyServe()) {
+            return condition == Condition.DRAINING ? Verdict.DRAINING : Verdict.UNREADY;
+        }
+        var route = locality.route(candidate.pod().node(), candidate.address());
+        return route.reach() == EndpointLocality.Reachability.NONE
+                ? Verdict.NOT_ALLOWED
+                : switch (route.link().state()) {
+                    case STABLE -> Verdict.CHOSEN;
+                    case FLAPPING -> Verdict.FLAPPING;
+                    case INTERRUPTED, DOWN -> Verdict.DOWN;
+                };
+    }
+}

@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.plan.service;
+
+import io.selvedge.model.Cidr;
+import io.selvedge.model.IpAddress;
+import io.selvedge.plan.FilterResource;
+import io.selvedge.plan.IkeWorkerDaemon;
+import io.selvedge.plan.Plan;
+import java.util.Collections;
+import java.util.List;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The node configuration that the Service load-balancing rules need, independent of individual
+ * Services.
+ *
+ * @param ranges the service CIDRs
+ * @param pods the node's own pod CIDRs
+ * @param tunnels the names of the tunnel devices
+ * @param bridge the CNI bridge of the local pods
+ * @param reservedPorts the ports on which the node itself listens, which no NodePort may use
+ */
+public record LoadBalancerNodeConfig(
+        SortedSet<Cidr> ranges,
+        SortedSet<Cidr> pods,
+        SortedSet<String> tunnels,
+        String bridge,
+        SortedSet<Integer> reservedPorts) {
+    /** The empty configuration for a node whose pods use another CNI plugin. */
+    static final LoadBalancerNodeConfig OTHER_CNI =
+            new LoadBalancerNodeConfig(
+                    new TreeSet<>(), new TreeSet<>(), new TreeSet<>(), "", new TreeSet<>());
+
+    /**
+     * The ports that are always reserved: those for IKE, NAT traversal and DNS, and the default
+     * ports for the {@code global} zone, LAN discovery and enrollment.
+     */
+    private static final List<Integer> ALWAYS_RESERVED =
+            List.of(500, 3478, 4500, 4501, 4502, 53, 1053, 7947, 7949);
+
+    public LoadBalancerNodeConfig {
+        ranges = Collections.unmodifiableSortedSet(Cidr.merged(ranges));
+        pods = Collections.unmodifiableSortedSet(new TreeSet<>(pods));
+        tunnels = Collections.unmodifiableSortedSet(new TreeSet<>(tunnels));
+        reservedPorts = Collections.unmodifiableSortedSet(new TreeSet<>(reservedPorts));
+    }
+
+    /**
+     * Extracts the configuration from a plan. Returns null if Selvedge is not the node's CNI
+     * plugin, in which case another proxy handles Services.
+     */
+    public static @Nullable LoadBalancerNodeConfig of(Plan plan) {
+        if (plan.cni().isEmpty()) {
+            return null;
+        }
+        var conflist = plan.cni().firstEntry().getValue().resource();
+        var ranges = new TreeSet<Cidr>();
+        var tunnels = new TreeSet<String>();
+        var ports = new TreeSet<>(ALWAYS_RESERVED);
+        if (IkeWorkerDaemon.areEnabled(plan)) {
+            IkeWorkerDaemon.ALL.forEach(worker -> ports.add(worker.port()));
+        }
+        // Keys starting with "services" and "skeleton" sort after those starting with "pair", so
+        // this skips the many pair rules on a connector.
+        for (var planned : plan.filter().tailMap("s").values()) {
+            switch (planned.resource()) {
+                case FilterResource.ServiceCidr(var range) -> ranges.add(range);
+                case FilterResource.FixedRules skeleton -> {
+                    tunnels.addAll(skeleton.tunnelDevices());
+                    ports.addAll(
+                            List.of(
+                                    skeleton.controlPort(),
+                                    skeleton.gatewayPort(),
+                                    skeleton.clusterPort(),
+                                    skeleton.apiPort()));
+                }
+                default -> {}
+            }
+        }
+        return new LoadBalancerNodeConfig(
+                ranges, conflist.podCidrs(), tunnels, conflist.bridge(), ports);
+    }
+
+    /** Returns the node's gateway addresses in its pod CIDRs, one per IP family. */
+    public List<IpAddress> gateways() {
+        return Stream.of(false, true)
+                .flatMap(v6 -> pods.stream().filter(cidr -> cidr.isV6() == v6).limit(1))
+                .map(Cidr::gateway)
+                .toList();
+    }
+}

@@ -1,0 +1,202 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.plan.service;
+
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.LocalPods;
+import io.selvedge.model.Subject;
+import io.selvedge.plan.service.ServiceFrontend.Backend;
+import io.selvedge.plan.service.ServiceFrontend.MatchKey;
+import io.selvedge.replication.service.TrustedServices;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Computes the Service frontends (address and port, with their backends) of one node, and their
+ * incremental changes. To save memory the frontends are not stored. Instead, each Service that may
+ * have changed is planned with both the old and the new inputs, and the results are compared. Not
+ * thread-safe.
+ */
+public final class ServiceFrontendPlanner {
+    /**
+     * The maximum number of Services in an incremental update. Above this, a full resync with the
+     * host is cheaper.
+     */
+    private static final int TOUCHED_MAX = 1_000;
+
+    private static final String HOST_NETWORK = "the host's network";
+
+    /** The pod reports published by nodes, by Service and then by node. */
+    private final Map<String, SortedMap<Subject, List<LocalPods.Entry>>> claims = new HashMap<>();
+
+    /**
+     * The ports of local host-network backends, by Service. Several Services can use the same port.
+     */
+    private final SortedMap<String, Map<MatchKey, Backend>> hostPorts = new TreeMap<>();
+
+    private TrustedServices services;
+    private EndpointLocality locality;
+
+    /** The old and new frontends of every Service in which at least one frontend changed. */
+    public record Change(List<ServiceFrontend> before, List<ServiceFrontend> after) {
+        public boolean isEmpty() {
+            return before.isEmpty() && after.isEmpty();
+        }
+    }
+
+    public ServiceFrontendPlanner(TrustedServices services, EndpointLocality locality) {
+        this.services = services;
+        this.locality = locality;
+        locality.view()
+                .grants()
+                .keySet()
+                .forEach(node -> updateClaims(node, LocalPods.NONE, locality.view().pods(node)));
+    }
+
+    /**
+     * Returns a planner for the Service {@code namespace/name}, or null if there is no such
+     * Service.
+     */
+    public @Nullable ServicePlanner planner(String service) {
+        var trusted = services.get(service);
+        return trusted == null
+                ? null
+                : new ServicePlanner(
+                        trusted.spec(),
+                        claims.getOrDefault(service, Collections.emptySortedMap()),
+                        locality);
+    }
+
+    /** Returns the Services for which a node reports a pod at the given address. */
+    public SortedSet<String> claimedAt(IpAddress address) {
+        var node = locality.view().podCidrOwner(address.asCidr());
+        var names = new TreeSet<String>();
+        for (var entry : (node == null ? LocalPods.NONE : locality.view().pods(node)).entries()) {
+            if (entry.address().equals(address)) {
+                names.add(entry.service());
+            }
+        }
+        return names;
+    }
+
+    public EndpointLocality locality() {
+        return locality;
+    }
+
+    /** Passes every frontend to the consumer. Must be called once before {@link #next}. */
+    public void forEach(Consumer<ServiceFrontend> consumer) {
+        hostPorts.clear();
+        services.names().forEach(service -> plan(service).forEach(consumer));
+        hostPortFrontends().forEach(consumer);
+    }
+
+    /**
+     * Switches to the new inputs and returns the changed frontends. Returns null if any frontend
+     * may have changed; the caller must then read them all with {@link #forEach}.
+     */
+    public @Nullable Change next(TrustedServices newServices, EndpointLocality newLocality) {
+        var rewritten = newLocality.view().rewrittenSince(locality.view());
+        var touched = touched(newServices, newLocality, rewritten);
+        var before = new HashMap<String, List<ServiceFrontend>>();
+        var hostsBefore = hostPortFrontends();
+        if (touched != null) {
+            touched.forEach(service -> before.put(service, plan(service)));
+        }
+        rewritten.forEach(node ->
+                updateClaims(node, locality.view().pods(node), newLocality.view().pods(node)));
+        services = newServices;
+        locality = newLocality;
+        if (touched == null) {
+            return null;
+        }
+        var change = new Change(new ArrayList<>(), new ArrayList<>());
+        touched.forEach(service ->
+                addIfChanged(before.getOrDefault(service, List.of()), plan(service), change));
+        addIfChanged(hostsBefore, hostPortFrontends(), change);
+        return change;
+    }
+
+    private static void addIfChanged(
+            List<ServiceFrontend> before, List<ServiceFrontend> after, Change change) {
+        if (!before.equals(after)) {
+            change.before().addAll(before);
+            change.after().addAll(after);
+        }
+    }
+
+    private @Nullable SortedSet<String> touched(
+            TrustedServices newServices, EndpointLocality newLocality, Set<Subject> rewritten) {
+        var moved = newLocality.changedNodesSince(locality, rewritten);
+        if (moved == null) {
+            return null;
+        }
+        var touched = new TreeSet<>(newServices.changedSince(services));
+        touched.addAll(newServices.candidatesOn(moved));
+        for (var node : Stream.concat(moved.stream(), rewritten.stream()).toList()) {
+            var before = locality.view().pods(node).entries();
+            var after = newLocality.view().pods(node).entries();
+            var same =
+                    moved.contains(node) ? new HashSet<LocalPods.Entry>() : new HashSet<>(before);
+            same.retainAll(new HashSet<>(after));
+            Stream.concat(before.stream(), after.stream())
+                    .filter(entry -> !same.contains(entry))
+                    .forEach(entry -> touched.add(entry.service()));
+        }
+        return touched.size() > TOUCHED_MAX ? null : touched;
+    }
+
+    private void updateClaims(Subject node, LocalPods before, LocalPods after) {
+        for (var entry : before.entries()) {
+            claims.computeIfPresent(
+                    entry.service(),
+                    (_, byNode) -> {
+                        byNode.remove(node);
+                        return byNode.isEmpty() ? null : byNode;
+                    });
+        }
+        for (var entry : after.entries()) {
+            claims.computeIfAbsent(entry.service(), _ -> new TreeMap<>())
+                    .computeIfAbsent(node, _ -> new ArrayList<>())
+                    .add(entry);
+        }
+    }
+
+    private List<ServiceFrontend> plan(String service) {
+        var planner = planner(service);
+        var ports = planner == null ? Map.<MatchKey, Backend>of() : planner.hostPorts();
+        if (ports.isEmpty()) {
+            hostPorts.remove(service);
+        } else {
+            hostPorts.put(service, ports);
+        }
+        return planner == null ? List.of() : planner.frontends();
+    }
+
+    private List<ServiceFrontend> hostPortFrontends() {
+        var all = new LinkedHashMap<MatchKey, Backend>();
+        hostPorts.values().forEach(ports -> ports.forEach(all::putIfAbsent));
+        return all.entrySet().stream()
+                .map(port ->
+                        new ServiceFrontend(
+                                HOST_NETWORK,
+                                port.getKey(),
+                                List.of(port.getValue()),
+                                List.of(),
+                                0,
+                                List.of()))
+                .toList();
+    }
+}

@@ -1,0 +1,407 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.replication.gossip;
+
+import io.selvedge.model.Bytes;
+import io.selvedge.model.RecordType;
+import io.selvedge.model.Subject;
+import io.selvedge.ratelimit.FloodLimits;
+import io.selvedge.ratelimit.Throttle;
+import io.selvedge.ratelimit.TokenBucket;
+import io.selvedge.replication.gossip.Gossip.Send;
+import io.selvedge.replication.index.HashBuckets;
+import io.selvedge.replication.index.RecordSet;
+import io.selvedge.replication.index.RecordVersionEntries;
+import io.selvedge.replication.index.ScopeIndex;
+import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.trust.ScopeAcl;
+import io.selvedge.wire.GossipCodec;
+import io.selvedge.wire.GossipMessage;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.SequencedSet;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tracks a node's gossip neighbours, selects which of them to poll, and sends their queued records
+ * within the per-neighbour and total rate limits.
+ */
+final class GossipNeighbours {
+    /**
+     * The maximum number of neighbours polled per tick among those not yet known to be in sync. It
+     * is high because, after a network partition, any reconnected neighbour may have records that
+     * this node lacks.
+     */
+    private static final int MAX_UNCONFIRMED_POLLS = 32;
+
+    private static final int RANDOM_POLL_TICKS = 2;
+
+    /** The number of ticks without changes to records or neighbours after which a node is idle. */
+    static final int IDLE_AFTER_TICKS = 40;
+
+    /**
+     * The factor by which an idle node polls edges less often. A node that receives a change
+     * returns to the normal rate.
+     */
+    static final int IDLE_POLL_FACTOR = 4;
+
+    private final GossipSettings settings;
+    private final RecordSet records;
+    private final ReplicatedScopes replicated;
+    private final TreeMap<Subject, GossipNeighbour> byId = new TreeMap<>();
+    private final List<GossipNeighbour> all = new ArrayList<>();
+    private final LinkedHashSet<GossipNeighbour> waiting = new LinkedHashSet<>();
+    private final LinkedHashSet<GossipNeighbour> stalled = new LinkedHashSet<>();
+    private final LinkedHashSet<GossipNeighbour> differing = new LinkedHashSet<>();
+    private final LinkedHashSet<GossipNeighbour> unconfirmed = new LinkedHashSet<>();
+    private final Map<Subject, Throttle> cloudLimiters = new HashMap<>();
+
+    /**
+     * The response budgets. They outlive disconnections, so that a neighbour cannot reset its
+     * budget by reconnecting.
+     */
+    private final Map<Subject, ResponseBudget> responseBudgets = new HashMap<>();
+
+    private final TokenBucket total;
+    private Function<Subject, ScopeAcl> acls = _ -> ScopeAcl.ALL;
+    private long aclRevision;
+    private String site = "";
+    private GossipRateLimitTier rateClass = GossipRateLimitTier.EDGE;
+    private long lastChangeTick;
+    private long lastRevision = -1;
+
+    GossipNeighbours(RecordSet records, ReplicatedScopes replicated, GossipSettings settings) {
+        this.replicated = replicated;
+        this.records = records;
+        this.settings = settings;
+        this.total = settings.bucketPerTick(settings.totalBytes(), Instant.EPOCH);
+    }
+
+    @Nullable GossipNeighbour get(@Nullable Subject id) {
+        return id == null ? null : byId.get(id);
+    }
+
+    Collection<GossipNeighbour> all() {
+        return Collections.unmodifiableList(all);
+    }
+
+    /** Returns the site of this node. */
+    String site() {
+        return site;
+    }
+
+    /**
+     * Returns whether this node should skip forwarding a record from one cloud node to another,
+     * because cloud nodes also replicate to each other directly. A cloud agent always skips such
+     * records, to save its low send rate. A connector skips them only when its send budget is
+     * running low.
+     */
+    boolean isEcho(@Nullable GossipNeighbour from, GossipNeighbour to, Instant now) {
+        return from != null
+                && from.info().isConnectorOrAuthority()
+                && to.info().isConnectorOrAuthority()
+                && (rateClass == GossipRateLimitTier.AGENT
+                        || (rateClass == GossipRateLimitTier.CONNECTOR
+                                && !to.hasBudgetFor(SyncPhase.SCOPES, now)));
+    }
+
+    /** Updates the set of reachable neighbours and returns those that are new. */
+    List<GossipNeighbour> update(Gossip.NeighboursChanged changed, GossipEffects effects) {
+        var live = changed.live();
+        site = changed.site();
+        rateClass = changed.rateClass();
+        lastChangeTick = effects.tick;
+        byId.keySet().retainAll(live.keySet());
+        responseBudgets
+                .entrySet()
+                .removeIf(each ->
+                        !live.containsKey(each.getKey()) && each.getValue().isFull(effects.now));
+        var added = new ArrayList<GossipNeighbour>();
+        live.forEach((id, info) -> {
+            var known = byId.get(id);
+            if (known == null) {
+                known =
+                        new GossipNeighbour(
+                                id, info, settings, cloudLimiter(id, info), effects.now);
+                byId.put(id, known);
+                added.add(known);
+                unconfirmed.add(known);
+            } else if (!known.info().equals(info)) {
+                known.update(info, cloudLimiter(id, info));
+            }
+        });
+        all.clear();
+        all.addAll(byId.values());
+        List.of(waiting, stalled, differing, unconfirmed)
+                .forEach(some -> some.removeIf(each -> byId.get(each.id()) != each));
+        return added;
+    }
+
+    /**
+     * Returns the send limiter for a cloud node, or null for other nodes. The limiter is reused
+     * after a reconnection, because the receiver's limit is not reset either.
+     */
+    private @Nullable Throttle cloudLimiter(Subject node, Gossip.NeighbourInfo info) {
+        if (!info.isConnectorOrAuthority()) {
+            return null;
+        }
+        return cloudLimiters.computeIfAbsent(
+                node, _ -> new Throttle(FloodLimits.GOSSIP_SEND, FloodLimits.PEAK_SEND));
+    }
+
+    /**
+     * Selects the neighbours to poll in this tick: those that differ or are unconfirmed, plus
+     * random ones every {@value #RANDOM_POLL_TICKS} ticks. Unresponsive neighbours are polled with
+     * exponential backoff.
+     */
+    Collection<GossipNeighbour> selectPollTargets(int max, GossipEffects effects) {
+        var selected = new LinkedHashSet<GossipNeighbour>();
+        selectFirst(differing, (max + 1) / 2, selected, effects);
+        selectFirst(unconfirmed, MAX_UNCONFIRMED_POLLS, selected, effects);
+        if (revision() != lastRevision || differs()) {
+            lastRevision = revision();
+            lastChangeTick = effects.tick;
+        }
+        if (effects.tick % RANDOM_POLL_TICKS != 0) {
+            return selected;
+        }
+        boolean idle = effects.tick - lastChangeTick >= IDLE_AFTER_TICKS && selected.isEmpty();
+        int randomCount = Math.max(1, max / 2);
+        if (idle && replicated.all()) {
+            // Cap the count instead of skipping rounds: with many edges, each edge is polled rarely
+            // anyway.
+            selectRandom(
+                    Math.min(randomCount, Math.ceilDiv(all.size(), IDLE_POLL_FACTOR)),
+                    selected,
+                    effects);
+            return selected;
+        }
+        selectRandom(randomCount, selected, effects);
+        if (idle && effects.tick % (IDLE_POLL_FACTOR * RANDOM_POLL_TICKS) != 0) {
+            selected.removeIf(
+                    each -> !each.info().isConnectorOrAuthority() && !each.hasUnansweredPoll());
+        }
+        return selected;
+    }
+
+    private void selectRandom(int count, Set<GossipNeighbour> selected, GossipEffects effects) {
+        int start = all.isEmpty() ? 0 : effects.random.nextInt(all.size());
+        int more = selected.size() + count;
+        for (int i = 0; i < all.size() && selected.size() < more; i++) {
+            var next = all.get((start + i) % all.size());
+            if (next.mayPoll(effects.tick)) {
+                selected.add(next);
+            }
+        }
+        if (selected.isEmpty() && !all.isEmpty()) {
+            selected.add(all.get(start));
+        }
+    }
+
+    /**
+     * Selects the first eligible neighbours in a queue and moves them to its end, so that the next
+     * tick polls others.
+     */
+    private static void selectFirst(
+            SequencedSet<GossipNeighbour> queue,
+            int max,
+            Set<GossipNeighbour> selected,
+            GossipEffects effects) {
+        var first = queue.stream().filter(each -> each.mayPoll(effects.tick)).limit(max).toList();
+        first.forEach(queue::remove);
+        queue.addAll(first);
+        selected.addAll(first);
+    }
+
+    /** Sets the function that returns the scopes that each node is authorized to read. */
+    void setAcls(Function<Subject, ScopeAcl> granted) {
+        acls = granted;
+        aclRevision++;
+    }
+
+    ScopeAcl acl(GossipNeighbour of) {
+        return acls.apply(of.id());
+    }
+
+    /** Returns a counter that increases whenever the stored records or the scope ACLs change. */
+    long revision() {
+        return records.revision() + aclRevision;
+    }
+
+    /** Returns whether the neighbour replicates the scope and its grant authorizes it to do so. */
+    boolean mayReceive(GossipNeighbour neighbour, ScopeIndex index) {
+        return neighbour.covers(index.hash()) && acl(neighbour).covers(index.scope());
+    }
+
+    /**
+     * Schedules these neighbours to be polled soon, because the records pushed to them may have
+     * been lost.
+     */
+    void scheduleConfirmation(Collection<GossipNeighbour> recipients) {
+        unconfirmed.addAll(recipients);
+    }
+
+    /** Records whether a comparison found the neighbour's records equal to the local records. */
+    void recordComparison(GossipNeighbour with, boolean equal) {
+        if (equal) {
+            unconfirmed.remove(with);
+            differing.remove(with);
+        } else {
+            differing.add(with);
+        }
+    }
+
+    boolean differs() {
+        return !differing.isEmpty();
+    }
+
+    /**
+     * Queues a record for a neighbour that is authorized to receive the record's scope. Returns
+     * false if the queue is full.
+     */
+    boolean offer(GossipNeighbour to, ScopeIndex index, RecordVersionEntries entry) {
+        var urgency = PushQueue.urgency(new RecordType(entry.highest().type()));
+        boolean room = to.pushQueue().offer(index.scope(), entry.slotHash(), urgency);
+        if (!room) {
+            differing.add(to);
+        }
+        if (!stalled.contains(to)) {
+            waiting.add(to);
+        }
+        return room;
+    }
+
+    /**
+     * Queues a record that the neighbour requested, and charges it to the byte budget for responses
+     * to that neighbour. Returns false if the queue is full or the budget is exhausted.
+     */
+    boolean offerRequested(
+            GossipNeighbour to,
+            ScopeIndex index,
+            RecordVersionEntries entry,
+            GossipEffects effects) {
+        if (!to.hasResponseBudget(effects.now)) {
+            return false;
+        }
+        int sizeBefore = to.pushQueue().size();
+        boolean room = offer(to, index, entry);
+        if (to.pushQueue().size() > sizeBefore) {
+            to.chargeResponse(entry.bytes());
+        }
+        return room;
+    }
+
+    /**
+     * Adjusts the byte budget for responses to a neighbour to the size of the records that the
+     * neighbour may replicate. The budget applies only if this node replicates all scopes and the
+     * neighbour does not run the authority.
+     */
+    void resizeResponseBudget(GossipNeighbour neighbour, GossipEffects effects) {
+        if (!replicated.all() || !neighbour.info().rateClass().isRateLimited()) {
+            neighbour.setResponseBudget(null);
+        } else if (neighbour.tryResizeBudget(effects.tick)) {
+            long visibleRecords =
+                    neighbour.replicatesAll()
+                            ? records.size()
+                            : Arrays.stream(neighbour.announced().range(HashBuckets.Range.ALL))
+                                    .mapToObj(records::index)
+                                    .filter(index -> index != null && mayReceive(neighbour, index))
+                                    .mapToLong(ScopeIndex::size)
+                                    .sum();
+            var budget = responseBudgets.computeIfAbsent(neighbour.id(), _ -> new ResponseBudget());
+            budget.share(
+                    visibleRecords,
+                    visibleRecords * (records.bytes() / Math.max(1, records.size())));
+            neighbour.setResponseBudget(budget);
+        }
+    }
+
+    /** Resumes pushing to the neighbours whose send budget was exhausted. */
+    void tick() {
+        waiting.addAll(stalled);
+        stalled.clear();
+    }
+
+    /**
+     * Sends a message, or drops it and returns false if the send budget is exhausted. A later
+     * summary then triggers the message again.
+     */
+    boolean send(GossipNeighbour to, GossipMessage message, GossipEffects effects) {
+        if (!maySend(to, effects)) {
+            differing.add(to);
+            return false;
+        }
+        emit(to, message, effects);
+        return true;
+    }
+
+    /**
+     * Sends queued records within the rate limits. Revocations go to all neighbours before any
+     * other records.
+     */
+    void push(GossipEffects effects) {
+        if (waiting.isEmpty()) {
+            return;
+        }
+        push(PushQueue.MOST_URGENT, effects);
+        push(PushQueue.LEAST_URGENT, effects);
+        waiting.removeIf(neighbour -> neighbour.pushQueue().isEmpty());
+        stalled.addAll(waiting);
+        waiting.clear();
+    }
+
+    private void push(int leastUrgent, GossipEffects effects) {
+        waiting.forEach(neighbour -> push(neighbour, leastUrgent, effects));
+    }
+
+    private void push(GossipNeighbour to, int leastUrgent, GossipEffects effects) {
+        var batch = new ArrayList<Bytes>();
+        int room = MessageSplitter.pushCapacity();
+        while (maySend(to, effects)) {
+            var next = to.pushQueue().poll(leastUrgent);
+            if (next == null) {
+                break;
+            }
+            for (var record : recordsToPush(to, next)) {
+                if (!batch.isEmpty() && MessageSplitter.space(record) > room) {
+                    emit(to, new GossipMessage.Push(batch), effects);
+                    batch.clear();
+                    room = MessageSplitter.pushCapacity();
+                }
+                batch.add(record.bytes());
+                room -= MessageSplitter.space(record);
+            }
+        }
+        if (!batch.isEmpty()) {
+            emit(to, new GossipMessage.Push(batch), effects);
+        }
+    }
+
+    private List<SignedRecord> recordsToPush(GossipNeighbour to, PushQueue.QueuedSlot slot) {
+        var index = records.index(slot.scope());
+        return index == null || !mayReceive(to, index)
+                ? List.of()
+                : records.records(slot.scope(), slot.slotHash());
+    }
+
+    private boolean maySend(GossipNeighbour to, GossipEffects effects) {
+        return !total.isEmpty(effects.now) && to.maySend(effects.now);
+    }
+
+    private void emit(GossipNeighbour to, GossipMessage message, GossipEffects effects) {
+        int bytes = GossipCodec.size(message) + SignedDatagram.OVERHEAD;
+        to.chargeSend(SignedDatagram.cost(bytes), rateClass);
+        total.take(bytes);
+        effects.sends.add(new Send(to.id(), message));
+    }
+}

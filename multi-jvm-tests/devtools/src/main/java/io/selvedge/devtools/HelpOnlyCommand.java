@@ -1,0 +1,168 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.devtools;
+
+import io.selvedge.cli.support.CommandException;
+import io.selvedge.cli.support.ExitCode;
+import java.util.List;
+import java.util.Map;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/**
+ * A placeholder that provides help text and shell completion for a developer command, such as
+ * {@code selvedge test}. The {@code ./selvedge} launcher script intercepts these commands and runs
+ * them itself, so the placeholder contains no implementation.
+ */
+abstract sealed class HelpOnlyCommand implements Runnable {
+    @Spec private CommandSpec spec = CommandSpec.create();
+
+    @Override
+    public void run() {
+        throw new CommandException(
+                ExitCode.USAGE,
+                "this command works only in a source checkout; run it there as: ./%s"
+                        .formatted(spec.qualifiedName()));
+    }
+
+    /** Declares the help for {@code selvedge build}. */
+    @Command(
+            name = "build",
+            description =
+                    "Build the source checkout and its JVM class archives now"
+                            + " instead of on first use.",
+            footer = "  selvedge build")
+    static final class BuildCheckout extends HelpOnlyCommand {}
+
+    /** Declares the help and options for {@code selvedge test}. */
+    @Command(
+            name = "test",
+            description = {
+                "Compile with all static checks and run the default set of tests.",
+                "Requires root. See TESTING.md for the test levels and groups."
+            },
+            footer = {
+                "  selvedge test",
+                "  selvedge test --full",
+                "  selvedge test --only kernel",
+                "  selvedge test --only ViewProperties --seed 42"
+            })
+    @SuppressWarnings("UnusedVariable") // picocli reads the fields by reflection for help and shell
+    // completion
+    static final class RunTests extends HelpOnlyCommand {
+        @Option(names = "--full", description = "Run all test groups with a new random seed.")
+        private boolean full;
+
+        @Option(
+                names = "--only",
+                paramLabel = "NAME",
+                description =
+                        "Run one class, one Class#method, or one group: unit, kernel, postgres, apiserver,"
+                                + " simulator, packaging, demo, slow, cluster, kubernetes, lab or search.")
+        private String only = "";
+
+        @Option(
+                names = "--seed",
+                paramLabel = "N",
+                description =
+                        "Random seed for generated test cases. Use it to reproduce a failure.")
+        private int seed;
+
+        @Option(
+                names = "--skip-checks",
+                description = "Do not run Error Prone, NullAway and the formatter.")
+        private boolean skipChecks;
+
+        @Option(
+                names = "-D",
+                paramLabel = "NAME=VALUE",
+                description = "Set a system property for the tests.")
+        private Map<String, String> properties = Map.of();
+    }
+
+    /** Declares the help and options for {@code selvedge images}. */
+    @Command(
+            name = "images",
+            description = {
+                "Build the container images as OCI archives in target/images, each"
+                        + " with an SBOM.",
+                "No container daemon or registry is required. Debian packages are"
+                        + " downloaded once, from this host's mirror."
+            },
+            footer = {"  selvedge images", "  selvedge images --arch amd64"})
+    @SuppressWarnings("UnusedVariable") // picocli reads the fields by reflection for help and shell
+    // completion
+    static final class BuildImages extends HelpOnlyCommand {
+        @Option(
+                names = "--arch",
+                paramLabel = "ARCHITECTURE",
+                description = "Architecture to build for: amd64 or arm64 (default: both).")
+        private List<String> architectures = List.of();
+
+        @Option(names = "--update", description = "Check the Debian mirror for newer packages.")
+        private boolean update;
+
+        @Option(
+                names = "--no-archive",
+                description =
+                        "Omit the JVM class archives. The build becomes"
+                                + " reproducible, but nodes start more slowly.")
+        private boolean noArchive;
+    }
+
+    /** Declares the help for {@code selvedge package}. */
+    @Command(
+            name = "package",
+            description =
+                    "Build the Debian package for this host's architecture in" + " target/package.",
+            footer = "  selvedge package")
+    static final class BuildPackage extends HelpOnlyCommand {}
+
+    /** Declares the help and parameters for {@code selvedge fuzz}. */
+    @Command(
+            name = "fuzz",
+            description =
+                    "Fuzz the parsers of external input to find inputs that they do not"
+                            + " handle cleanly.",
+            footer = {"  selvedge fuzz", "  selvedge fuzz 600 'VICI|BACKUP'"})
+    static final class RunFuzz extends HelpOnlyCommand {
+        @Parameters(
+                index = "0",
+                arity = "0..1",
+                paramLabel = "SECONDS",
+                description = "How long to fuzz each target, in seconds (default: 60).")
+        @SuppressWarnings("UnusedVariable") // picocli reads the field by reflection for help and
+        // shell completion
+        private int seconds = 60;
+
+        @Parameters(
+                index = "1",
+                arity = "0..1",
+                paramLabel = "TARGET",
+                description =
+                        "Regular expression that selects fuzz targets by name (default: all).")
+        @SuppressWarnings("UnusedVariable") // picocli reads the field by reflection for help and
+        // shell completion
+        private String target = ".*";
+    }
+
+    /** Declares the help and parameters for {@code selvedge mutations}. */
+    @Command(
+            name = "mutations",
+            description =
+                    "Run mutation tests: inject bugs into the core code and check that the"
+                            + " tests detect them.",
+            footer = {"  selvedge mutations", "  selvedge mutations 'Roster.*'"})
+    static final class RunMutations extends HelpOnlyCommand {
+        @Parameters(
+                arity = "0..1",
+                paramLabel = "PATTERN",
+                description = "Regular expression that selects mutants by name (default: all).")
+        @SuppressWarnings("UnusedVariable") // picocli reads the field by reflection for help and
+        // shell completion
+        private String pattern = ".*";
+    }
+}

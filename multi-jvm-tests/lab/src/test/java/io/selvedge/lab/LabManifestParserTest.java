@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.lab;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class LabManifestParserTest {
+    @TempDir Path directory;
+
+    @Test
+    void readsDemoTopology() {
+        var topology = LabManifests.read(Path.of("../../examples/demo/lab.yaml")).topology();
+        assertThat(topology.sites()).isEqualTo(LabFixtures.demo().sites());
+        assertThat(topology.nodes()).isEqualTo(LabFixtures.demo().nodes());
+        assertThat(topology.podsOf("edge1")).hasSize(2);
+        assertThat(topology.nodes()).allMatch(node -> !topology.podsOf(node.name()).isEmpty());
+    }
+
+    @Test
+    void addsAndRemovesHosts() throws IOException {
+        var demo = LabFixtures.demo();
+
+        var extended = demo.with("edge5", "plant-a");
+
+        write(LabManifestParser.text("demo", extended));
+        assertThat(LabManifests.read(directory).topology()).isEqualTo(extended);
+        assertThat(extended.node("edge5").address()).hasToString("192.168.50.2");
+        assertThat(extended.podsOf("edge5")).extracting(LabTopology.Pod::name).contains("edge5-a");
+        assertThat(extended.without("edge5")).isEqualTo(demo);
+        assertThat(extended.without("edge1").port(extended.node("edge2")))
+                .isEqualTo(extended.port(extended.node("edge2")));
+        assertThatThrownBy(() -> demo.with("edge5", "moon")).hasMessageContaining("plant-a");
+        assertThatThrownBy(() -> demo.with("edge5", "edge4"))
+                .hasMessageContaining("dedicated to a single node");
+        for (var invalidName : List.of("edge1", "Edge5", "wan")) {
+            assertThatThrownBy(() -> demo.with(invalidName, "plant-a"))
+                    .hasMessageContaining("'%s'".formatted(invalidName))
+                    .hasMessageContaining("choose another name");
+        }
+    }
+
+    @Test
+    void reportsEveryErrorWithLineFieldAndFix() throws IOException {
+        write(
+                """
+                apiVersion: selvedge.io/v1alpha1
+                kind: Lab
+                spec:
+                  sites:
+                    - { name: a, nat: yes, subnet: 192.168.1.0/24 }
+                    - { name: b, subnet: 192.168.1.5/24 }
+                    - { name: c, subnet: 192.168.1.0/25, color: red }
+                  nodes:
+                    - { name: edge1, site: a, address: 192.168.1.1 }
+                    - { name: edge2, site: z, address: 192.168.1.3 }
+                    - { name: Edge3, site: a }
+                  pods:
+                    - { name: edge1, node: edge1 }
+                    - { name: p, node: edge9 }
+                  nets: []
+                """);
+        assertThatThrownBy(() -> LabManifests.read(directory).topology())
+                .isInstanceOf(LabException.class)
+                .hasMessageContaining("lab.yaml:5:23: spec.sites[0].nat: 'yes'")
+                .hasMessageContaining("lab.yaml:6:26: spec.sites[1].subnet: ")
+                .hasMessageContaining("write 192.168.1.0/24")
+                .hasMessageContaining("lab.yaml:7:49: spec.sites[2].color: ")
+                .hasMessageContaining(
+                        "lab.yaml:7:26: spec.sites[2].subnet: 192.168.1.0/25 overlaps")
+                .hasMessageContaining(
+                        "lab.yaml:9:40: spec.nodes[0].address: 192.168.1.1 is not a usable host address")
+                .hasMessageContaining("lab.yaml:10:28: spec.nodes[1].site: site 'z' not found")
+                .hasMessageContaining("lab.yaml:11:15: spec.nodes[2].name: 'Edge3'")
+                .hasMessageContaining("lab.yaml:11:7: spec.nodes[2].address: is missing")
+                .hasMessageContaining("lab.yaml:13:15: spec.pods[0].name: 'edge1' is taken")
+                .hasMessageContaining("lab.yaml:14:24: spec.pods[1].node: node 'edge9' not found")
+                .hasMessageContaining("lab.yaml:15:9: spec.nets: is not a known field");
+    }
+
+    @Test
+    void requiresExactlyOneLabDocumentInItsOwnFile() throws IOException {
+        write("kind: Community\n---\nkind: Lab\n");
+        assertThatThrownBy(() -> LabManifests.read(directory).topology())
+                .hasMessageContaining("give it its own file");
+        write("kind: Community\n");
+        assertThatThrownBy(() -> LabManifests.read(directory).topology())
+                .hasMessageContaining("exactly one document of kind Lab");
+        write("kind: [\n");
+        assertThatThrownBy(() -> LabManifests.read(directory))
+                .hasMessageContaining("is not valid YAML");
+    }
+
+    @Test
+    void rejectsLabNameThatCouldCauseNamespaceCollision() {
+        assertThat(new LabPaths("demo").netns("edge1").name()).isEqualTo("selv-demo-edge1");
+        assertThatThrownBy(() -> new LabPaths("a-b"))
+                .hasMessageContaining("is not a valid lab name");
+    }
+
+    private void write(String text) throws IOException {
+        Files.writeString(directory.resolve("lab.yaml"), text);
+    }
+}

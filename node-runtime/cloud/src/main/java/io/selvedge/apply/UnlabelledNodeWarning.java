@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.apply;
+
+import io.selvedge.intent.manifest.NodeManifestParser;
+import io.selvedge.model.Intent.NodeIntent;
+import io.selvedge.model.Role;
+import java.util.Collection;
+import java.util.List;
+import java.util.SortedSet;
+import java.util.TreeSet;
+
+/**
+ * Warns about nodes that have no edge or connector label. Such nodes are treated as cloud nodes,
+ * like ordinary Kubernetes nodes, which may be unintended.
+ */
+final class UnlabelledNodeWarning {
+    private static final int MAX_LISTED_NODES = 10;
+
+    private UnlabelledNodeWarning() {}
+
+    /**
+     * Returns a warning that lists the unlabeled nodes that a change adds, or an empty list if
+     * there are none.
+     */
+    static List<String> warnings(Collection<NodeIntent> before, Collection<NodeIntent> after) {
+        var names = names(after);
+        names.removeAll(names(before));
+        if (names.isEmpty()) {
+            return List.of();
+        }
+        var listed = String.join(", ", names.stream().limit(MAX_LISTED_NODES).toList());
+        int more = names.size() - MAX_LISTED_NODES;
+        return List.of(
+                "these nodes have no %s label and are treated as cloud nodes: %s%s"
+                        .formatted(
+                                NodeManifestParser.EDGE,
+                                listed,
+                                more > 0 ? " and %d more".formatted(more) : ""));
+    }
+
+    private static SortedSet<String> names(Collection<NodeIntent> nodes) {
+        var names = new TreeSet<String>();
+        nodes.stream()
+                .filter(node -> !node.roles().contains(Role.EDGE))
+                .filter(node -> !node.roles().contains(Role.CONNECTOR))
+                .forEach(node -> names.add(node.name()));
+        return names;
+    }
+}

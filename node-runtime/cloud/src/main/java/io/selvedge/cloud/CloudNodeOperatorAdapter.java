@@ -1,0 +1,91 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.cloud;
+
+import io.selvedge.authority.CloudAuthority;
+import io.selvedge.enrollment.InvitationIssuer;
+import io.selvedge.enrollment.TokenSettings;
+import io.selvedge.kube.model.JoinConfig;
+import io.selvedge.kube.operator.Operator;
+import io.selvedge.kube.status.NodePollResult;
+import io.selvedge.model.Intent;
+import io.selvedge.model.Payload.NodeGrant;
+import io.selvedge.node.NodeAuthority;
+import io.selvedge.node.diagnostics.DiagnosticsRequest;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Gives the Kubernetes operator access to the cloud node on which it runs.
+ *
+ * @param tokens the settings for joining with a token; null if automatic joining is disabled
+ */
+record CloudNodeOperatorAdapter(
+        CloudAuthority authority, NodeAuthority.Host host, @Nullable TokenSettings tokens)
+        implements Operator.Host {
+
+    private static final String FAULT_KEY = "operator";
+
+    @Override
+    public boolean isLeader() {
+        return authority.isStatusWriter();
+    }
+
+    @Override
+    public @Nullable Intent intent() {
+        return authority.intent();
+    }
+
+    @Override
+    public Map<String, NodeGrant> grants() {
+        var grants = new HashMap<String, NodeGrant>();
+        host.view()
+                .get()
+                .grants()
+                .values()
+                .forEach(grant -> grants.put(grant.payload().name(), grant.payload()));
+        return grants;
+    }
+
+    @Override
+    public JoinConfig joinConfig(List<String> edges) throws IOException {
+        var own = host.identity();
+        var audience = TokenSettings.audience(own.subject().cluster());
+        var hosts = InvitationIssuer.hosts(own.grant().name(), Objects.requireNonNull(intent()));
+        if (tokens == null || hosts.isEmpty()) {
+            return new JoinConfig(own.root().hex(), "", audience, Map.of());
+        }
+        int port = tokens.port();
+        var issuer =
+                new InvitationIssuer(
+                        TokenJoinServer.enrollment(tokens, host),
+                        hosts.stream().map(each -> each + ":" + port).toList(),
+                        own.grant().ikeKey());
+        var invitations = new TreeMap<String, String>();
+        issuer.ensureInvited(edges, Instant.now())
+                .forEach(each -> invitations.put(each.node(), each.token()));
+        return new JoinConfig(own.root().hex(), issuer.endpoint().text(), audience, invitations);
+    }
+
+    @Override
+    public Map<String, NodePollResult.NodeReport> pollNodes() {
+        return NodePollResult.parse(host.diagnostics().apply(new DiagnosticsRequest.Checks(null)))
+                .map(NodePollResult::nodes)
+                .orElseGet(TreeMap::new);
+    }
+
+    @Override
+    public void reportError(@Nullable String error) {
+        if (error == null) {
+            host.faults().clear(FAULT_KEY);
+        } else {
+            host.faults().raise(FAULT_KEY, "failed to reconcile pods and IPPools: " + error);
+        }
+    }
+}

@@ -1,0 +1,269 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.dryrun;
+
+import io.selvedge.dryrun.DryRunResult.Action;
+import io.selvedge.dryrun.DryRunResult.NodeChange;
+import io.selvedge.dryrun.DryRunResult.PairChange;
+import io.selvedge.dryrun.DryRunResult.ResourceChange;
+import io.selvedge.dryrun.DryRunResult.TunnelChange;
+import io.selvedge.model.Cidr;
+import io.selvedge.model.Payload.NodeGrant;
+import io.selvedge.model.Role;
+import io.selvedge.model.Scope;
+import io.selvedge.model.Subject;
+import io.selvedge.plan.FilterResource;
+import io.selvedge.plan.FilterResource.AllowedPair;
+import io.selvedge.plan.HostNetworkSettings;
+import io.selvedge.plan.HostResource;
+import io.selvedge.plan.IncrementalPlanner;
+import io.selvedge.plan.IpResource;
+import io.selvedge.plan.PeerPlan;
+import io.selvedge.plan.Plan;
+import io.selvedge.plan.PlannedResource;
+import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.View.Trusted;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Computes how the desired configuration (plan) of every node differs between two views, which
+ * contain the trusted records before and after a change. Each instance can be used only once.
+ */
+final class PlanDiffCalculator {
+    private final View before;
+    private final View after;
+    private final Function<Set<Role>, HostNetworkSettings> hostConfigs;
+    private final @Nullable Set<Scope> changedScopes;
+    private final Map<String, String> names = new HashMap<>();
+    private final Map<Cidr, String> owners = new HashMap<>();
+    private final List<NodeChange> nodes = new ArrayList<>();
+    private final SortedMap<String, TunnelChange> tunnels = new TreeMap<>();
+    private final SortedMap<String, PairChange> pairs = new TreeMap<>();
+    private final SortedMap<String, List<ResourceChange>> resources = new TreeMap<>();
+
+    PlanDiffCalculator(
+            View before, View after, Function<Set<Role>, HostNetworkSettings> hostConfigs) {
+        this.before = before;
+        this.after = after;
+        this.hostConfigs = hostConfigs;
+        this.changedScopes = changedScopes(before, after);
+    }
+
+    DryRunResult forecast(SortedSet<String> unenrolled, SortedSet<String> problems) {
+        var all = new TreeMap<>(before.grants());
+        all.putAll(after.grants());
+        all.forEach((node, grant) -> {
+            names.put(node.toString(), grant.payload().name());
+            grant.payload().podCidrs().forEach(cidr -> owners.put(cidr, grant.payload().name()));
+        });
+        all.forEach((node, grant) -> compare(node, grant.payload()));
+        return new DryRunResult(
+                nodes,
+                List.copyOf(tunnels.values()),
+                List.copyOf(pairs.values()),
+                resources,
+                unenrolled,
+                problems);
+    }
+
+    private void compare(Subject node, NodeGrant grant) {
+        var change = GrantChange.of(grant(before, node), grant(after, node));
+        if (change != null) {
+            nodes.add(change);
+        }
+        if (!isAffected(node)) {
+            return;
+        }
+        var plans = new IncrementalPlanner(node, hostConfigs.apply(grant.roles()));
+        var oldPlan = plans.next(before);
+        var newPlan = plans.next(after);
+        if (oldPlan.equals(newPlan)) {
+            return;
+        }
+        var changes = new ArrayList<ResourceChange>();
+        compare("ip", oldPlan.ip(), newPlan.ip(), changes);
+        compare("filter", oldPlan.filter(), newPlan.filter(), changes);
+        compare("cni", oldPlan.cni(), newPlan.cni(), changes);
+        compare("ike", oldPlan.relay(), newPlan.relay(), changes);
+        compare("ike", oldPlan.direct(), newPlan.direct(), changes);
+        compare("route", routes(oldPlan), routes(newPlan), changes);
+        if (!changes.isEmpty()) {
+            resources.put(grant.name(), changes);
+        }
+        comparePairs(node, oldPlan.filter(), newPlan.filter());
+        comparePeers(grant.name(), oldPlan, newPlan);
+    }
+
+    /**
+     * Returns whether any changed record is in a scope (a group of records) that the node
+     * subscribes to. A node's configuration depends only on those records, so all other nodes can
+     * be skipped.
+     */
+    private boolean isAffected(Subject node) {
+        return changedScopes == null
+                || Stream.of(before, after)
+                        .map(view -> view.subscriptions(node))
+                        .anyMatch(subscribed ->
+                                subscribed.all()
+                                        || changedScopes.stream().anyMatch(subscribed::covers));
+    }
+
+    /**
+     * Returns the scopes (groups of records) that contain a changed record. Returns null if the
+     * fabric settings or the trusted authorities changed, which may affect every node.
+     */
+    private static @Nullable Set<Scope> changedScopes(View before, View after) {
+        if (!Objects.equals(before.settings(), after.settings())
+                || !before.trust().equals(after.trust())) {
+            return null;
+        }
+        var change = after.since(before);
+        var changedScopes = new HashSet<Scope>();
+        change.changedGrants().forEach(node -> changedScopes.add(new Scope.OfNode(node)));
+        change.changedEndpoints().forEach(node -> changedScopes.add(new Scope.OfNode(node)));
+        change.communities().forEach(name -> changedScopes.add(new Scope.OfCommunity(name)));
+        return changedScopes;
+    }
+
+    private static @Nullable NodeGrant grant(View view, Subject node) {
+        var trusted = view.grant(node);
+        return trusted == null ? null : trusted.payload();
+    }
+
+    private <R extends HostResource> void compare(
+            String part,
+            SortedMap<String, PlannedResource<R>> oldPlan,
+            SortedMap<String, PlannedResource<R>> newPlan,
+            List<ResourceChange> changes) {
+        oldPlan.forEach((key, planned) -> {
+            if (!newPlan.containsKey(key)) {
+                changes.add(change(Action.REMOVE, part, planned));
+            }
+        });
+        newPlan.forEach((key, planned) -> {
+            if (!oldPlan.containsKey(key)) {
+                changes.add(change(Action.ADD, part, planned));
+            }
+        });
+    }
+
+    private ResourceChange change(Action action, String part, PlannedResource<?> planned) {
+        return new ResourceChange(
+                action,
+                part,
+                planned.resource().key(),
+                planned.reason().rule(),
+                planned.reason().records().stream().map(this::formatRecord).toList());
+    }
+
+    /**
+     * Formats a reference to a record for display, with the node's name in place of its internal
+     * ID. Omits the record's version, which is unknown until the record is published.
+     */
+    private String formatRecord(String record) {
+        int space = record.indexOf(' ');
+        int at = record.lastIndexOf('@');
+        var subject = record.substring(space + 1, at < 0 ? record.length() : at);
+        return record.substring(0, space + 1) + names.getOrDefault(subject, subject);
+    }
+
+    private static SortedMap<String, PlannedResource<IpResource>> routes(Plan plan) {
+        var routes = new TreeMap<String, PlannedResource<IpResource>>();
+        for (var peer : plan.peers().values()) {
+            peer.routes()
+                    .forEach(route ->
+                            routes.put(route.key(), new PlannedResource<>(route, peer.reason())));
+        }
+        return routes;
+    }
+
+    /**
+     * Collects the changes to the firewall rules that allow traffic from the node's own pod CIDRs.
+     * Ignores the additional rules that a connector has for relayed traffic.
+     */
+    private void comparePairs(
+            Subject node,
+            SortedMap<String, PlannedResource<FilterResource>> oldPlan,
+            SortedMap<String, PlannedResource<FilterResource>> newPlan) {
+        var own = new TreeSet<Cidr>();
+        for (var grant : new Trusted<?>[] {before.grant(node), after.grant(node)}) {
+            if (grant != null && grant.payload() instanceof NodeGrant payload) {
+                own.addAll(payload.podCidrs());
+            }
+        }
+        oldPlan.forEach((key, planned) -> {
+            if (!newPlan.containsKey(key)) {
+                addPairChange(Action.REMOVE, planned, own);
+            }
+        });
+        newPlan.forEach((key, planned) -> {
+            if (!oldPlan.containsKey(key)) {
+                addPairChange(Action.ADD, planned, own);
+            }
+        });
+    }
+
+    private void addPairChange(
+            Action action, PlannedResource<FilterResource> planned, SortedSet<Cidr> own) {
+        if (!(planned.resource() instanceof AllowedPair(var source, var destination))
+                || !own.contains(source)) {
+            return;
+        }
+        var from = owners.getOrDefault(source, "");
+        var to = owners.getOrDefault(destination, "");
+        boolean ordered = (from + " " + source).compareTo(to + " " + destination) <= 0;
+        var change =
+                new PairChange(
+                        action,
+                        ordered ? from : to,
+                        ordered ? to : from,
+                        (ordered ? source : destination).toString(),
+                        (ordered ? destination : source).toString(),
+                        planned.reason().rule());
+        var key =
+                String.join(" ", change.low(), change.high(), change.lowPods(), change.highPods());
+        pairs.put(key, change);
+    }
+
+    private void comparePeers(String node, Plan oldPlan, Plan newPlan) {
+        var peers = new TreeMap<>(oldPlan.peers());
+        peers.putAll(newPlan.peers());
+        peers.forEach((subject, peer) -> {
+            var newPeer = newPlan.peers().get(subject);
+            var oldPeer = oldPlan.peers().get(subject);
+            if (oldPeer == null || newPeer == null || !isSame(oldPeer, newPeer)) {
+                var action =
+                        oldPeer == null
+                                ? Action.ADD
+                                : newPeer == null ? Action.REMOVE : Action.CHANGE;
+                var ends = new TreeSet<>(List.of(node, peer.name()));
+                tunnels.put(
+                        String.join(" ", ends),
+                        new TunnelChange(action, ends.first(), ends.last(), peer.reason().rule()));
+            }
+        });
+    }
+
+    private static boolean isSame(PeerPlan oldPeer, PeerPlan newPeer) {
+        return oldPeer.via() == newPeer.via()
+                && oldPeer.kind() == newPeer.kind()
+                && Objects.equals(name(oldPeer), name(newPeer));
+    }
+
+    private static String name(PeerPlan peer) {
+        return peer.connection() == null ? "" : peer.connection().name();
+    }
+}

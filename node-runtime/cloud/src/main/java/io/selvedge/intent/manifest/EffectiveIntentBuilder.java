@@ -1,0 +1,137 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.intent.manifest;
+
+import io.selvedge.intent.DeclaredObject;
+import io.selvedge.intent.DeclaredObjects;
+import io.selvedge.intent.IntentAssembler;
+import io.selvedge.intent.IntentResult;
+import io.selvedge.intent.LastGoodObjects;
+import io.selvedge.intent.LastGoodObjects.AcceptedObject;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Builds the fabric's desired state from changing manifests. An invalid object is replaced with its
+ * last valid version, which is stored on disk and survives restarts. Host names are resolved again
+ * on every update.
+ *
+ * <p>If nothing is stored yet, an invalid object has no fallback, and omitting it could remove a
+ * working node. In that case, no desired state is accepted until the Fabric and all Nodes and
+ * Communities are valid.
+ *
+ * <p>Not thread-safe. Calls block on DNS and disk access.
+ */
+public final class EffectiveIntentBuilder {
+    private static final Logger LOG = LoggerFactory.getLogger(EffectiveIntentBuilder.class);
+
+    private final LastGoodFile file;
+    private final HostResolver resolver;
+    private final ManifestTextCache texts = new ManifestTextCache();
+    private final IntentAssembler.Cache memory = new IntentAssembler.Cache();
+    private LastGoodObjects lastGood;
+
+    /**
+     * Creates the effective intent from the stored state.
+     *
+     * @param file the file that stores the last good objects
+     */
+    public EffectiveIntentBuilder(Path file, HostResolver resolver) {
+        this.file = new LastGoodFile(file);
+        this.resolver = resolver;
+        this.lastGood = stored(this.file);
+    }
+
+    private static LastGoodObjects stored(LastGoodFile file) {
+        try {
+            return file.read();
+        } catch (IOException damaged) {
+            LOG.atError()
+                    .addKeyValue("error", damaged.getMessage())
+                    .log(
+                            "failed to read the last good manifests (the saved copy of the last"
+                                    + " valid version); all manifests must be valid before"
+                                    + " changes are applied");
+            return LastGoodObjects.EMPTY;
+        }
+    }
+
+    /** Returns the {@link IntentHash} of the given accepted objects. */
+    public String id(LastGoodObjects good) {
+        return IntentHash.of(good, texts);
+    }
+
+    /** Returns the objects that are currently accepted. */
+    public List<DeclaredObject> accepted() {
+        return lastGood.objects().values().stream().map(AcceptedObject::declaration).toList();
+    }
+
+    /**
+     * Returns the intent built from the stored last good objects, for callers that cannot read the
+     * source.
+     */
+    public IntentResult stored(String source) {
+        return preview(source, new DeclaredObjects.Snapshot(accepted(), List.of()));
+    }
+
+    /**
+     * Assembles the intent from the given declarations and stores the accepted objects.
+     *
+     * @param source the name that errors use for the source when no single location is at fault
+     * @throws IOException if the accepted objects cannot be stored, in which case the change must
+     *     not be applied
+     */
+    public IntentResult update(String source, DeclaredObjects.Snapshot declared)
+            throws IOException {
+        var result = preview(source, declared);
+        if (result instanceof IntentResult.Loaded(_, _, var good)) {
+            if (!good.equals(lastGood)) {
+                file.write(good, texts);
+            }
+            // Assign even if equal: the new value shares objects with the declarations, so the old
+            // one can be garbage-collected.
+            lastGood = good;
+        }
+        return result;
+    }
+
+    /** Assembles the intent like {@link #update}, but stores nothing. */
+    public IntentResult preview(String source, DeclaredObjects declared) {
+        return switch (declared) {
+            case DeclaredObjects.Unreadable(var reason) -> new IntentResult.Unreadable(reason);
+            case DeclaredObjects.Snapshot whole -> assemble(source, whole);
+        };
+    }
+
+    /**
+     * Resolves the host names and assembles the desired state from the given objects alone. Invalid
+     * objects do not fall back to an earlier valid version.
+     */
+    public static IntentResult assembleWithoutFallback(
+            String source, DeclaredObjects.Snapshot declared, HostResolver resolver) {
+        var hosts = declared.declarations().stream().flatMap(DeclaredObject::hosts).toList();
+        var addresses = resolver.resolveAll(hosts, new TreeMap<>());
+        return IntentAssembler.assemble(source, declared, LastGoodObjects.EMPTY.with(addresses));
+    }
+
+    private IntentResult assemble(String source, DeclaredObjects.Snapshot declared) {
+        var hosts = new TreeSet<String>();
+        Stream.concat(declared.declarations().stream(), accepted().stream())
+                .flatMap(each -> each.hosts())
+                .forEach(hosts::add);
+        var now = lastGood.with(resolver.resolveAll(hosts, lastGood.hosts()));
+        var result = IntentAssembler.assemble(source, declared, now, memory);
+        boolean isUnsafe =
+                lastGood.objects().isEmpty()
+                        && !IntentAssembler.assemble(source, declared.essential(), now)
+                                .errors()
+                                .isEmpty();
+        return isUnsafe ? result.strict() : result;
+    }
+}

@@ -1,0 +1,166 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.intent.manifest;
+
+import io.selvedge.intent.DeclaredObject.OfEndpoints;
+import io.selvedge.intent.DeclaredObject.OfService;
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.ServiceSpec;
+import io.selvedge.model.ServiceSpec.Condition;
+import io.selvedge.model.ServiceSpec.Port;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Converts Service and EndpointSlice declarations back into the manifests that {@link
+ * ServiceManifestParser} parses.
+ */
+final class ServiceManifestWriter {
+    private ServiceManifestWriter() {}
+
+    static Map<String, Object> service(OfService declared) {
+        var service = declared.spec();
+        var options = service.options();
+        var spec = new TreeMap<String, Object>();
+        var addresses = service.clusterIps().stream().map(IpAddress::toString).toList();
+        if (options.externalName().isEmpty()) {
+            spec.put(
+                    "clusterIPs",
+                    addresses.isEmpty() ? List.of(ServiceManifestParser.HEADLESS) : addresses);
+        } else {
+            spec.putAll(Map.of("type", "ExternalName", "externalName", options.externalName()));
+        }
+        spec.put("ports", service.ports().stream().map(ServiceManifestWriter::port).toList());
+        if (service.affinitySeconds() > 0) {
+            spec.put("sessionAffinity", "ClientIP");
+            spec.put(
+                    "sessionAffinityConfig",
+                    Map.of("clientIP", Map.of("timeoutSeconds", service.affinitySeconds())));
+        }
+        put(spec, "selector", options.selector());
+        put(spec, "internalTrafficPolicy", options.internalLocal() ? "Local" : "");
+        put(spec, "externalTrafficPolicy", options.externalLocal() ? "Local" : "");
+        put(spec, "publishNotReadyAddresses", options.unreadyServe());
+        put(
+                spec,
+                "trafficDistribution",
+                switch (declared.prefers()) {
+                    case NODE -> "PreferSameNode";
+                    case ZONE -> "PreferSameZone";
+                    case SITE, REGION, ALL -> "";
+                });
+        var metadata = metadata(service.id());
+        if (!options.nearness().isEmpty()) {
+            metadata.put(
+                    "annotations",
+                    Map.of(
+                            ServiceManifestParser.NEAREST,
+                            options.nearness().stream()
+                                    .map(String::valueOf)
+                                    .collect(Collectors.joining(","))));
+        }
+        if (options.global()) {
+            metadata.put("labels", Map.of(ServiceManifestParser.GLOBAL, "true"));
+        }
+        return ManifestWriter.object("v1", "Service", metadata, spec);
+    }
+
+    private static Map<String, Object> port(Port port) {
+        var fields =
+                new TreeMap<String, Object>(
+                        Map.of(
+                                "protocol",
+                                port.protocol(),
+                                "port",
+                                port.port(),
+                                "targetPort",
+                                port.targetPort()));
+        put(fields, "name", port.name());
+        put(fields, "nodePort", port.nodePort());
+        return fields;
+    }
+
+    static Map<String, Object> endpoints(OfEndpoints slice) {
+        var metadata = metadata(slice.id());
+        metadata.put(
+                "labels",
+                Map.of(
+                        ServiceManifestParser.SERVICE_NAME,
+                        slice.service().substring(slice.service().indexOf('/') + 1)));
+        var ports = new ArrayList<Map<String, Object>>();
+        slice.ports()
+                .forEach((name, port) -> {
+                    ports.add(new TreeMap<>(Map.of("port", port)));
+                    put(ports.getLast(), "name", name);
+                });
+        var endpoints = new ArrayList<Map<String, Object>>();
+        slice.podsByNode()
+                .forEach((node, pods) -> pods.forEach(pod -> endpoints.add(endpoint(node, pod))));
+        return new TreeMap<>(
+                Map.of(
+                        "apiVersion",
+                        "discovery.k8s.io/v1",
+                        "kind",
+                        "EndpointSlice",
+                        "metadata",
+                        metadata,
+                        "ports",
+                        ports,
+                        "endpoints",
+                        endpoints));
+    }
+
+    private static Map<String, Object> endpoint(String node, ServiceSpec.Pod pod) {
+        var traits = pod.traits();
+        var fields = new TreeMap<String, Object>();
+        put(fields, "nodeName", node);
+        if (!pod.name().isEmpty()) {
+            fields.put("targetRef", new TreeMap<>(Map.of("kind", "Pod", "name", pod.name())));
+        }
+        if (pod.address() != null || pod.name().isEmpty() || node.isEmpty()) {
+            fields.put(
+                    "addresses",
+                    Stream.ofNullable(pod.address()).map(IpAddress::toString).toList());
+        }
+        if (traits.condition() != Condition.READY) {
+            fields.put(
+                    "conditions",
+                    new TreeMap<>(
+                            Map.of(
+                                    "ready",
+                                    false,
+                                    "terminating",
+                                    traits.condition() == Condition.DRAINING)));
+        }
+        put(fields, "zone", traits.zone());
+        put(fields, "hostname", traits.hostname());
+        var hints = new TreeMap<String, Object>();
+        put(
+                hints,
+                "forNodes",
+                traits.forNodes().stream().map(name -> Map.of("name", name)).toList());
+        put(
+                hints,
+                "forZones",
+                traits.forZones().stream().map(name -> Map.of("name", name)).toList());
+        put(fields, "hints", hints);
+        return fields;
+    }
+
+    private static Map<String, Object> metadata(String id) {
+        int slash = id.indexOf('/');
+        return new TreeMap<>(
+                Map.of("namespace", id.substring(0, slash), "name", id.substring(slash + 1)));
+    }
+
+    /** Adds a field unless its value is empty, zero or false. */
+    private static void put(Map<String, Object> fields, String name, Object value) {
+        if (!List.of("", 0, false, List.of(), Map.of()).contains(value)) {
+            fields.put(name, value);
+        }
+    }
+}

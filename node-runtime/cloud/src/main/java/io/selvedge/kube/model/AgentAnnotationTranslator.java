@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.kube.model;
+
+import io.selvedge.kube.model.OperatorInputs.NodeFacts;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+
+/**
+ * Translates FabEdge's {@code argument.fabedge.io/*} Node annotations into settings for the node's
+ * agent.
+ */
+final class AgentAnnotationTranslator {
+
+    private static final String INTERFACE_NAME = "[a-z][a-z0-9_-]{0,14}";
+
+    private record Setting(String name, String valuePattern) {}
+
+    /**
+     * The supported agent arguments and the patterns of their allowed values. Anything else is
+     * ignored, because the values end up on the agent's command line and a compromised kubelet can
+     * annotate its own Node.
+     */
+    private static final Map<String, Setting> SUPPORTED =
+            Map.of(
+                    "log-level",
+                    new Setting("selvedge.log", "[0-9]"),
+                    "sync-period",
+                    new Setting("selvedge.node.reconcile.interval", "[1-9][0-9]{0,3}[smh]"),
+                    "auto-networking",
+                    new Setting("selvedge.node.lan.announce", "true|false"),
+                    "enable-dns",
+                    new Setting("selvedge.node.dns.enabled", "true|false"),
+                    "enable-proxy",
+                    new Setting("selvedge.node.services.enabled", "true|false"),
+                    "dns-cluster-domain",
+                    new Setting(
+                            "selvedge.node.dns.domain",
+                            "[a-z][a-z0-9-]{0,30}(\\.[a-z0-9][a-z0-9-]{0,20}){1,3}"),
+                    "cni-bridge-name",
+                    new Setting("selvedge.node.cni.bridge", INTERFACE_NAME),
+                    "dummy-interface-name",
+                    new Setting("selvedge.node.interface", INTERFACE_NAME));
+
+    /** The lowest klog verbosity that maps to the DEBUG log level. */
+    private static final int DEBUG_VERBOSITY = 4;
+
+    private AgentAnnotationTranslator() {}
+
+    /**
+     * Returns a node's settings as container arguments in the form {@code node:setting=value},
+     * which the image's entrypoint reads.
+     */
+    static List<String> of(NodeFacts node) {
+        return settings(node.arguments()).stream().map(each -> node.name() + ":" + each).toList();
+    }
+
+    /** Returns the supported and valid arguments in the form {@code setting=value}. */
+    static List<String> settings(SortedMap<String, String> arguments) {
+        var settings = new ArrayList<String>();
+        arguments.forEach((name, value) -> {
+            var setting = SUPPORTED.get(name);
+            if (setting != null && value.matches(setting.valuePattern())) {
+                settings.add(
+                        setting.name() + "=" + (name.equals("log-level") ? level(value) : value));
+            }
+        });
+        return settings;
+    }
+
+    private static String level(String verbosity) {
+        return Integer.parseInt(verbosity) < DEBUG_VERBOSITY ? "INFO" : "DEBUG";
+    }
+
+    /** Returns a warning for each argument that is unsupported or has an invalid value. */
+    static List<String> ignored(String owner, SortedMap<String, String> arguments) {
+        var warnings = new ArrayList<String>();
+        arguments.forEach((name, value) -> {
+            var setting = SUPPORTED.get(name);
+            if (setting == null || !value.matches(setting.valuePattern())) {
+                warnings.add(
+                        "argument.fabedge.io/%s on %s is ignored: %s"
+                                .formatted(
+                                        name,
+                                        owner,
+                                        setting == null
+                                                ? "Selvedge has no such setting"
+                                                : "the value must match "
+                                                        + setting.valuePattern()));
+            }
+        });
+        return warnings;
+    }
+}

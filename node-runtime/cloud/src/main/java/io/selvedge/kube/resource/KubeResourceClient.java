@@ -1,0 +1,120 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.kube.resource;
+
+import static io.selvedge.kube.model.ManagedResourceKind.MANAGER;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
+import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
+import io.fabric8.kubernetes.client.Watcher;
+import io.selvedge.intent.IntentKind;
+import io.selvedge.kube.client.KubeApiClient;
+import io.selvedge.kube.client.KubeApiConnectionConfig;
+import io.selvedge.kube.model.AgentPod;
+import io.selvedge.kube.model.KubeWriteRequest;
+import io.selvedge.kube.model.LiveKubeObjects;
+import io.selvedge.kube.model.ManagedResourceKind;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+
+/**
+ * A Kubernetes client that lists, writes and watches the operator's objects. All calls block and
+ * throw {@code KubernetesClientException} on failure.
+ */
+public final class KubeResourceClient implements AutoCloseable {
+
+    private static final long PAGE_SIZE = 100;
+
+    private final KubeApiClient client;
+    private final Map<ManagedResourceKind, Long> versions =
+            new EnumMap<>(ManagedResourceKind.class);
+
+    public KubeResourceClient(KubeApiConnectionConfig access) throws IOException {
+        client = new KubeApiClient(access);
+    }
+
+    /**
+     * Lists the objects of the given kinds directly from the API server. No cache is involved, so
+     * the result reflects all earlier writes.
+     */
+    public LiveKubeObjects list(Set<ManagedResourceKind> kinds) {
+        var objects =
+                new EnumMap<ManagedResourceKind, Map<String, JsonNode>>(ManagedResourceKind.class);
+        var pods = new ArrayList<AgentPod>();
+        var json = client.fabric8().getKubernetesSerialization();
+        for (var kind : kinds) {
+            Consumer<GenericKubernetesResource> collect =
+                    each -> {
+                        each.getMetadata().setManagedFields(null);
+                        var object = json.convertValue(each, JsonNode.class);
+                        if (kind == ManagedResourceKind.POD) {
+                            pods.add(AgentPod.of(object));
+                        } else {
+                            objects.computeIfAbsent(kind, _ -> new TreeMap<>())
+                                    .put(each.getMetadata().getName(), object);
+                        }
+                    };
+            versions.put(kind, client.list(kind, PAGE_SIZE, collect));
+        }
+        return new LiveKubeObjects(objects, pods);
+    }
+
+    public void write(KubeWriteRequest write) {
+        switch (write) {
+            case KubeWriteRequest.Apply(var kind, var object) -> {
+                var _ = client.resource(kind, object).patch(KubeApiClient.applyAs(MANAGER));
+            }
+            case KubeWriteRequest.CreatePod(var pod) -> {
+                var _ = client.resource(ManagedResourceKind.POD, pod).create();
+            }
+            case KubeWriteRequest.Delete(var kind, var name, var uid) -> {
+                // Use a raw request, because the client's delete method does not support a UID
+                // precondition.
+                var policy = kind == ManagedResourceKind.DAEMON_SET ? "Orphan" : "Background";
+                var body = Map.of("preconditions", Map.of("uid", uid), "propagationPolicy", policy);
+                var _ = client.fabric8().raw(KubeApiClient.path(kind) + "/" + name, "DELETE", body);
+            }
+            case KubeWriteRequest.AnnotateNode(var name, var uid, var key, var value) -> {
+                // The status subresource also accepts annotations, so the operator needs no
+                // permission to change a Node's spec.
+                var node =
+                        new ObjectMetaBuilder()
+                                .withName(name)
+                                .withUid(uid)
+                                .addToAnnotations(key, value);
+                client.applyStatus(IntentKind.NODE, MANAGER, node.build(), Map.of());
+            }
+        }
+    }
+
+    /**
+     * Starts watches that run the callback, on any thread, when a listed object may have changed.
+     * IPPools are excluded because they are watched together with the intent.
+     */
+    void onChange(Runnable callback) {
+        versions.forEach((kind, version) -> {
+            if (kind != ManagedResourceKind.IP_POOL) {
+                client.watch(
+                        kind,
+                        version,
+                        (action, _) -> {
+                            if (action != Watcher.Action.BOOKMARK) {
+                                callback.run();
+                            }
+                        },
+                        _ -> callback.run());
+            }
+        });
+    }
+
+    @Override
+    public void close() {
+        client.close();
+    }
+}

@@ -1,0 +1,308 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.kube.status;
+
+import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
+import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.selvedge.intent.DeclaredObjects;
+import io.selvedge.intent.IntentKind;
+import io.selvedge.intent.IntentResult;
+import io.selvedge.intent.kubernetes.ObjectListener;
+import io.selvedge.kube.client.KubeApiConnectionConfig;
+import io.selvedge.model.Backoff;
+import io.selvedge.node.diagnostics.DiagnosticsRequest;
+import io.selvedge.node.status.MonotonicClock;
+import java.io.IOException;
+import java.net.HttpURLConnection;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Writes status conditions and Events that show how well the fabric implements each Kubernetes
+ * object.
+ *
+ * <p>The objects come from the watch that reads the intent. Nodes are polled after a change, and
+ * otherwise at growing intervals. Nothing is written while the status is unchanged. All work runs
+ * on a dedicated thread, so callers never block.
+ */
+public final class KubeStatusWriter implements ObjectListener, AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(KubeStatusWriter.class);
+
+    /** The kinds on which Selvedge writes a status. */
+    private static final Set<IntentKind> KINDS =
+            Set.of(IntentKind.FABRIC, IntentKind.COMMUNITY, IntentKind.CLUSTER, IntentKind.NODE);
+
+    /** The delay that batches changes which arrive close together. */
+    private static final Duration BATCH_DELAY = Duration.ofMillis(500);
+
+    /**
+     * The interval for checking which nodes are responding. The check uses local data and causes no
+     * traffic.
+     */
+    private static final Duration CHECK_INTERVAL = Duration.ofSeconds(15);
+
+    /**
+     * The time without a response after which a node is considered unresponsive. It equals three
+     * health probe intervals.
+     */
+    private static final Duration UNRESPONSIVE_AFTER = Duration.ofSeconds(45);
+
+    /** The pause between two writes, which leaves capacity for other clients of the API server. */
+    private static final Duration WRITE_INTERVAL = Duration.ofMillis(20);
+
+    /** Write failures are reported only once the retry backoff has reached this duration. */
+    private static final Duration REPORT_ERRORS_AFTER = Duration.ofSeconds(4);
+
+    private final KubeApiConnectionConfig access;
+    private final Nodes nodes;
+    private final Map<String, ObservedKubeObject> objects = new ConcurrentHashMap<>();
+    private final StatusDebouncer debouncer = new StatusDebouncer();
+    private final Semaphore updates = new Semaphore(0);
+    private final Thread thread;
+    private volatile @Nullable ClusterIntent currentIntent;
+    private volatile @Nullable String lastError;
+    private volatile List<String> rejections = List.of();
+    private volatile boolean leader;
+    private Backoff pollBackoff = Backoff.between(Duration.ofSeconds(1), Duration.ofMinutes(5));
+    private Backoff writeBackoff = Backoff.between(Duration.ofSeconds(1), Duration.ofMinutes(2));
+
+    /**
+     * Provides access to the health of the fabric's nodes.
+     *
+     * @param diagnostics runs the {@code checks} query and returns the same response as the
+     *     authority API; may block
+     * @param lastSeen supplies the time at which each node last responded to a probe, by node name
+     */
+    public record Nodes(
+            Function<DiagnosticsRequest, String> diagnostics,
+            Supplier<Map<String, Instant>> lastSeen) {}
+
+    private KubeStatusWriter(KubeApiConnectionConfig access, Nodes nodes) {
+        this.access = access;
+        this.nodes = nodes;
+        this.thread = Thread.ofVirtual().name("kubernetes-status").unstarted(this::run);
+    }
+
+    /**
+     * Starts the status writer on its own thread. It writes nothing until this node becomes the
+     * leader and an intent is known.
+     */
+    public static KubeStatusWriter start(KubeApiConnectionConfig access, Nodes nodes) {
+        var status = new KubeStatusWriter(access, nodes);
+        status.thread.start();
+        return status;
+    }
+
+    @Override
+    public void close() {
+        thread.interrupt();
+    }
+
+    @Override
+    public void onUpdate(
+            IntentKind kind, GenericKubernetesResource object, DeclaredObjects.Snapshot declared) {
+        if (KINDS.contains(kind)) {
+            var now = ObservedKubeObject.of(kind, object, declared);
+            var before = objects.put(now.location(), now);
+            if (!now.equals(before)) {
+                updates.release();
+            }
+        }
+    }
+
+    @Override
+    public void onDelete(IntentKind kind, String name) {
+        objects.remove(kind.plural() + "/" + name);
+    }
+
+    /** Updates the parsed objects of the cluster and the intent that was assembled from them. */
+    public void updateIntent(DeclaredObjects.Snapshot declared, IntentResult result) {
+        var now = ClusterIntent.of(declared, result);
+        if (!now.equals(currentIntent)) {
+            currentIntent = now;
+            updates.release();
+        }
+    }
+
+    /**
+     * Updates the messages that describe which parts of the intent the authority's entities have
+     * rejected.
+     */
+    public void updateRejections(Collection<String> messages) {
+        var now = List.copyOf(messages);
+        if (!now.equals(rejections)) {
+            rejections = now;
+            updates.release();
+        }
+    }
+
+    /**
+     * Sets whether this cloud node is responsible for writing the status. A node that is not
+     * responsible only tracks the objects.
+     */
+    public void leader(boolean now) {
+        leader = now;
+        updates.release();
+    }
+
+    public boolean isLeader() {
+        return leader;
+    }
+
+    /** Returns the error that prevents status updates, or empty if there is none. */
+    public Optional<String> lastError() {
+        return Optional.ofNullable(lastError);
+    }
+
+    private void run() {
+        try {
+            var next = now();
+            while (true) {
+                awaitUpdate(next);
+                try {
+                    next = reconcile();
+                } catch (RuntimeException | StackOverflowError | OutOfMemoryError failed) {
+                    LOG.warn("failed to update the status of Kubernetes objects", failed);
+                    next = now().plus(pollBackoff.max());
+                }
+            }
+        } catch (InterruptedException interrupted) {
+            // The writer was closed. No state needs saving, because the next writer continues from
+            // the status stored in the Kubernetes objects.
+        }
+    }
+
+    private void awaitUpdate(Instant until) throws InterruptedException {
+        var responding = responding();
+        while (now().isBefore(until)) {
+            var left = Duration.between(now(), until);
+            var timeout = left.compareTo(CHECK_INTERVAL) < 0 ? left : CHECK_INTERVAL;
+            if (updates.tryAcquire(timeout.toMillis() + 1, TimeUnit.MILLISECONDS)
+                    || !responding.equals(responding())) {
+                pollBackoff = pollBackoff.reset();
+                break;
+            }
+        }
+        Thread.sleep(BATCH_DELAY);
+        updates.drainPermits();
+    }
+
+    private Set<String> responding() {
+        var since = Instant.now().minus(UNRESPONSIVE_AFTER);
+        return nodes.lastSeen().get().entrySet().stream()
+                .filter(node -> node.getValue().isAfter(since))
+                .map(Map.Entry::getKey)
+                .collect(Collectors.toSet());
+    }
+
+    /**
+     * Polls the nodes, writes the status changes that are due, and returns the time of the next
+     * run.
+     */
+    private Instant reconcile() throws InterruptedException {
+        var intent = currentIntent;
+        if (intent == null || !leader) {
+            lastError = null;
+            return now().plus(pollBackoff.max());
+        }
+        var answer = nodes.diagnostics().apply(new DiagnosticsRequest.Checks(null));
+        var poll = NodePollResult.parse(answer).orElse(null);
+        var snapshot = Map.copyOf(objects);
+        var calculator =
+                new StatusCalculator(intent.withRejections(rejections), snapshot.keySet(), poll);
+        var found = debouncer.dueChanges(snapshot.values(), calculator::of, now(), wallClock());
+        if (!found.changes().isEmpty()) {
+            write(found.changes());
+        }
+        var next = now().plus(pollBackoff.pause());
+        pollBackoff = pollBackoff.doubled();
+        return found.nextCheck().isBefore(next) ? found.nextCheck() : next;
+    }
+
+    private void write(List<StatusChange> changes) throws InterruptedException {
+        Exception failure = null;
+        // Create a new client for each batch of writes. Batches can be hours apart, and the token
+        // of an old client may have been rotated by then.
+        try (var api = new KubeStatusClient(access)) {
+            for (var change : changes) {
+                if (!leader) {
+                    return;
+                }
+                try {
+                    write(api, change);
+                } catch (KubernetesClientException failed) {
+                    if (!KubeApiConnectionConfig.isObjectError(failed)) {
+                        throw failed;
+                    }
+                    failure = failed;
+                }
+                Thread.sleep(WRITE_INTERVAL);
+            }
+        } catch (IOException | KubernetesClientException failed) {
+            failure = failed;
+        }
+        if (failure == null) {
+            writeBackoff = writeBackoff.reset();
+            lastError = null;
+            return;
+        }
+        long maxDelay = writeBackoff.pause().toMillis();
+        if (writeBackoff.pause().compareTo(REPORT_ERRORS_AFTER) >= 0) {
+            lastError =
+                    ("failed to write object status to the API server of %s, so it"
+                                    + " may be out of date: %s")
+                            .formatted(
+                                    access,
+                                    KubeApiConnectionConfig.describe(
+                                            failure, "run 'kubectl apply -f deploy/chart/rbac'"));
+        }
+        writeBackoff = writeBackoff.doubled();
+        pollBackoff = pollBackoff.reset();
+        Thread.sleep(ThreadLocalRandom.current().nextLong(maxDelay / 2, maxDelay + 1));
+    }
+
+    private void write(KubeStatusClient api, StatusChange change) {
+        var next = change.next();
+        try {
+            api.write(next);
+        } catch (KubernetesClientException failed) {
+            if (failed.getCode() != HttpURLConnection.HTTP_NOT_FOUND) {
+                throw failed;
+            }
+            objects.remove(next.location(), change.before());
+            return;
+        }
+        objects.computeIfPresent(
+                next.location(),
+                (_, known) ->
+                        known.uid().equals(next.uid())
+                                ? known.withConditions(next.conditions())
+                                : known);
+        debouncer.recordWritten(change, now());
+        change.events().forEach(stored -> api.recordEvent(next, stored.value(), wallClock()));
+    }
+
+    private static Instant now() {
+        return MonotonicClock.CLOCK.instant();
+    }
+
+    private static Instant wallClock() {
+        return Instant.now().truncatedTo(ChronoUnit.SECONDS);
+    }
+}

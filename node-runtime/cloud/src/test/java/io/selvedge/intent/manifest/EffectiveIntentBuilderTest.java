@@ -1,0 +1,309 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.intent.manifest;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.selvedge.intent.DeclaredObjects;
+import io.selvedge.intent.IntentResult;
+import io.selvedge.intent.ManifestError;
+import io.selvedge.intent.directory.ManifestDirectory;
+import io.selvedge.intent.directory.ManifestDirectoryTest;
+import io.selvedge.model.Intent;
+import io.selvedge.model.IpAddress;
+import java.io.IOException;
+import java.net.UnknownHostException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests which parts of the desired state remain in effect while the manifests contain errors. */
+class EffectiveIntentBuilderTest {
+    private final Map<String, List<IpAddress>> dnsRecords = new HashMap<>();
+    @TempDir private Path directory;
+    @TempDir private Path state;
+    private EffectiveIntentBuilder effective;
+    private List<ManifestError> errors = List.of();
+
+    EffectiveIntentBuilderTest() {
+        this.effective = new EffectiveIntentBuilder(Path.of("none"), this::resolve);
+    }
+
+    @BeforeEach
+    void startWithTwoEdges() throws IOException {
+        restart();
+        write("fabric.yaml", SampleManifests.fabric());
+        for (int i = 0; i < 3; i++) {
+            write("node%d.yaml".formatted(i), SampleManifests.node(i));
+        }
+        write("line.yaml", community("line", "node1", "node2"));
+        assertThat(intent().nodes().keySet()).containsExactly("node0", "node1", "node2");
+        assertThat(errors).isEmpty();
+    }
+
+    @Test
+    void keepsLastGoodVersionOfInvalidObjectAndAppliesRest() throws IOException {
+        replace("node1.yaml", "10.244.1.0/24", "10.244.1.0/33");
+        write("node3.yaml", SampleManifests.node(3));
+
+        assertThat(podCidrs("node1")).isEqualTo("[10.244.1.0/24]");
+        assertThat(podCidrs("node3")).isEqualTo("[10.244.3.0/24]");
+        assertThat(errors)
+                .singleElement()
+                .hasToString(
+                        "node1.yaml:6:20: spec.podCIDRs[0]: '10.244.1.0/33' has a prefix length greater than 32;"
+                                + " use a prefix length from 0 to 32");
+
+        restart();
+        assertThat(podCidrs("node1")).isEqualTo("[10.244.1.0/24]");
+        replace("node1.yaml", "10.244.1.0/33", "10.244.9.0/24");
+        assertThat(podCidrs("node1")).isEqualTo("[10.244.9.0/24]");
+        assertThat(errors).isEmpty();
+    }
+
+    @Test
+    void keepsAllObjectsOfUnparsableFile() throws IOException {
+        write("node1.yaml", SampleManifests.node(1) + "---\n" + SampleManifests.node(3));
+        assertThat(intent().nodes()).hasSize(4);
+        for (var text : List.of("kind: [", "", "kind: Nod\napiVersion: v1\n")) {
+            write("node1.yaml", text);
+            Files.deleteIfExists(directory.resolve("node2.yaml"));
+
+            restart();
+            assertThat(intent().nodes().keySet()).containsExactly("node0", "node1", "node3");
+            assertThat(errors).extracting(ManifestError::file).contains("node1.yaml");
+        }
+    }
+
+    @Test
+    void removesObjectsOfDeletedFiles() throws IOException {
+        Files.delete(directory.resolve("line.yaml"));
+        Files.delete(directory.resolve("node1.yaml"));
+
+        assertThat(intent().communities()).isEmpty();
+        assertThat(intent().nodes().keySet()).containsExactly("node0", "node2");
+        assertThat(errors).isEmpty();
+    }
+
+    @Test
+    void rejectsTheChangedObjectOfAConflict() throws IOException {
+        replace("node1.yaml", "10.244.1.0", "10.244.2.0");
+        assertThat(podCidrs("node1")).isEqualTo("[10.244.1.0/24]");
+        assertThat(errors).singleElement().returns("node1.yaml", ManifestError::file);
+
+        write("node1.yaml", SampleManifests.node(1));
+        replace("node2.yaml", "10.244.2.0", "10.244.1.0");
+        assertThat(podCidrs("node2")).isEqualTo("[10.244.2.0/24]");
+        assertThat(errors).singleElement().returns("node2.yaml", ManifestError::file);
+
+        replace("node1.yaml", "10.244.1.0", "10.244.2.0");
+        assertThat(podCidrs("node1"))
+                .as("two nodes may swap their pod CIDRs")
+                .isEqualTo("[10.244.2.0/24]");
+        assertThat(errors).isEmpty();
+    }
+
+    @Test
+    void keepsExistingObjectWhenNameIsDuplicated() throws IOException {
+        write("a-copy.yaml", SampleManifests.node(2).replace("10.244.2.0", "10.244.9.0"));
+
+        assertThat(podCidrs("node2")).isEqualTo("[10.244.2.0/24]");
+        assertThat(errors).singleElement().returns("a-copy.yaml", ManifestError::file);
+    }
+
+    @Test
+    void keepsLastGoodFabricWhenItExcludesNodesOrIsDeleted() throws IOException {
+        replace("fabric.yaml", "10.244.0.0/16", "10.244.0.0/23");
+
+        assertThat(intent().fabric().clusterCidrs()).hasToString("[10.244.0.0/16]");
+        assertThat(errors)
+                .singleElement()
+                .satisfies(error -> {
+                    assertThat(error.file()).isEqualTo("fabric.yaml");
+                    assertThat(error.problem()).contains("Node node2");
+                });
+
+        Files.delete(directory.resolve("fabric.yaml"));
+        assertThat(intent().fabric().clusterCidrs()).hasToString("[10.244.0.0/16]");
+        assertThat(errors).singleElement().matches(error -> error.problem().contains("no Fabric"));
+    }
+
+    @Test
+    void keepsConnectorWhileFabricReferencesIt() throws IOException {
+        Files.delete(directory.resolve("node0.yaml"));
+        assertThat(intent().fabric().connectors().keySet()).containsExactly("node0");
+        assertThat(errors)
+                .singleElement()
+                .matches(error -> error.problem().contains("was deleted"));
+
+        write("node0.yaml", SampleManifests.node(0).replace("/connector", "/edge"));
+        assertThat(intent().fabric().connectors().keySet()).containsExactly("node0");
+        assertThat(errors).singleElement().matches(e -> e.problem().contains("not a connector"));
+    }
+
+    @Test
+    void acceptsCommunityWithoutItsUnknownMembers() throws IOException {
+        write("line.yaml", community("line", "node1", "node9"));
+
+        assertThat(members()).containsExactly("beijing.node1");
+        assertThat(errors)
+                .singleElement()
+                .matches(e -> e.problem().contains("Node node9 does not exist"));
+    }
+
+    @Test
+    void expandsConnectorMemberUnlessNodeHasThatName() throws IOException {
+        write("line.yaml", community("line", "node1", "connector"));
+        assertThat(members()).containsExactly("beijing.node0", "beijing.node1");
+        assertThat(errors).isEmpty();
+
+        write("node3.yaml", SampleManifests.node(3).replace("name: node3", "name: connector"));
+        assertThat(members()).containsExactly("beijing.connector", "beijing.node1");
+    }
+
+    @Test
+    void skipsAndReportsEdgeWithoutPodCidr() throws IOException {
+        write("node3.yaml", SampleManifests.node(3).replaceAll("spec: .*", "spec: {}"));
+
+        assertThat(intent().nodes().keySet()).containsExactly("node0", "node1", "node2");
+        assertThat(errors).singleElement().matches(e -> e.problem().contains("no pod CIDR yet"));
+    }
+
+    @Test
+    void resolvesHostNamesEachTimeAndKeepsLastAddresses() throws IOException {
+        dnsRecords.put(
+                "connector.example.com", addresses("203.0.113.7", "127.0.0.1", "203.0.113.5"));
+        replace("fabric.yaml", "[10.99.1.2]", "[Connector.example.com]");
+        assertThat(connector()).isEqualTo(addresses("203.0.113.5", "203.0.113.7"));
+
+        dnsRecords.put("connector.example.com", addresses("203.0.113.9"));
+        assertThat(connector()).isEqualTo(addresses("203.0.113.9"));
+
+        dnsRecords.clear();
+        assertThat(connector()).isEqualTo(addresses("203.0.113.9"));
+        restart();
+        assertThat(connector()).isEqualTo(addresses("203.0.113.9"));
+        assertThat(errors).isEmpty();
+    }
+
+    @Test
+    void keepsConnectorAddressWhenNewNameDoesNotResolve() throws IOException {
+        replace("fabric.yaml", "[10.99.1.2]", "[unknown.example.com]");
+
+        assertThat(connector()).isEqualTo(addresses("10.99.1.2"));
+        assertThat(errors)
+                .singleElement()
+                .satisfies(error -> {
+                    assertThat(error.field()).isEqualTo("spec.connectors[0].publicAddresses[0]");
+                    assertThat(error.problem()).contains("unknown.example.com has no address");
+                });
+    }
+
+    @Test
+    void requiresValidManifestsWithoutLastGoodCopy() throws IOException {
+        Files.delete(lastGoodFile());
+        restart();
+        write("node1.yaml", "kind: [");
+        assertThat(reload()).isInstanceOf(IntentResult.Rejected.class);
+        assertThat(lastGoodFile()).doesNotExist();
+
+        Files.writeString(lastGoodFile(), "files: [");
+        restart();
+        assertThat(reload()).isInstanceOf(IntentResult.Rejected.class);
+
+        write("node1.yaml", SampleManifests.node(1));
+        assertThat(reload()).isInstanceOf(IntentResult.Loaded.class);
+    }
+
+    /** Many clusters already contain invalid Services when their desired state is first read. */
+    @Test
+    void toleratesServiceErrorsWithoutLastGoodCopy() throws IOException {
+        Files.delete(lastGoodFile());
+        restart();
+        replace("fabric.yaml", "[10.96.0.0/16]", "[]");
+        write("till.yaml", SampleManifests.service("till-a"));
+        write("desk.yaml", "apiVersion: v1\nkind: Service\nmetadata: { name: desk }\n");
+
+        assertThat(intent().nodes()).hasSize(3);
+        assertThat(errors)
+                .extracting(ManifestError::file)
+                .containsExactly("desk.yaml", "fabric.yaml");
+    }
+
+    @Test
+    void lastGoodFileIsReadableOnlyByOwner() throws IOException {
+        assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(lastGoodFile())))
+                .isEqualTo("rw-------");
+    }
+
+    private Path lastGoodFile() {
+        return state.resolve("kept");
+    }
+
+    private void restart() {
+        effective = new EffectiveIntentBuilder(lastGoodFile(), this::resolve);
+    }
+
+    private List<IpAddress> resolve(String host) throws UnknownHostException {
+        var addresses = dnsRecords.get(host);
+        if (addresses == null) {
+            throw new UnknownHostException(host);
+        }
+        return addresses;
+    }
+
+    private IntentResult reload() throws IOException {
+        return effective.update(
+                "intent", (DeclaredObjects.Snapshot) new ManifestDirectory(directory).declared());
+    }
+
+    private Intent intent() throws IOException {
+        var reading = reload();
+        errors = reading.errors();
+        return ManifestDirectoryTest.loaded(reading);
+    }
+
+    private String podCidrs(String node) throws IOException {
+        return Objects.requireNonNull(intent().nodes().get(node)).podCidrs().toString();
+    }
+
+    private Set<String> members() throws IOException {
+        return Objects.requireNonNull(intent().communities().get("line")).members();
+    }
+
+    private List<IpAddress> connector() throws IOException {
+        return intent().fabric().connectors().getOrDefault("node0", List.of());
+    }
+
+    private static List<IpAddress> addresses(String... literals) {
+        return List.of(literals).stream().map(IpAddress::parse).toList();
+    }
+
+    private static String community(String name, String... nodes) {
+        return """
+        apiVersion: fabedge.io/v1alpha1
+        kind: Community
+        metadata: { name: %s }
+        spec: { members: [beijing.%s] }
+        """
+                .formatted(name, String.join(", beijing.", nodes));
+    }
+
+    private void write(String file, String text) throws IOException {
+        Files.writeString(directory.resolve(file), text);
+    }
+
+    private void replace(String file, String old, String now) throws IOException {
+        var text = Files.readString(directory.resolve(file));
+        assertThat(text).contains(old);
+        write(file, text.replace(old, now));
+    }
+}

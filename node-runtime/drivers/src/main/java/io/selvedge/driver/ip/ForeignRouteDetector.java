@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.driver.ip;
+
+import static io.selvedge.driver.ip.IpJsonParser.cidr;
+import static io.selvedge.driver.ip.IpJsonParser.number;
+import static io.selvedge.driver.ip.IpJsonParser.text;
+
+import io.selvedge.model.Cidr;
+import io.selvedge.plan.IpResource.PodBridge;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Detects routing rules and routes of other programs that divert the traffic of some pods, on a
+ * node where Selvedge is the CNI plugin.
+ */
+final class ForeignRouteDetector {
+    private ForeignRouteDetector() {}
+
+    /**
+     * Describes the first conflicting rule or route of one address family, or returns null if there
+     * is none.
+     *
+     * @param routes the routes of the main table
+     */
+    static @Nullable String firstConflict(
+            PodBridge pods,
+            List<Map<String, Object>> rules,
+            List<Map<String, Object>> routes,
+            boolean v6) {
+        var clusters =
+                routes.stream()
+                        .filter(route ->
+                                isManaged(route) && text(route, "type").equals("unreachable"))
+                        .map(route -> cidr(text(route, "dst"), null, v6))
+                        .toList();
+        var podCidrs = List.copyOf(pods.podCidrs());
+        // Routes to the pod gateway addresses are not conflicts. The node also assigns these
+        // addresses to its own device, and the kernel adds a route for each IPv6 address.
+        var gateways = podCidrs.stream().map(each -> each.gateway().asCidr()).toList();
+        var ip = v6 ? "ip -6" : "ip";
+        var jumps = new GotoRoutingRules(rules, v6);
+        var byRule =
+                rules.stream()
+                        .filter(rule -> !isManaged(rule) && jumps.isReached(rule))
+                        .filter(rule ->
+                                matchesSubset(rule, "dst", clusters, v6)
+                                        || matchesSubset(rule, "src", podCidrs, v6))
+                        .map(rule ->
+                                ("a foreign routing rule takes precedence over"
+                                                + " Selvedge's rules for some pods; inspect it with"
+                                                + " '%s rule show priority %d'")
+                                        .formatted(ip, number(rule, "priority")));
+        var byRoute =
+                routes.stream()
+                        .filter(route ->
+                                !isManaged(route)
+                                        && !text(route, "dev").equals(pods.name())
+                                        && matchesSubset(route, "dst", podCidrs, v6))
+                        .filter(route -> !gateways.contains(cidr(text(route, "dst"), null, v6)))
+                        .map(route ->
+                                ("a foreign route diverts packets for this node's"
+                                                + " pods; remove it with '%s route del %s'")
+                                        .formatted(ip, text(route, "dst")));
+        return Stream.concat(byRule, byRoute).findFirst().orElse(null);
+    }
+
+    private static boolean isManaged(Map<String, Object> entry) {
+        return text(entry, "protocol").equals(Integer.toString(IpBatch.PROTOCOL));
+    }
+
+    /**
+     * Returns whether a routing rule or route matches only a part of one of the prefixes. An entry
+     * that matches a whole prefix need not be reported here, because it also diverts the health
+     * probes, whose failure reveals the problem.
+     */
+    private static boolean matchesSubset(
+            Map<String, Object> entry, String side, List<Cidr> prefixes, boolean v6) {
+        var value = text(entry, side);
+        if (value.isEmpty() || value.equals("all")) {
+            return false;
+        }
+        var part = cidr(value, entry.get(side + "len"), v6);
+        return prefixes.stream().anyMatch(prefix -> prefix.contains(part) && !prefix.equals(part));
+    }
+}

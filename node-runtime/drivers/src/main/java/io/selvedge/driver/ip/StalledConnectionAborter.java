@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.driver.ip;
+
+import io.selvedge.driver.CommandRunner;
+import io.selvedge.model.IpAddress;
+import java.io.IOException;
+import java.util.Set;
+import java.util.regex.Pattern;
+
+/**
+ * Aborts this host's TCP connections to one port that have been retransmitting for several seconds.
+ *
+ * <p>TCP doubles its retransmission timeout up to two minutes (RFC 6298), so a connection can stay
+ * stalled long after the path has recovered. Java has no socket option to prevent this.
+ */
+public record StalledConnectionAborter(CommandRunner commands, int port) {
+    /**
+     * The number of TCP retransmissions at which a connection is considered stalled. At this count,
+     * exponential backoff delays the next retransmission by more than three seconds.
+     */
+    private static final int MIN_RETRANSMITS = 4;
+
+    /**
+     * Matches a line of ss(8) output. The groups are the local port, the remote address and the
+     * retransmission count.
+     */
+    private static final Pattern SS_LINE =
+            Pattern.compile(
+                    ":(\\d+) +\\[?(?:::ffff:)?([0-9a-f.:]+?)]?:\\d+ +timer:\\(on,[^,]*,(\\d+)\\)");
+
+    /**
+     * Aborts the stalled connections to the given addresses, so that their owners reconnect. On a
+     * kernel without CONFIG_INET_DIAG_DESTROY, the connections are left to time out.
+     */
+    public void abort(Set<IpAddress> peers) throws IOException {
+        var all = commands.run("", "ss", "-HtnoO", "state", "established", "dport = :" + port);
+        for (var line : SS_LINE.matcher(all).results().toList()) {
+            if (Integer.parseInt(line.group(3)) >= MIN_RETRANSMITS
+                    && peers.contains(IpAddress.parse(line.group(2)))) {
+                commands.run(
+                        "",
+                        "ss",
+                        "-Htn",
+                        "--kill",
+                        "sport = :%s and dport = :%d and dst [%s]"
+                                .formatted(line.group(1), port, line.group(2)));
+            }
+        }
+    }
+}

@@ -1,0 +1,252 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.driver.nft.service;
+
+import io.selvedge.driver.CommandRunner;
+import io.selvedge.driver.netlink.Netlink;
+import io.selvedge.driver.netlink.NetlinkMessage;
+import io.selvedge.driver.netlink.NetlinkRequest;
+import io.selvedge.model.Bytes;
+import io.selvedge.model.Cidr;
+import io.selvedge.model.IpAddress;
+import io.selvedge.plan.service.LoadBalancerNodeConfig;
+import io.selvedge.plan.service.ServiceFrontend;
+import io.selvedge.plan.service.ServiceFrontend.Backend;
+import io.selvedge.plan.service.ServiceFrontend.Kind;
+import io.selvedge.plan.service.ServiceFrontend.MatchKey;
+import io.selvedge.plan.service.ServiceFrontend.Protocol;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds kernel state that refers to removed Service backends: session affinity entries, and UDP
+ * conntrack entries, which would otherwise send traffic to a removed backend for as long as the
+ * client continues to send.
+ */
+final class StaleFlowFinder {
+    private static final int CT_GET = 1 << 8 | 1;
+    private static final int CT_DELETE = 1 << 8 | 2;
+    private static final int ORIGINAL = 1;
+    private static final int REPLY = 2;
+    private static final int ZONE = 18;
+
+    private final LoadBalancerNodeConfig baseConfig;
+    private final Map<MatchKey, Set<Backend>> flows = new HashMap<>();
+    private final Map<MatchKey, Set<Backend>> clients = new HashMap<>();
+    private boolean fullSync;
+
+    StaleFlowFinder(LoadBalancerNodeConfig baseConfig) {
+        this.baseConfig = baseConfig;
+    }
+
+    /**
+     * Returns the cleanup of conntrack and session affinity entries that an incremental Service
+     * change requires. It covers only frontends that lost a backend, and newly added UDP frontends.
+     */
+    static StaleFlowFinder between(
+            LoadBalancerNodeConfig baseConfig,
+            List<ServiceFrontend> before,
+            List<ServiceFrontend> after) {
+        var previous = new StaleFlowFinder(baseConfig);
+        var current = new StaleFlowFinder(baseConfig);
+        before.forEach(previous::addFrontend);
+        after.forEach(current::addFrontend);
+        retainChanged(previous.flows, current.flows);
+        retainChanged(previous.clients, current.clients);
+        current.clients.keySet().retainAll(previous.clients.keySet());
+        return current;
+    }
+
+    private static void retainChanged(
+            Map<MatchKey, Set<Backend>> previous, Map<MatchKey, Set<Backend>> current) {
+        previous.forEach((entry, backends) -> {
+            if (current.computeIfAbsent(entry, _ -> Set.of()).containsAll(backends)) {
+                current.remove(entry);
+            }
+        });
+    }
+
+    /**
+     * Extends the cleanup to conntrack and session affinity entries that belong to no current
+     * Service frontend. Used for a full synchronization, when the previous frontends are unknown.
+     */
+    StaleFlowFinder includeUnknown() {
+        fullSync = true;
+        return this;
+    }
+
+    void addFrontend(ServiceFrontend frontend) {
+        var entry = frontend.entry();
+        if (entry.kind() != Kind.HOST_PORT) {
+            var key =
+                    entry.kind() == Kind.CLUSTER_IP
+                            ? entry
+                            : new MatchKey(
+                                    Kind.NODE_PORT,
+                                    entry.address(),
+                                    entry.protocol(),
+                                    entry.port());
+            if (entry.protocol() == Protocol.UDP) {
+                var validBackends = flows.computeIfAbsent(key, _ -> new HashSet<>());
+                validBackends.addAll(frontend.backends());
+                validBackends.addAll(frontend.lingering());
+            }
+            if (frontend.affinitySeconds() > 0) {
+                clients.computeIfAbsent(key, _ -> new HashSet<>()).addAll(frontend.backends());
+            }
+        }
+    }
+
+    /**
+     * Registers a NodePort that a previous process served, so that its remaining UDP flows are
+     * deleted.
+     */
+    void addPreviousNodePort(NftServiceElement nodePort) {
+        var key = ByteBuffer.wrap(nodePort.key().toArray());
+        if (key.get(0) == Protocol.UDP.number()) {
+            baseConfig.gateways().stream()
+                    .filter(gateway -> gateway.isV6() == nodePort.v6())
+                    .forEach(gateway ->
+                            flows.putIfAbsent(
+                                    new MatchKey(
+                                            Kind.NODE_PORT, gateway, Protocol.UDP, key.getChar(4)),
+                                    Set.of()));
+        }
+    }
+
+    /** Returns the session affinity elements that point to removed backends. */
+    List<NftServiceElement> clients(NftSetNetlinkClient sets) throws IOException {
+        var stale = new ArrayList<NftServiceElement>();
+        for (boolean v6 :
+                fullSync || !clients.isEmpty() ? List.of(false, true) : List.<Boolean>of()) {
+            var ports = byKey(sets, NftServiceSet.CLIENT_PORTS, v6);
+            var frontends = byKey(sets, NftServiceSet.CLIENT_FRONTS, v6);
+            sets.read(
+                    NftServiceSet.CLIENTS,
+                    v6,
+                    each -> {
+                        var port = ports.get(each.key());
+                        var frontendEntry = frontends.get(each.key());
+                        if (port != null
+                                && frontendEntry != null
+                                && isStale(
+                                        frontendEntry,
+                                        new Backend(
+                                                new IpAddress(each.data()),
+                                                ByteBuffer.wrap(port.data().toArray())
+                                                        .getChar()))) {
+                            stale.addAll(List.of(each, port, frontendEntry));
+                        }
+                    });
+        }
+        return stale;
+    }
+
+    private static Map<Bytes, NftServiceElement> byKey(
+            NftSetNetlinkClient sets, NftServiceSet set, boolean v6) throws IOException {
+        var all = new HashMap<Bytes, NftServiceElement>();
+        sets.read(set, v6, each -> all.put(each.key(), each));
+        return all;
+    }
+
+    private boolean isStale(NftServiceElement frontendEntry, Backend backend) {
+        var key = ByteBuffer.wrap(frontendEntry.key().toArray());
+        var validBackends =
+                clients.get(
+                        entry(
+                                new IpAddress(frontendEntry.data()),
+                                Byte.toUnsignedInt(key.get(8)),
+                                key.getChar(12)));
+        return validBackends == null ? fullSync : !validBackends.contains(backend);
+    }
+
+    /**
+     * Deletes stale UDP conntrack entries, so that the next packet of each flow selects another
+     * backend or is rejected. Returns the number of stale entries.
+     */
+    int deleteUdpFlows(Netlink netlink, CommandRunner commands) throws IOException {
+        if (!fullSync && flows.isEmpty()) {
+            return 0;
+        }
+        boolean nodePorts =
+                flows.keySet().stream().anyMatch(entry -> entry.kind() == Kind.NODE_PORT);
+        var local = nodePorts ? localAddresses(commands) : Set.<IpAddress>of();
+        var deletions = new ArrayList<NetlinkRequest>();
+        netlink.execute(
+                new NetlinkRequest().message(CT_GET, NetlinkRequest.DUMP, 0, 0),
+                flow -> {
+                    var original = flow.get(ORIGINAL);
+                    if (original.get(2).get(1).number() == Protocol.UDP.number()
+                            && isStale(original, flow.get(REPLY), local)) {
+                        var deletion =
+                                new NetlinkRequest()
+                                        .message(CT_DELETE, NetlinkRequest.ACK, flow.family(), 0)
+                                        .nested(ORIGINAL, original.bytes());
+                        var zone = flow.get(ZONE).bytes();
+                        deletions.add(zone.length == 0 ? deletion : deletion.put(ZONE, zone));
+                    }
+                });
+        for (var deletion : deletions) {
+            try {
+                netlink.execute(deletion, _ -> {});
+            } catch (Netlink.RejectedException rejected) {
+                if (!rejected.isNotFound()) {
+                    throw rejected;
+                }
+            }
+        }
+        return deletions.size();
+    }
+
+    /**
+     * Returns whether a UDP conntrack entry is stale. Each conntrack tuple contains the source and
+     * destination addresses, followed by the protocol with the ports in the same order.
+     */
+    private boolean isStale(NetlinkMessage original, NetlinkMessage reply, Set<IpAddress> local) {
+        var to = IpAddress.of(original.get(1).attributes().getLast().bytes());
+        var entry = entry(to, Protocol.UDP.number(), original.get(2).get(3).number());
+        if (entry == null || (entry.kind() == Kind.NODE_PORT && !local.contains(to))) {
+            return false;
+        }
+        var validBackends = flows.get(entry);
+        return validBackends == null
+                ? fullSync && entry.kind() == Kind.CLUSTER_IP
+                : !validBackends.contains(
+                        new Backend(
+                                IpAddress.of(reply.get(1).attributes().getFirst().bytes()),
+                                reply.get(2).get(2).number()));
+    }
+
+    private @Nullable MatchKey entry(IpAddress to, int number, int port) {
+        var protocol =
+                Stream.of(Protocol.values())
+                        .filter(each -> each.number() == number)
+                        .findFirst()
+                        .orElse(null);
+        var gateway = Cidr.gatewayFor(to, baseConfig.pods()).orElse(null);
+        if (protocol == null || gateway == null) {
+            return null;
+        }
+        return baseConfig.ranges().stream().anyMatch(range -> range.contains(to))
+                ? new MatchKey(Kind.CLUSTER_IP, to, protocol, port)
+                : new MatchKey(Kind.NODE_PORT, gateway, protocol, port);
+    }
+
+    private static Set<IpAddress> localAddresses(CommandRunner commands) throws IOException {
+        return Pattern.compile(" inet6? ([0-9a-f.:]+)")
+                .matcher(commands.run("", "ip", "-o", "address", "show", "scope", "global"))
+                .results()
+                .map(found -> IpAddress.parse(found.group(1)))
+                .collect(Collectors.toSet());
+    }
+}

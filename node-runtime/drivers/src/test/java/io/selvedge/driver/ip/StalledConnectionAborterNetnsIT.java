@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.driver.ip;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.selvedge.driver.testing.NetworkNamespace;
+import io.selvedge.model.IpAddress;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.net.SocketException;
+import java.time.Duration;
+import java.util.Set;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+@Tag("kernel")
+class StalledConnectionAborterNetnsIT {
+    private static final int PORT = 2551;
+
+    @Test
+    void closesOnlyStalledConnectionsToRecoveredPeers() throws IOException {
+        try (var node = NetworkNamespace.create("machine-s");
+                var _ = node.inside(StalledConnectionAborterNetnsIT::listen);
+                var stalled = node.inside(() -> connect("127.0.0.2"));
+                var stalledV6 = node.inside(() -> connect("::1"));
+                var idle = node.inside(() -> connect("127.0.0.2"));
+                var stillUnreachable = node.inside(() -> connect("127.0.0.3"))) {
+            node.exec(
+                    "nft -f -",
+                    "table inet cut { chain input { type filter hook input priority 0; policy drop; }; }");
+            for (var socket : new Socket[] {stalled, stalledV6, stillUnreachable}) {
+                socket.getOutputStream().write(1);
+            }
+            await().atMost(Duration.ofSeconds(30))
+                    .until(() ->
+                            node.exec("ss -HtnoO")
+                                            .lines()
+                                            .filter(line -> line.matches(".*timer:.*,[4-9]\\).*"))
+                                            .count()
+                                    == 3);
+
+            new StalledConnectionAborter(node.commands(), PORT)
+                    .abort(Set.of(IpAddress.parse("127.0.0.2"), IpAddress.parse("::1")));
+
+            assertThat(node.exec("ss -Htn dport = :" + PORT))
+                    .hasLineCount(2)
+                    .contains(":" + idle.getLocalPort(), ":" + stillUnreachable.getLocalPort());
+            assertThatThrownBy(stalled.getInputStream()::read).isInstanceOf(SocketException.class);
+        }
+    }
+
+    private static ServerSocket listen() {
+        try {
+            return new ServerSocket(PORT);
+        } catch (IOException taken) {
+            throw new UncheckedIOException(taken);
+        }
+    }
+
+    private static Socket connect(String address) {
+        try {
+            return new Socket(InetAddress.ofLiteral(address), PORT);
+        } catch (IOException refused) {
+            throw new UncheckedIOException(refused);
+        }
+    }
+}

@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.driver.nft;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.selvedge.driver.ip.KernelMonitor;
+import io.selvedge.driver.testing.NetworkNamespace;
+import java.time.Duration;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Tests the alarm for unanswered pod traffic. The node forwards packets between a pod and a peer on
+ * the far side of a tunnel device.
+ */
+@Tag("kernel")
+class NftPacketLossAlarmNetnsIT {
+    private final NetworkNamespace pod = NetworkNamespace.create("machine-u");
+    private final NetworkNamespace node = NetworkNamespace.create("machine-u");
+    private final NetworkNamespace peer = NetworkNamespace.create("machine-u");
+    private final AtomicInteger alarms = new AtomicInteger();
+
+    @BeforeEach
+    void setUp() {
+        NetworkNamespace.wire(pod, "eth0", node, "cni0");
+        NetworkNamespace.wire(node, "ipsec1", peer, "eth0");
+        pod.exec("ip address add 192.0.2.2/24 dev eth0");
+        node.exec("ip address add 192.0.2.1/24 dev cni0");
+        node.exec("ip address add 198.51.100.1/24 dev ipsec1");
+        peer.exec("ip address add 198.51.100.2/24 dev eth0");
+        pod.exec("ip route add default via 192.0.2.1");
+        peer.exec("ip route add default via 198.51.100.1");
+        node.exec("sysctl -qw net.ipv4.ip_forward=1");
+    }
+
+    @AfterEach
+    void tearDown() {
+        pod.close();
+        node.close();
+        peer.close();
+    }
+
+    @Test
+    void firesWhenPodGetsNoResponse() {
+        try (var kernel = node.inside(() -> new KernelMonitor(node.commands(), Set.of()))) {
+            var alarm = NftPacketLossAlarm.UNANSWERED.arm(node.commands(), alarms::incrementAndGet);
+            kernel.onQuotaDepleted(NftPacketLossAlarm.UNANSWERED.tableName(), alarm::fire);
+            await().until(() ->
+                    node.exec("nft list tables").contains(NftPacketLossAlarm.UNANSWERED.table()));
+
+            assertThat(podConnects())
+                    .as("the connection is refused, which is a response")
+                    .isFalse();
+            await().during(Duration.ofMillis(1_500)).until(() -> alarms.get() == 0);
+
+            peer.exec("iptables -A INPUT -p tcp -j DROP");
+            assertThat(podConnects()).isFalse();
+            await().atMost(Duration.ofSeconds(5)).until(() -> alarms.get() == 1);
+        }
+    }
+
+    private boolean podConnects() {
+        return pod.succeeds("timeout 3 bash -c :</dev/tcp/198.51.100.2/9");
+    }
+}

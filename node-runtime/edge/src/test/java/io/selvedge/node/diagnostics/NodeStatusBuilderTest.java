@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.diagnostics;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.selvedge.driver.ipsec.EspBackend;
+import io.selvedge.driver.nft.NftCounter;
+import io.selvedge.node.status.DriverOperationCounter;
+import io.selvedge.node.status.StatusRegistry;
+import java.time.Duration;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/** Tests the status that the node agent returns on its socket. */
+class NodeStatusBuilderTest {
+    private final StatusRegistry statusRegistry = new StatusRegistry();
+    private final NodeStatusBuilder status =
+            new NodeStatusBuilder(
+                    "node1",
+                    statusRegistry,
+                    new DriverOperationCounter(),
+                    () -> Duration.ZERO,
+                    () -> null,
+                    () -> EspBackend.AUTO,
+                    () -> Map.of("pair_dropped", new NftCounter(3, 180)));
+
+    @Test
+    void reportsFilterDropsOnlyAfterHostWasObserved() {
+        assertThat(status.json()).contains("\"drops\":null");
+        statusRegistry.publish(new StatusRegistry.HostState(null, false));
+        assertThat(status.json()).contains("\"drops\":{\"pair\":3}");
+    }
+}
