@@ -182,7 +182,7 @@ public sealed interface Report {
             }
         }
 
-        /** The reason why reports are missing. */
+        /** The reason why the node lost the reports that a gap covers. */
         public enum Why {
             /** The outbox was full, and other reports had higher priority. */
             NO_ROOM,

@@ -21,8 +21,8 @@ final class RelationalIntervalTree {
     static final long OPEN = -1;
 
     /**
-     * The reserved interval tree node for time intervals in which a part of an entity's state has
-     * no value, for example after a removal. Queries never search this node.
+     * The placeholder tree node for periods in which a field of an entity had no value, such as
+     * after a removal. Queries skip this node, so they never return those periods.
      */
     static final long NO_FACT = -2;
 

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 public final class ConnectorMonitor {
     /**
      * A connector is unresponsive once another connector has replied this many times since its last
-     * reply.
+     * reply. Each probe that the other connector recently lost raises the threshold by two.
      */
     public static final int MISS_THRESHOLD = 6;
 

@@ -109,7 +109,7 @@ public final class CniDriver implements Driver<Conflist> {
                     .filter(first -> !first.equals(FILE))
                     .map(first ->
                             ("pods are attached using the CNI configuration %s"
-                                            + " because it sorts before %s; remove that file and"
+                                            + " because it sorts before %s; remove the first of these files and"
                                             + " restart the affected pods")
                                     .formatted(directory.resolve(first), FILE))
                     .orElse(null);
