@@ -175,7 +175,7 @@ public sealed interface Report {
      *     or 1
      * @param since a time at or before the first missing report
      */
-    record Gap(Why why, long numbers, HybridTimestamp since) implements Report {
+    record Gap(LossCause why, long numbers, HybridTimestamp since) implements Report {
         public Gap {
             if (numbers < 1) {
                 throw new IllegalArgumentException("a gap must cover at least one sequence number");
@@ -183,7 +183,7 @@ public sealed interface Report {
         }
 
         /** The reason why the node lost the reports that a gap covers. */
-        public enum Why {
+        public enum LossCause {
             /** The outbox was full, and other reports had higher priority. */
             NO_ROOM,
             /** The disk was new, a crash left a partial write, or the data was corrupt. */

@@ -84,7 +84,7 @@ final class AllowRulePlanner {
             var party = party(other);
             if (party != null && needsUpdate(cloud, party)) {
                 var records = List.of(cloud.grant().record(), party.grant().record());
-                allowPair(cloud, party, new PlanReason(CloudPlanner.RULE, records));
+                allowPair(cloud, party, new PlanReason(CloudAccessPlanner.RULE, records));
             }
         }
     }

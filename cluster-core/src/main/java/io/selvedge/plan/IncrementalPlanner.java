@@ -38,7 +38,7 @@ public final class IncrementalPlanner {
     private @Nullable Parts parts;
     private @Nullable Plan plan;
 
-    /** The last plan, including the additions of {@link CloudPlanner}. */
+    /** The last plan, including the additions of {@link CloudAccessPlanner}. */
     private @Nullable Plan planWithCloud;
 
     public IncrementalPlanner(Subject self, HostNetworkSettings config) {
@@ -102,7 +102,9 @@ public final class IncrementalPlanner {
                         && !planWithCloud.cloud().connectorAddresses().isEmpty()
                         && !changes.relocated().isEmpty();
         if (planWithCloud == null || parts != before || !changes.grants().isEmpty() || moved) {
-            var next = new CloudPlanner(withoutCloud, view, settings, own.payload(), config).plan();
+            var next =
+                    new CloudAccessPlanner(withoutCloud, view, settings, own.payload(), config)
+                            .plan();
             planWithCloud = next.equals(planWithCloud) ? planWithCloud : next;
         }
         return Objects.requireNonNull(planWithCloud);

@@ -125,7 +125,7 @@ public final class Outbox {
      * Records a gap for reports that were dropped for lack of space before they reached the outbox.
      */
     public void missed(long count, Instant now) {
-        add(new Gap(Gap.Why.NO_ROOM, count, clock.last()), now);
+        add(new Gap(Gap.LossCause.NO_ROOM, count, clock.last()), now);
         dropped += count;
     }
 
@@ -276,7 +276,7 @@ public final class Outbox {
     }
 
     private static boolean isLostDisk(StoredReport first) {
-        return first.what().report() instanceof Gap(var why, _, _) && why == Gap.Why.DISK;
+        return first.what().report() instanceof Gap(var why, _, _) && why == Gap.LossCause.DISK;
     }
 
     private void trim() {

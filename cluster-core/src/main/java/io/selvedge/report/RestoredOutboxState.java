@@ -73,7 +73,7 @@ record RestoredOutboxState(
             }
             if ((hasHead || !reports.isEmpty()) && next.first() > last + 1) {
                 var before = justBefore(next.hlc());
-                var lost = new Gap(Gap.Why.DISK, next.first() - last - 1, before);
+                var lost = new Gap(Gap.LossCause.DISK, next.first() - last - 1, before);
                 reports.add(
                         StoredReport.of(
                                 last + 1, new TimestampedReport(next.what().at(), before, lost)));
@@ -117,7 +117,7 @@ record RestoredOutboxState(
                                 0, highest, highestLast, last, hlc, new ArrayList<>(reports));
             }
             var clock = new HybridClock(hlc);
-            var lost = new Gap(Gap.Why.DISK, 1, hlc);
+            var lost = new Gap(Gap.LossCause.DISK, 1, hlc);
             reports.add(
                     StoredReport.of(last + 1, new TimestampedReport(now, clock.next(now), lost)));
             return new RestoredOutboxState(

@@ -42,7 +42,9 @@ record StoredReport(long first, TimestampedReport what, int size) {
 
     /** Returns the gap that replaces this report when it is dropped. */
     StoredReport asGap() {
-        return isGap() ? this : of(first, withReport(new Gap(Gap.Why.NO_ROOM, 1, what.hlc())));
+        return isGap()
+                ? this
+                : of(first, withReport(new Gap(Gap.LossCause.NO_ROOM, 1, what.hlc())));
     }
 
     /** Merges this gap with the directly following gap. */

@@ -28,7 +28,8 @@ public final class ReportCodec {
     // The wire number of a constant is its ordinal plus 1, so new constants must be appended.
     private static final List<Report.Stage> STAGES = List.of(Report.Stage.values());
     private static final List<Report.Way> PATHS = List.of(Report.Way.values());
-    private static final List<Report.Gap.Why> GAP_REASONS = List.of(Report.Gap.Why.values());
+    private static final List<Report.Gap.LossCause> GAP_REASONS =
+            List.of(Report.Gap.LossCause.values());
 
     private ReportCodec() {}
 

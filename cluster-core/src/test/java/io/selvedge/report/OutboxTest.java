@@ -69,7 +69,7 @@ class OutboxTest {
         assertThat(reports(outbox.due(0)))
                 .singleElement()
                 .isInstanceOfSatisfying(
-                        Gap.class, gap -> assertThat(gap.why()).isEqualTo(Gap.Why.DISK));
+                        Gap.class, gap -> assertThat(gap.why()).isEqualTo(Gap.LossCause.DISK));
     }
 
     @Test
@@ -235,7 +235,11 @@ class OutboxTest {
             assertThat(retained).contains(decision(i));
         }
         assertThat(retained.getFirst())
-                .isEqualTo(new Gap(Gap.Why.NO_ROOM, 4, new HybridTimestamp(NOW.toEpochMilli(), 1)));
+                .isEqualTo(
+                        new Gap(
+                                Gap.LossCause.NO_ROOM,
+                                4,
+                                new HybridTimestamp(NOW.toEpochMilli(), 1)));
         assertThat(retained.stream().mapToLong(Report::numbers).sum()).isEqualTo(added);
     }
 
@@ -251,7 +255,7 @@ class OutboxTest {
                 .isInstanceOfSatisfying(
                         Gap.class,
                         gap -> {
-                            assertThat(gap.why()).isEqualTo(Gap.Why.NO_ROOM);
+                            assertThat(gap.why()).isEqualTo(Gap.LossCause.NO_ROOM);
                             assertThat(gap.since().millis())
                                     .isEqualTo(NOW.plusSeconds(1).toEpochMilli());
                             assertThat(gap.numbers()).isEqualTo(500 - (retained.size() - 1));
@@ -335,7 +339,7 @@ class OutboxTest {
         assertThat(reports(List.of(batch)))
                 .startsWith(
                         decision(1),
-                        new Gap(Gap.Why.DISK, 1, new HybridTimestamp(NOW.toEpochMilli(), 2)))
+                        new Gap(Gap.LossCause.DISK, 1, new HybridTimestamp(NOW.toEpochMilli(), 2)))
                 .contains(decision(3));
         assertThat(batch.reports().stream().map(TimestampedReport::hlc))
                 .isSorted()

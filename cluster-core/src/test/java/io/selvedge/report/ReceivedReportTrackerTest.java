@@ -74,12 +74,13 @@ class ReceivedReportTrackerTest {
     @Test
     void acceptsRemainderOfGrownGap() {
         var accepted = opened.accept(batch(1, 1, 1, 3)).next();
-        var gap = new Gap(Gap.Why.NO_ROOM, 6, HybridTimestamp.ZERO);
+        var gap = new Gap(Gap.LossCause.NO_ROOM, 6, HybridTimestamp.ZERO);
         var grown = new Batch(1, 2, 2, List.of(reported(gap)));
         assertThat(accepted.accept(grown).fresh())
                 .containsExactly(
                         new NumberedReport(
-                                4, reported(new Gap(Gap.Why.NO_ROOM, 4, HybridTimestamp.ZERO))));
+                                4,
+                                reported(new Gap(Gap.LossCause.NO_ROOM, 4, HybridTimestamp.ZERO))));
         assertThat(accepted.accept(grown).next().lastAccepted(1)).isEqualTo(7);
     }
 

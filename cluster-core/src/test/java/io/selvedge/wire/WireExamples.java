@@ -130,7 +130,9 @@ final class WireExamples {
                 new Report.RecordRefused("100.71.0.12", 7, cause),
                 new Report.DriftHealed("nft", 2, cause),
                 new Report.Gap(
-                        Report.Gap.Why.NO_ROOM, 12, new HybridTimestamp(1_772_366_400_000L, 1)),
+                        Report.Gap.LossCause.NO_ROOM,
+                        12,
+                        new HybridTimestamp(1_772_366_400_000L, 1)),
                 new Report.Fault("underlay", false, cause),
                 new Report.Inventory(CLOUD1, new TreeSet<>(List.of(EDGE1)), true));
     }

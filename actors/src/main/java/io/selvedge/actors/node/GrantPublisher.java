@@ -59,7 +59,7 @@ final class GrantPublisher {
             PublicationBuilder publication,
             DecisionBuilder<NodeEvent, NodeState> builder) {
         String name = declared.spec().node().name();
-        var registered = NodeEntityRequests.keys(declared);
+        var registered = RequestsToFabricEntity.keys(declared);
         if (registered == null) {
             builder.warn(
                     ("node %s has no registered keys yet; run 'selvedge invite %s'"
@@ -67,7 +67,7 @@ final class GrantPublisher {
                             .formatted(name, name));
             return;
         }
-        if (NodeEntityRequests.isRevoked(declared, registered)) {
+        if (RequestsToFabricEntity.isRevoked(declared, registered)) {
             builder.warn(
                     ("node %s is registered with a revoked record key; register new"
                                     + " keys for it")
@@ -87,7 +87,7 @@ final class GrantPublisher {
         var claim = declared.past().claim();
         var allocation = declared.past().allocation();
         var keys = claim == null ? null : claim.keys();
-        if (allocation == null || keys == null || NodeEntityRequests.isPending(declared)) {
+        if (allocation == null || keys == null || RequestsToFabricEntity.isPending(declared)) {
             retainGrant(declared, publication);
         } else {
             publication.publish(
@@ -106,7 +106,7 @@ final class GrantPublisher {
         if (record != null
                 && published.isLive(record)
                 && published.payload(RecordType.NODE_GRANT, node) instanceof NodeGrant last
-                && !NodeEntityRequests.isRevoked(
+                && !RequestsToFabricEntity.isRevoked(
                         declared, new NodeKeys(last.recordKey(), last.ikeKey()))) {
             publication.publish(node, last);
         }

@@ -58,14 +58,14 @@ public final class NodeEntity implements Entity<NodeCommand, NodeEvent, NodeStat
                 }
             }
             case NodeCommand.Grant(var claim, var allocation) -> {
-                if (claim.equals(NodeEntityRequests.claim(state))
-                        && NodeEntityRequests.isPending(state)) {
+                if (claim.equals(RequestsToFabricEntity.claim(state))
+                        && RequestsToFabricEntity.isPending(state)) {
                     builder.emit(new NodeEvent.Granted(claim, allocation));
                 }
             }
             case NodeCommand.Refuse(var claim, var problem) -> {
-                if (claim.equals(NodeEntityRequests.claim(state))
-                        && NodeEntityRequests.isUnanswered(state)) {
+                if (claim.equals(RequestsToFabricEntity.claim(state))
+                        && RequestsToFabricEntity.isUnanswered(state)) {
                     builder.emit(new NodeEvent.Refused(claim, problem));
                 }
                 builder.warn(problem);
@@ -146,8 +146,8 @@ public final class NodeEntity implements Entity<NodeCommand, NodeEvent, NodeStat
     @Override
     public List<CommandEnvelope> outstanding(NodeState state) {
         var outgoing = new ArrayList<CommandEnvelope>();
-        NodeEntityRequests.request(node, state).ifPresent(outgoing::add);
-        NodeEntityRequests.recoveryCommand(node, state).ifPresent(outgoing::add);
+        RequestsToFabricEntity.request(node, state).ifPresent(outgoing::add);
+        RequestsToFabricEntity.recoveryCommand(node, state).ifPresent(outgoing::add);
         outgoing.addAll(NodeReportHandler.outgoing(node, state));
         return outgoing;
     }

@@ -72,7 +72,7 @@ class GrantedPossessionTest {
                         entity,
                         entity.empty(),
                         new NodeCommand.Declare(new IntentVersion(1, 1), spec));
-        var claim = Objects.requireNonNull(NodeEntityRequests.claim(state));
+        var claim = Objects.requireNonNull(RequestsToFabricEntity.claim(state));
         var allocation = new NodeAllocation(IpAddress.parse("100.64.0.10"), intent.podCidrs());
         state = handle(entity, state, new NodeCommand.Grant(claim, allocation));
         return entity.currentRecords(state).stream()

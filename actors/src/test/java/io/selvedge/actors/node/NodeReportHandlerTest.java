@@ -87,7 +87,7 @@ class NodeReportHandlerTest {
 
     @Test
     void advancesReportNumberPastGap() {
-        submit(1, 1, new Gap(Gap.Why.NO_ROOM, 3, HybridTimestamp.ZERO));
+        submit(1, 1, new Gap(Gap.LossCause.NO_ROOM, 3, HybridTimestamp.ZERO));
         assertThat(submit(1, 4, STARTED)).hasSize(1);
         assertThat(entity.receipt(state, new NodeCommand.Take(batch(1, 4, STARTED), RECEIVED)))
                 .isEqualTo(new ReportAck.Journaled(1, 4));

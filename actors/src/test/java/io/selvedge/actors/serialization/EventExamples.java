@@ -207,7 +207,7 @@ public final class EventExamples {
                 new Report.DriftHealed("nft", 2, CAUSE),
                 new Report.Fault("underlay", false, CAUSE),
                 new Report.Inventory(null, new TreeSet<>(List.of(EDGE2)), true),
-                new Report.Gap(Report.Gap.Why.NO_ROOM, 12, HLC),
+                new Report.Gap(Report.Gap.LossCause.NO_ROOM, 12, HLC),
                 new Report.Unknown(Bytes.ofHex("0a0b")));
     }
 

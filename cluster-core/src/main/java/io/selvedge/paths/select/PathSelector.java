@@ -16,7 +16,7 @@ import io.selvedge.paths.PeerPath.PathType;
 import io.selvedge.paths.PeerSas;
 import io.selvedge.paths.StunResult;
 import io.selvedge.paths.liveness.ProbeLog;
-import io.selvedge.paths.liveness.ProbeSchedule;
+import io.selvedge.paths.liveness.ProbeTargetSelector;
 import io.selvedge.paths.liveness.StaleSaDetector;
 import io.selvedge.paths.nat.HolePuncher;
 import io.selvedge.paths.nat.IkeWorkerFallback;
@@ -67,7 +67,7 @@ public final class PathSelector {
 
     private final ProbeLog probes;
     private final StaleSaDetector staleSas = new StaleSaDetector();
-    private final ProbeSchedule probeSchedule = new ProbeSchedule();
+    private final ProbeTargetSelector probeSchedule = new ProbeTargetSelector();
     private final RelaySelector relays = new RelaySelector();
     private final EdgeRelayFallback edgeRelays;
     private final NatDiscovery natDiscovery = new NatDiscovery();

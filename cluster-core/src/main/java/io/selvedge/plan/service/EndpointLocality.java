@@ -29,7 +29,7 @@ public final class EndpointLocality {
     private final View view;
     private final Plan plan;
     private final NodeGrant own;
-    private final LoadBalancerNodeConfig baseConfig;
+    private final ServiceRulesNodeConfig baseConfig;
     private final Map<Subject, PeerLink> links;
     private final NavigableSet<Cidr> reachablePrefixes;
     private final @Nullable Subject connector;
@@ -38,7 +38,7 @@ public final class EndpointLocality {
             View view,
             Plan plan,
             NodeGrant own,
-            LoadBalancerNodeConfig baseConfig,
+            ServiceRulesNodeConfig baseConfig,
             Map<Subject, PeerLink> links,
             NavigableSet<Cidr> reachablePrefixes) {
         this.view = view;
@@ -94,7 +94,7 @@ public final class EndpointLocality {
         var baseConfig =
                 previous != null && previous.plan == plan
                         ? previous.baseConfig
-                        : LoadBalancerNodeConfig.of(plan);
+                        : ServiceRulesNodeConfig.of(plan);
         if (grant == null || baseConfig == null) {
             return null;
         }
@@ -121,14 +121,14 @@ public final class EndpointLocality {
                         view,
                         plan,
                         grant.payload(),
-                        LoadBalancerNodeConfig.OTHER_CNI,
+                        ServiceRulesNodeConfig.OTHER_CNI,
                         links,
                         new TreeSet<>());
     }
 
     /** Returns the prefixes that the packet filter allows local pods to reach. */
     private static NavigableSet<Cidr> reachablePrefixes(
-            Plan plan, LoadBalancerNodeConfig baseConfig) {
+            Plan plan, ServiceRulesNodeConfig baseConfig) {
         var reachablePrefixes = new TreeSet<Cidr>();
         for (var pods : baseConfig.pods()) {
             for (var planned :
@@ -141,7 +141,7 @@ public final class EndpointLocality {
         return reachablePrefixes;
     }
 
-    public LoadBalancerNodeConfig baseConfig() {
+    public ServiceRulesNodeConfig baseConfig() {
         return baseConfig;
     }
 

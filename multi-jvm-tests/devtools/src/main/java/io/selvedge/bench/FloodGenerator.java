@@ -243,7 +243,7 @@ final class FloodGenerator {
                 new TimestampedReport(
                         Instant.now(),
                         HybridTimestamp.ZERO,
-                        new Report.Gap(Report.Gap.Why.NO_ROOM, 1, HybridTimestamp.ZERO));
+                        new Report.Gap(Report.Gap.LossCause.NO_ROOM, 1, HybridTimestamp.ZERO));
         return new ReportMessage.Batch(
                 EPOCH, first, first, Collections.nCopies(REPORTS_PER_BATCH, report));
     }

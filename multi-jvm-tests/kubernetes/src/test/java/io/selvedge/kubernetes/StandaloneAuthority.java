@@ -7,10 +7,10 @@ import static org.awaitility.Awaitility.await;
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.enrollment.AuthorityDirectory;
-import io.selvedge.enrollment.GrantIssuer;
+import io.selvedge.enrollment.GrantAwaiter;
 import io.selvedge.enrollment.InvitationIssuer;
 import io.selvedge.enrollment.NodeEnrollment;
-import io.selvedge.enrollment.OfflineGrantIssuer;
+import io.selvedge.enrollment.OfflineGrantAwaiter;
 import io.selvedge.enrollment.RootKeyDirectory;
 import io.selvedge.membership.AkkaClusterManager;
 import io.selvedge.membership.ClusterSettings;
@@ -109,9 +109,9 @@ final class StandaloneAuthority implements AutoCloseable {
                         () -> true,
                         authority.component());
         akkaCluster.update(List.of(address));
-        GrantIssuer grantIssuer =
+        GrantAwaiter grantIssuer =
                 (_, decided) ->
-                        new GrantIssuer.Published(
+                        new GrantAwaiter.Published(
                                 await().atMost(Duration.ofMinutes(1))
                                         .until(() -> List.copyOf(storedRecords.values()), decided),
                                 List.of());
@@ -132,7 +132,7 @@ final class StandaloneAuthority implements AutoCloseable {
                         random);
         AtomicFile.write(directory.resolve("intent/all.yaml"), manifests);
         var offline =
-                new OfflineGrantIssuer(
+                new OfflineGrantAwaiter(
                         JournalSettings.parse("h2", "", state.path()), new TreeSet<>());
         new NodeEnrollment(state, directory.resolve("intent"), offline)
                 .enroll(new TreeMap<>(Map.of("node0", directory.resolve("node0"))));

@@ -9,7 +9,7 @@ import io.selvedge.apply.RolloutObserver;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.enrollment.AuthorityDirectory;
 import io.selvedge.enrollment.NodeEnrollment;
-import io.selvedge.enrollment.OnlineGrantIssuer;
+import io.selvedge.enrollment.OnlineGrantAwaiter;
 import io.selvedge.intent.directory.ManifestChange;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -147,7 +147,7 @@ final class LabHostManager {
         new NodeEnrollment(
                         new AuthorityDirectory(paths.authority(authority)),
                         paths.intent(),
-                        new OnlineGrantIssuer(paths.data(authority), REVOKE_TIMEOUT))
+                        new OnlineGrantAwaiter(paths.data(authority), REVOKE_TIMEOUT))
                 .revoke(name);
         change(EdgeManifestEditor.of(location).removeNode(name));
         write(lab.topology().without(name));

@@ -4,7 +4,7 @@ package io.selvedge.lab;
 
 import io.selvedge.enrollment.AuthorityDirectory;
 import io.selvedge.enrollment.NodeEnrollment;
-import io.selvedge.enrollment.OfflineGrantIssuer;
+import io.selvedge.enrollment.OfflineGrantAwaiter;
 import io.selvedge.enrollment.RootKeyDirectory;
 import io.selvedge.intent.IntentResult;
 import io.selvedge.intent.directory.ManifestDirectory;
@@ -55,7 +55,7 @@ final class OfflineLabEnroller {
                             intent.fabric().cluster(),
                             random);
             var grantIssuer =
-                    new OfflineGrantIssuer(paths.journal(authorityNode), underlay(topology));
+                    new OfflineGrantAwaiter(paths.journal(authorityNode), underlay(topology));
             var enrolled =
                     new NodeEnrollment(authority, paths.intent(), grantIssuer).enroll(directories);
             if (!enrolled.problems().isEmpty()) {

@@ -4,7 +4,7 @@ package io.selvedge.cli;
 
 import io.selvedge.enrollment.AuthorityDirectory;
 import io.selvedge.enrollment.NodeEnrollment;
-import io.selvedge.enrollment.OnlineGrantIssuer;
+import io.selvedge.enrollment.OnlineGrantAwaiter;
 import io.selvedge.node.settings.NodeSettings;
 import java.time.Duration;
 import picocli.CommandLine.Mixin;
@@ -22,8 +22,8 @@ final class CloudNodeOptions {
         return manifests.location().node();
     }
 
-    OnlineGrantIssuer runningAuthority() {
-        return new OnlineGrantIssuer(settings().dataDir(), TIMEOUT);
+    OnlineGrantAwaiter runningAuthority() {
+        return new OnlineGrantAwaiter(settings().dataDir(), TIMEOUT);
     }
 
     NodeEnrollment enrollment() {

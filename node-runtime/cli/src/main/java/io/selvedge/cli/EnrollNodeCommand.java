@@ -6,10 +6,10 @@ import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.authority.UsedHostPrefixes;
 import io.selvedge.authority.files.RegistrationStore;
 import io.selvedge.enrollment.AuthorityDirectory;
-import io.selvedge.enrollment.GrantIssuer;
+import io.selvedge.enrollment.GrantAwaiter;
 import io.selvedge.enrollment.NodeEnrollment;
-import io.selvedge.enrollment.OfflineGrantIssuer;
-import io.selvedge.enrollment.OnlineGrantIssuer;
+import io.selvedge.enrollment.OfflineGrantAwaiter;
+import io.selvedge.enrollment.OnlineGrantAwaiter;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Role;
 import java.io.IOException;
@@ -107,10 +107,10 @@ final class EnrollNodeCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         var settings = JournalSettings.parse(journal(), passwordFile, authority);
-        GrantIssuer issuer =
+        GrantAwaiter issuer =
                 from == null
-                        ? new OfflineGrantIssuer(settings, UsedHostPrefixes.read())
-                        : new OnlineGrantIssuer(from, TIMEOUT);
+                        ? new OfflineGrantAwaiter(settings, UsedHostPrefixes.read())
+                        : new OnlineGrantAwaiter(from, TIMEOUT);
         var enrollment = new NodeEnrollment(new AuthorityDirectory(authority), manifests, issuer);
         var directories = directories(enrollment);
         if (directories.isEmpty()) {

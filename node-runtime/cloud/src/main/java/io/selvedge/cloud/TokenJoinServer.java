@@ -72,6 +72,6 @@ record TokenJoinServer(
         return new NodeEnrollment(
                 authority,
                 authority.path(),
-                new InProcessGrantIssuer(host.records(), host.identity().root()));
+                new InProcessGrantAwaiter(host.records(), host.identity().root()));
     }
 }

@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  *     the nodes come from Kubernetes
  */
 public record NodeEnrollment(
-        AuthorityDirectory authority, Path manifests, GrantIssuer grantIssuer) {
+        AuthorityDirectory authority, Path manifests, GrantAwaiter grantIssuer) {
     /**
      * The result of enrolling nodes.
      *
@@ -73,7 +73,7 @@ public record NodeEnrollment(
                     case IntentResult.Loaded(var loaded, _, _) -> loaded;
                     case IntentResult.Unreadable(var reason) -> throw new IOException(reason);
                     case IntentResult.Rejected(var errors) ->
-                            throw OfflineGrantIssuer.manifestError(errors);
+                            throw OfflineGrantAwaiter.manifestError(errors);
                 };
         var fabric = intent.fabric().cluster();
         if (!fabric.equals(authority.fabric())) {
@@ -112,7 +112,7 @@ public record NodeEnrollment(
                                     + " Fabric, Node and Community objects from the cluster;"
                                     + " run 'selvedge status' to see the errors");
             case IntentResult.Rejected(var errors) ->
-                    throw OfflineGrantIssuer.manifestError(errors);
+                    throw OfflineGrantAwaiter.manifestError(errors);
         };
     }
 

@@ -5,7 +5,7 @@ package io.selvedge.apply;
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.enrollment.AuthorityDirectory;
 import io.selvedge.enrollment.NodeEnrollment;
-import io.selvedge.enrollment.OfflineGrantIssuer;
+import io.selvedge.enrollment.OfflineGrantAwaiter;
 import io.selvedge.enrollment.RootKeyDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -42,7 +42,7 @@ public record DemoCloudNode(Path directory) {
         new NodeEnrollment(
                         authority,
                         demo.manifests(),
-                        new OfflineGrantIssuer(journal, new TreeSet<>()))
+                        new OfflineGrantAwaiter(journal, new TreeSet<>()))
                 .enroll(nodes);
         Files.writeString(
                 demo.config(),

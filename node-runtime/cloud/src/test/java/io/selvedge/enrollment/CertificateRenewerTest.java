@@ -70,7 +70,7 @@ class CertificateRenewerTest {
         var intent = Files.createDirectory(temp.resolve("intent"));
         Files.writeString(intent.resolve("all.yaml"), SampleManifests.fabricOf(1));
         var offline =
-                new OfflineGrantIssuer(
+                new OfflineGrantAwaiter(
                         JournalSettings.parse("h2", "", authority.path()), new TreeSet<>());
         nodes =
                 new NodeEnrollment(authority, intent, offline)

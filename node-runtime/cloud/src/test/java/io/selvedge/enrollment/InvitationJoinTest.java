@@ -76,7 +76,7 @@ class InvitationJoinTest {
                     temp.resolve("intent").resolve(name));
         }
         var journal = JournalSettings.parse("h2", "", authority.path());
-        var offline = new OfflineGrantIssuer(journal, new TreeSet<>());
+        var offline = new OfflineGrantAwaiter(journal, new TreeSet<>());
         enrollment =
                 new NodeEnrollment(
                         authority,
@@ -442,7 +442,7 @@ class InvitationJoinTest {
         var journal = JournalSettings.parse("h2", "", enrollment.authority().path());
         var all =
                 new ArrayList<>(
-                        new OfflineGrantIssuer(journal, new TreeSet<>())
+                        new OfflineGrantAwaiter(journal, new TreeSet<>())
                                 .await(
                                         enrollment.authority().with(enrollment.manifests()),
                                         _ -> true)

@@ -167,18 +167,18 @@ class NodeEnrollmentTest {
         assertThat(directory("edge1")).doesNotExist();
     }
 
-    private static final GrantIssuer UNREACHABLE_ISSUER =
+    private static final GrantAwaiter UNREACHABLE_ISSUER =
             (_, _) -> {
                 throw new IOException("injected failure");
             };
 
     private NodeEnrollment.Enrolled enroll(String... nodes) throws IOException {
         var journal = JournalSettings.parse("h2", "", authority.path());
-        return enrollment(new OfflineGrantIssuer(journal, new TreeSet<>()))
+        return enrollment(new OfflineGrantAwaiter(journal, new TreeSet<>()))
                 .enroll(directories(nodes));
     }
 
-    private NodeEnrollment enrollment(GrantIssuer issuer) {
+    private NodeEnrollment enrollment(GrantAwaiter issuer) {
         return new NodeEnrollment(authority, temp.resolve("intent"), issuer);
     }
 

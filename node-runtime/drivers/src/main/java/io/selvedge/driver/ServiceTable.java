@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver;
 
-import io.selvedge.plan.service.LoadBalancerNodeConfig;
 import io.selvedge.plan.service.ServiceFrontend;
+import io.selvedge.plan.service.ServiceRulesNodeConfig;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.Consumer;
@@ -29,7 +29,7 @@ public interface ServiceTable extends AutoCloseable {
      * Performs a full synchronization: reads the current rules and applies the difference to the
      * given frontends.
      */
-    int sync(LoadBalancerNodeConfig baseConfig, Frontends all) throws IOException;
+    int sync(ServiceRulesNodeConfig baseConfig, Frontends all) throws IOException;
 
     /**
      * Replaces the frontends in {@code before} with those in {@code after}, without reading the

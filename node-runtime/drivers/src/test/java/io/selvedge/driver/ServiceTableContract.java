@@ -7,10 +7,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
-import io.selvedge.plan.service.LoadBalancerNodeConfig;
 import io.selvedge.plan.service.ServiceFrontend;
 import io.selvedge.plan.service.ServiceFrontend.Backend;
 import io.selvedge.plan.service.ServiceFrontend.MatchKey;
+import io.selvedge.plan.service.ServiceRulesNodeConfig;
 import java.io.IOException;
 import java.util.List;
 import java.util.SortedSet;
@@ -22,8 +22,8 @@ import org.junit.jupiter.api.Test;
 
 /** Contract tests that every {@link ServiceTable} implementation must pass. */
 public abstract class ServiceTableContract {
-    protected static final LoadBalancerNodeConfig BASE_CONFIG =
-            new LoadBalancerNodeConfig(
+    protected static final ServiceRulesNodeConfig BASE_CONFIG =
+            new ServiceRulesNodeConfig(
                     cidrs("10.96.0.0/16", "10.100.0.0/24", "fd96::/112"),
                     cidrs("10.244.1.0/24", "fd44:0:0:1::/64"),
                     new TreeSet<>(List.of("ipsec0", "ipsec1")),

@@ -12,10 +12,10 @@ import io.selvedge.driver.ip.PathRouteDriver;
 import io.selvedge.driver.ip.ProbeNamespace;
 import io.selvedge.driver.nft.BootFilter;
 import io.selvedge.driver.nft.BootFilterDriver;
-import io.selvedge.driver.nft.HostNatRules;
 import io.selvedge.driver.nft.HostNatRulesDriver;
 import io.selvedge.driver.nft.NftDriver;
 import io.selvedge.driver.nft.NftPacketLossAlarm;
+import io.selvedge.driver.nft.NodeAddressNatRules;
 import io.selvedge.driver.nft.TunnelPolicer;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Report;
@@ -110,7 +110,7 @@ record NodeWiring(
                 ReconcileStage.dependent(
                         "hosts",
                         new HostNatRulesDriver(commands, settings.dataDir()),
-                        HostNatRules::of));
+                        NodeAddressNatRules::of));
         Runnable suspectDrift = () -> core.accept(new NodeInput.DriftSuspected());
         kernel.onChange(suspectDrift);
         kernel.onForeignRule(probeRate::startFastMode);

@@ -10,7 +10,7 @@ import io.selvedge.disk.AtomicFile;
 import io.selvedge.disk.SecretDirectory;
 import io.selvedge.enrollment.AuthorityDirectory;
 import io.selvedge.enrollment.NodeEnrollment;
-import io.selvedge.enrollment.OfflineGrantIssuer;
+import io.selvedge.enrollment.OfflineGrantAwaiter;
 import io.selvedge.intent.IntentKind;
 import io.selvedge.kube.client.KubeApiClient;
 import io.selvedge.node.install.HostInstaller;
@@ -153,7 +153,7 @@ public record FirstConnectorSetup(KubeApiClient cluster, String node, Path confi
             new NodeEnrollment(
                             authority,
                             manifests,
-                            new OfflineGrantIssuer(journal, UsedHostPrefixes.read()))
+                            new OfflineGrantAwaiter(journal, UsedHostPrefixes.read()))
                     .enroll(new TreeMap<>(Map.of(node, enrollment)));
         } finally {
             HostInstaller.delete(manifests);

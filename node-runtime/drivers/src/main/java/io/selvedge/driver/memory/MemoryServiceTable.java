@@ -3,8 +3,8 @@
 package io.selvedge.driver.memory;
 
 import io.selvedge.driver.ServiceTable;
-import io.selvedge.plan.service.LoadBalancerNodeConfig;
 import io.selvedge.plan.service.ServiceFrontend;
+import io.selvedge.plan.service.ServiceRulesNodeConfig;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -32,7 +32,7 @@ public final class MemoryServiceTable implements ServiceTable {
     }
 
     @Override
-    public synchronized int sync(LoadBalancerNodeConfig baseConfig, Frontends all)
+    public synchronized int sync(ServiceRulesNodeConfig baseConfig, Frontends all)
             throws IOException {
         failIfInjected();
         var desired = new HashMap<ServiceFrontend.MatchKey, List<ServiceFrontend.Backend>>();

@@ -17,13 +17,13 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * Reconciles the nftables table of {@link HostNatRules} by replacing the whole table. Existing
- * connections retain their translations.
+ * Reconciles the nftables table of {@link NodeAddressNatRules} by replacing the whole table.
+ * Existing connections retain their translations.
  *
  * <p>A fingerprint file records how nft listed the table after it was written. If that file does
  * not exist, the table is assumed to be absent and nft is not run.
  */
-public final class HostNatRulesDriver implements Driver<HostNatRules> {
+public final class HostNatRulesDriver implements Driver<NodeAddressNatRules> {
 
     private static final String UNKNOWN_KEY = "host rules of unknown content";
     private static final int MAX_FINGERPRINT_BYTES = 1024;
@@ -56,7 +56,7 @@ public final class HostNatRulesDriver implements Driver<HostNatRules> {
     }
 
     @Override
-    public void apply(HostResourceDiff<HostNatRules> diff) throws IOException {
+    public void apply(HostResourceDiff<NodeAddressNatRules> diff) throws IOException {
         if (!diff.add().isEmpty()) {
             var rules = diff.add().getFirst().resource();
             if (Files.notExists(fingerprintFile)) {
@@ -65,14 +65,17 @@ public final class HostNatRulesDriver implements Driver<HostNatRules> {
             commands.run(rules.script(), "nft", "-f", "-");
             AtomicFile.write(fingerprintFile, rules.key() + "\n" + listingDigest());
         } else if (!diff.remove().isEmpty()) {
-            commands.run(HostNatRules.DELETE_SCRIPT, "nft", "-f", "-");
+            commands.run(NodeAddressNatRules.DELETE_SCRIPT, "nft", "-f", "-");
             AtomicFile.delete(fingerprintFile);
         }
     }
 
     private String listingDigest() throws IOException {
         return Digests.sha256Hex(
-                commands.attempt(Map.of(), "", List.of("nft", "list table " + HostNatRules.TABLE))
+                commands.attempt(
+                                Map.of(),
+                                "",
+                                List.of("nft", "list table " + NodeAddressNatRules.TABLE))
                         .stdout());
     }
 }

@@ -111,11 +111,18 @@ public final class NftDriver implements Driver<FilterResource>, DropCounters {
     }
 
     @Override
-    public Map<DeniedCidrPair, NftCounter> deniedPairs() throws IOException {
-        var deniedPairs = new HashMap<DeniedCidrPair, NftCounter>();
+    public Map<DroppedTrafficCounter, NftCounter> deniedPairs() throws IOException {
+        var deniedPairs = new HashMap<DroppedTrafficCounter, NftCounter>();
         for (boolean v6 : new boolean[] {false, true}) {
             var set =
-                    List.of("nft", "-j", "list", "set", "inet", "selvedge", DeniedCidrPair.set(v6));
+                    List.of(
+                            "nft",
+                            "-j",
+                            "list",
+                            "set",
+                            "inet",
+                            "selvedge",
+                            DroppedTrafficCounter.set(v6));
             list(set).ifPresent(table -> deniedPairs.putAll(table.deniedPairs()));
         }
         return deniedPairs;

@@ -67,7 +67,8 @@ class CniDriverTest extends CniContract {
         Files.writeString(file().resolveSibling(".00.conflist.tmp"), "{}");
         assertThat(driver.findConflict()).isNull();
         Files.writeString(file().resolveSibling("05-flannel.conflist"), "{}");
-        assertThat(driver.findConflict()).contains("05-flannel.conflist", "remove the first of these files");
+        assertThat(driver.findConflict())
+                .contains("05-flannel.conflist", "remove the first of these files");
     }
 
     @Test

@@ -27,7 +27,7 @@ class NftScriptTest {
                         planned,
                         counters,
                         Map.of(
-                                new DeniedCidrPair(
+                                new DroppedTrafficCounter(
                                         Cidr.parse("10.244.3.0/24"), Cidr.parse("10.244.1.0/24")),
                                 new NftCounter(7, 588))));
     }
@@ -64,7 +64,8 @@ class NftScriptTest {
                         """);
         assertThat(after.fingerprint()).isEqualTo(before.fingerprint());
         assertThat(after.cover()).isEqualTo(before.cover());
-        var pair = new DeniedCidrPair(Cidr.parse("10.244.3.0/24"), Cidr.parse("10.244.1.0/24"));
+        var pair =
+                new DroppedTrafficCounter(Cidr.parse("10.244.3.0/24"), Cidr.parse("10.244.1.0/24"));
         assertThat(after.deniedPairs()).isEqualTo(Map.of(pair, new NftCounter(2, 168)));
     }
 

@@ -16,7 +16,8 @@ import java.util.List;
 
 /**
  * Reads and writes a file of signed records, each stored as a four-byte big-endian length followed
- * by the record's bytes. Only the owner can read the file, because the records of older enrollments can include a secret key.
+ * by the record's bytes. Only the owner can read the file, because the records of older enrollments
+ * can include a secret key.
  */
 public final class RecordBundleFile {
     /** The maximum file size in bytes, which exceeds the size of the records of any enrollment. */

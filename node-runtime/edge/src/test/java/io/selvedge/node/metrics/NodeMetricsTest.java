@@ -11,8 +11,8 @@ import io.selvedge.dns.resolve.UpstreamServers;
 import io.selvedge.dns.server.DnsServer;
 import io.selvedge.dns.server.ResolvConfReader;
 import io.selvedge.dns.zone.ZoneSettings;
-import io.selvedge.driver.nft.DeniedCidrPair;
 import io.selvedge.driver.nft.DropCounters;
+import io.selvedge.driver.nft.DroppedTrafficCounter;
 import io.selvedge.driver.nft.NftCounter;
 import io.selvedge.membership.TlsStores;
 import io.selvedge.model.Cidr;
@@ -73,11 +73,13 @@ class NodeMetricsTest {
         }
 
         @Override
-        public Map<DeniedCidrPair, NftCounter> deniedPairs() {
+        public Map<DroppedTrafficCounter, NftCounter> deniedPairs() {
             var own = Cidr.parse("10.244.1.0/24");
             return Map.of(
-                    new DeniedCidrPair(own, Cidr.parse("10.244.0.0/24")), new NftCounter(2, 120),
-                    new DeniedCidrPair(Cidr.parse("10.244.9.0/24"), own), new NftCounter(1, 60));
+                    new DroppedTrafficCounter(own, Cidr.parse("10.244.0.0/24")),
+                            new NftCounter(2, 120),
+                    new DroppedTrafficCounter(Cidr.parse("10.244.9.0/24"), own),
+                            new NftCounter(1, 60));
         }
     }
 

@@ -69,7 +69,7 @@ public abstract class OutboxContract {
         }
         harness.settle();
         assertThat(harness.verifyJournal()).isZero();
-        assertThat(harness.inGaps(Gap.Why.NO_ROOM)).isZero();
+        assertThat(harness.inGaps(Gap.LossCause.NO_ROOM)).isZero();
     }
 
     @Property(tries = 100)
@@ -86,7 +86,8 @@ public abstract class OutboxContract {
             }
         }
         harness.settle();
-        assertThat(harness.verifyJournal()).isLessThanOrEqualTo(harness.inGaps(Gap.Why.NO_ROOM));
+        assertThat(harness.verifyJournal())
+                .isLessThanOrEqualTo(harness.inGaps(Gap.LossCause.NO_ROOM));
     }
 
     @Property(tries = 150)
@@ -122,8 +123,8 @@ public abstract class OutboxContract {
         assertThat(harness.journaled()).isZero();
         harness.heal();
         harness.settle();
-        assertThat(harness.verifyJournal()).isEqualTo(harness.inGaps(Gap.Why.NO_ROOM));
-        assertThat(harness.inGaps(Gap.Why.NO_ROOM)).isBetween(100L, 399L);
+        assertThat(harness.verifyJournal()).isEqualTo(harness.inGaps(Gap.LossCause.NO_ROOM));
+        assertThat(harness.inGaps(Gap.LossCause.NO_ROOM)).isBetween(100L, 399L);
     }
 
     /**

@@ -251,7 +251,8 @@ public final class OutboxHarness {
             }
         }
         long missing = durable.keySet().stream().filter(each -> !seen.contains(each)).count();
-        if (inGaps(Gap.Why.DISK) == 0) { // after a disk failure, the number of lost reports is
+        if (inGaps(Gap.LossCause.DISK)
+                == 0) { // after a disk failure, the number of lost reports is
             // unknown
             assertThat(missing)
                     .as("reports that reached the disk but were not journaled")
@@ -266,7 +267,7 @@ public final class OutboxHarness {
     }
 
     /** Returns the number of reports that the journaled gaps with the given reason cover. */
-    long inGaps(Gap.Why reason) {
+    long inGaps(Gap.LossCause reason) {
         return destination.journal().stream()
                 .map(each -> ((InMemoryReportSink.Entry) each).what().report())
                 .filter(report -> report instanceof Gap gap && gap.why() == reason)

@@ -96,7 +96,7 @@ class ReportGatewayActorTest {
                 new TimestampedReport(
                         NOW,
                         HybridTimestamp.ZERO,
-                        new Report.Gap(Report.Gap.Why.DISK, 1, HybridTimestamp.ZERO));
+                        new Report.Gap(Report.Gap.LossCause.DISK, 1, HybridTimestamp.ZERO));
         var batch = new ReportMessage.Batch(1, 1, 1, Collections.nCopies(2_000, report));
 
         for (int sent = 1; sent <= 5; sent++) {

@@ -5,8 +5,8 @@ package io.selvedge.driver.nft.service;
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.ServiceTable;
 import io.selvedge.driver.netlink.Netlink;
-import io.selvedge.plan.service.LoadBalancerNodeConfig;
 import io.selvedge.plan.service.ServiceFrontend;
+import io.selvedge.plan.service.ServiceRulesNodeConfig;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -78,7 +78,7 @@ public final class NftServiceTable implements ServiceTable {
     }
 
     @Override
-    public int sync(LoadBalancerNodeConfig baseConfig, Frontends all) throws IOException {
+    public int sync(ServiceRulesNodeConfig baseConfig, Frontends all) throws IOException {
         rules = null;
         generation = netlink.generation();
         var listing = listing();
@@ -189,7 +189,7 @@ public final class NftServiceTable implements ServiceTable {
         private final StaleFlowFinder stale;
         private boolean hasDuplicateKeys;
 
-        ElementDiff(LoadBalancerNodeConfig baseConfig) throws IOException {
+        ElementDiff(ServiceRulesNodeConfig baseConfig) throws IOException {
             stale = new StaleFlowFinder(baseConfig).includeUnknown();
             counts.clear();
             affinities.clear();
@@ -244,7 +244,7 @@ public final class NftServiceTable implements ServiceTable {
         return one + other == 0 ? null : one + other;
     }
 
-    private ServiceRules needed(LoadBalancerNodeConfig baseConfig) {
+    private ServiceRules needed(ServiceRulesNodeConfig baseConfig) {
         return new ServiceRules(
                 baseConfig, new TreeSet<>(counts.keySet()), new TreeSet<>(affinities.keySet()));
     }
@@ -266,7 +266,7 @@ public final class NftServiceTable implements ServiceTable {
      * rewriting the rules leaves nothing foreign behind.
      */
     private static boolean hasOnlyManagedObjects(
-            String listing, LoadBalancerNodeConfig baseConfig) {
+            String listing, ServiceRulesNodeConfig baseConfig) {
         var names =
                 new HashSet<>(
                         new ServiceRules(baseConfig, new TreeSet<>(), new TreeSet<>())

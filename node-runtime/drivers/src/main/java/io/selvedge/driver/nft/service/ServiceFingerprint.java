@@ -5,7 +5,7 @@ package io.selvedge.driver.nft.service;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.file.BoundedFileReader;
 import io.selvedge.model.Digests;
-import io.selvedge.plan.service.LoadBalancerNodeConfig;
+import io.selvedge.plan.service.ServiceRulesNodeConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -52,7 +52,7 @@ final class ServiceFingerprint {
      * Returns the installed rules, or null if they have been modified, were written by a different
      * release, or use a different base configuration.
      */
-    @Nullable ServiceRules installedRules(LoadBalancerNodeConfig baseConfig, String listing)
+    @Nullable ServiceRules installedRules(ServiceRulesNodeConfig baseConfig, String listing)
             throws IOException {
         var recorded =
                 text != null

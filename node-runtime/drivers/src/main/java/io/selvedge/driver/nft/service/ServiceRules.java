@@ -3,7 +3,7 @@
 package io.selvedge.driver.nft.service;
 
 import io.selvedge.model.Cidr;
-import io.selvedge.plan.service.LoadBalancerNodeConfig;
+import io.selvedge.plan.service.ServiceRulesNodeConfig;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -28,7 +28,7 @@ import java.util.stream.Stream;
  * @param affinities the supported session affinity timeouts, in seconds
  */
 record ServiceRules(
-        LoadBalancerNodeConfig baseConfig,
+        ServiceRulesNodeConfig baseConfig,
         SortedSet<Integer> counts,
         SortedSet<Integer> affinities) {
     private static final String TRANSPORTS = "meta l4proto { tcp, udp, sctp }";

@@ -9,12 +9,12 @@ import io.selvedge.driver.netlink.NetlinkRequest;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
-import io.selvedge.plan.service.LoadBalancerNodeConfig;
 import io.selvedge.plan.service.ServiceFrontend;
 import io.selvedge.plan.service.ServiceFrontend.Backend;
 import io.selvedge.plan.service.ServiceFrontend.Kind;
 import io.selvedge.plan.service.ServiceFrontend.MatchKey;
 import io.selvedge.plan.service.ServiceFrontend.Protocol;
+import io.selvedge.plan.service.ServiceRulesNodeConfig;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -40,12 +40,12 @@ final class StaleFlowFinder {
     private static final int REPLY = 2;
     private static final int ZONE = 18;
 
-    private final LoadBalancerNodeConfig baseConfig;
+    private final ServiceRulesNodeConfig baseConfig;
     private final Map<MatchKey, Set<Backend>> flows = new HashMap<>();
     private final Map<MatchKey, Set<Backend>> clients = new HashMap<>();
     private boolean fullSync;
 
-    StaleFlowFinder(LoadBalancerNodeConfig baseConfig) {
+    StaleFlowFinder(ServiceRulesNodeConfig baseConfig) {
         this.baseConfig = baseConfig;
     }
 
@@ -54,7 +54,7 @@ final class StaleFlowFinder {
      * change requires. It covers only frontends that lost a backend, and newly added UDP frontends.
      */
     static StaleFlowFinder between(
-            LoadBalancerNodeConfig baseConfig,
+            ServiceRulesNodeConfig baseConfig,
             List<ServiceFrontend> before,
             List<ServiceFrontend> after) {
         var previous = new StaleFlowFinder(baseConfig);

@@ -10,7 +10,7 @@ import java.util.function.Predicate;
 
 /** Obtains the authority's grants or revocations for nodes whose registration has just changed. */
 @FunctionalInterface
-public interface GrantIssuer {
+public interface GrantAwaiter {
     /**
      * Blocks until the authority has processed the registrations, and returns its published
      * records.

@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
  * Computes the requests that a Node entity sends to the Fabric entity, and determines whether they
  * are still unanswered.
  */
-final class NodeEntityRequests {
-    private NodeEntityRequests() {}
+final class RequestsToFabricEntity {
+    private RequestsToFabricEntity() {}
 
     /**
      * Returns the request for addresses and keys that matches the node's desired state. Returns

@@ -24,15 +24,15 @@ import org.jspecify.annotations.Nullable;
  * @param bridge the CNI bridge of the local pods
  * @param reservedPorts the ports on which the node itself listens, which no NodePort may use
  */
-public record LoadBalancerNodeConfig(
+public record ServiceRulesNodeConfig(
         SortedSet<Cidr> ranges,
         SortedSet<Cidr> pods,
         SortedSet<String> tunnels,
         String bridge,
         SortedSet<Integer> reservedPorts) {
     /** The empty configuration for a node whose pods use another CNI plugin. */
-    static final LoadBalancerNodeConfig OTHER_CNI =
-            new LoadBalancerNodeConfig(
+    static final ServiceRulesNodeConfig OTHER_CNI =
+            new ServiceRulesNodeConfig(
                     new TreeSet<>(), new TreeSet<>(), new TreeSet<>(), "", new TreeSet<>());
 
     /**
@@ -42,7 +42,7 @@ public record LoadBalancerNodeConfig(
     private static final List<Integer> ALWAYS_RESERVED =
             List.of(500, 3478, 4500, 4501, 4502, 53, 1053, 7947, 7949);
 
-    public LoadBalancerNodeConfig {
+    public ServiceRulesNodeConfig {
         ranges = Collections.unmodifiableSortedSet(Cidr.merged(ranges));
         pods = Collections.unmodifiableSortedSet(new TreeSet<>(pods));
         tunnels = Collections.unmodifiableSortedSet(new TreeSet<>(tunnels));
@@ -53,7 +53,7 @@ public record LoadBalancerNodeConfig(
      * Extracts the configuration from a plan. Returns null if Selvedge is not the node's CNI
      * plugin, in which case another proxy handles Services.
      */
-    public static @Nullable LoadBalancerNodeConfig of(Plan plan) {
+    public static @Nullable ServiceRulesNodeConfig of(Plan plan) {
         if (plan.cni().isEmpty()) {
             return null;
         }
@@ -81,7 +81,7 @@ public record LoadBalancerNodeConfig(
                 default -> {}
             }
         }
-        return new LoadBalancerNodeConfig(
+        return new ServiceRulesNodeConfig(
                 ranges, conflist.podCidrs(), tunnels, conflist.bridge(), ports);
     }
 

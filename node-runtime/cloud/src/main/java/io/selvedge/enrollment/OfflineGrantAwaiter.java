@@ -23,8 +23,8 @@ import java.util.function.Predicate;
  *
  * @param localRoutes the prefixes already in use, which the fabric CIDR must not overlap
  */
-public record OfflineGrantIssuer(JournalSettings journal, SortedSet<Cidr> localRoutes)
-        implements GrantIssuer {
+public record OfflineGrantAwaiter(JournalSettings journal, SortedSet<Cidr> localRoutes)
+        implements GrantAwaiter {
     @Override
     public Published await(
             AuthorityDirectories directories, Predicate<List<SignedRecord>> isComplete)

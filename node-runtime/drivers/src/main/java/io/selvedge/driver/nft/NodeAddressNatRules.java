@@ -22,7 +22,7 @@ import java.util.stream.Stream;
  *
  * @param script one transaction for {@code nft -f}
  */
-public record HostNatRules(String script) implements HostResource {
+public record NodeAddressNatRules(String script) implements HostResource {
 
     static final String TABLE = "inet selvedge-hosts";
     static final String DELETE_SCRIPT = "table %s {}\ndelete table %1$s\n".formatted(TABLE);
@@ -42,9 +42,9 @@ public record HostNatRules(String script) implements HostResource {
      * Derives the host NAT rules from a plan. Returns an empty map if nothing needs to be
      * translated.
      */
-    public static SortedMap<String, PlannedResource<HostNatRules>> of(Plan plan) {
+    public static SortedMap<String, PlannedResource<NodeAddressNatRules>> of(Plan plan) {
         var hosts = plan.cloud().hosts();
-        var planned = new TreeMap<String, PlannedResource<HostNatRules>>();
+        var planned = new TreeMap<String, PlannedResource<NodeAddressNatRules>>();
         if (!hosts.isEmpty()) {
             var tunnels =
                     IkeWorkerDaemon.areEnabled(plan)
@@ -53,7 +53,7 @@ public record HostNatRules(String script) implements HostResource {
                                             String.join(", ", HostNetworkSettings.TUNNEL_DEVICES))
                             : HostNetworkSettings.RELAY_DEVICE;
             var rules =
-                    new HostNatRules(
+                    new NodeAddressNatRules(
                             DELETE_SCRIPT
                                     + "table "
                                     + TABLE

@@ -24,19 +24,19 @@ import org.junit.jupiter.api.Test;
  * Tests that only one end probes an idle tunnel. The other end sends no probes until it suspects a
  * failure.
  */
-class ProbeScheduleTest {
+class ProbeTargetSelectorTest {
     private static final IpAddress FIRST = Fabrics.fabricAddress(1);
     private static final IpAddress SECOND = Fabrics.fabricAddress(2);
 
     /** The interval between two probes of the other end, in milliseconds. */
     private static final long INTERVAL = 2_250;
 
-    private final ProbeSchedule schedule = new ProbeSchedule();
+    private final ProbeTargetSelector schedule = new ProbeTargetSelector();
 
     @Test
     void bothEndsProbeUnverifiedTunnel() {
         assertThat(step(1, Set.of(), 0, 0, 0)).containsExactly(SECOND);
-        assertThat(new ProbeSchedule().step(plan(2), tunnel(2, 0, 0), Set.of(), 0))
+        assertThat(new ProbeTargetSelector().step(plan(2), tunnel(2, 0, 0), Set.of(), 0))
                 .containsExactly(FIRST);
     }
 
@@ -53,9 +53,9 @@ class ProbeScheduleTest {
             assertThat(step(2, Set.of("node1"), i, i, i * INTERVAL)).isEmpty();
         }
         long last = 99 * INTERVAL;
-        assertThat(step(2, Set.of("node1"), 99, 99, last + ProbeSchedule.IDLE_MILLIS - 1))
+        assertThat(step(2, Set.of("node1"), 99, 99, last + ProbeTargetSelector.IDLE_MILLIS - 1))
                 .isEmpty();
-        long idleAt = last + ProbeSchedule.IDLE_MILLIS;
+        long idleAt = last + ProbeTargetSelector.IDLE_MILLIS;
         assertThat(step(2, Set.of("node1"), 99, 99, idleAt)).containsExactly(FIRST);
         assertThat(
                         step(
@@ -63,7 +63,7 @@ class ProbeScheduleTest {
                                 Set.of("node1"),
                                 150,
                                 150,
-                                idleAt + ProbeSchedule.SUSPECT_PROBING_MILLIS - 1))
+                                idleAt + ProbeTargetSelector.SUSPECT_PROBING_MILLIS - 1))
                 .containsExactly(FIRST);
         assertThat(
                         step(
@@ -71,16 +71,22 @@ class ProbeScheduleTest {
                                 Set.of("node1"),
                                 151,
                                 151,
-                                idleAt + ProbeSchedule.SUSPECT_PROBING_MILLIS))
+                                idleAt + ProbeTargetSelector.SUSPECT_PROBING_MILLIS))
                 .isEmpty();
     }
 
     @Test
     void responderProbesWhenPodTrafficIsUnanswered() {
         assertThat(step(2, Set.of("node1"), 5, 5, 0)).isEmpty();
-        assertThat(step(2, Set.of("node1"), 5, 5 + ProbeSchedule.UNANSWERED_THRESHOLD - 1, 500))
+        assertThat(
+                        step(
+                                2,
+                                Set.of("node1"),
+                                5,
+                                5 + ProbeTargetSelector.UNANSWERED_THRESHOLD - 1,
+                                500))
                 .isEmpty();
-        assertThat(step(2, Set.of("node1"), 5, 5 + ProbeSchedule.UNANSWERED_THRESHOLD, 1_000))
+        assertThat(step(2, Set.of("node1"), 5, 5 + ProbeTargetSelector.UNANSWERED_THRESHOLD, 1_000))
                 .containsExactly(FIRST);
     }
 

@@ -22,7 +22,7 @@ import java.util.stream.Stream;
  * On a node whose pods use another CNI plugin, only traffic to edge prefixes is blocked by default.
  * Traffic within the cloud therefore still works if Selvedge's records are missing.
  */
-final class CloudPlanner {
+final class CloudAccessPlanner {
 
     static final String RULE = "cloud access is allowed by default";
 
@@ -35,7 +35,7 @@ final class CloudPlanner {
     private final SortedMap<String, PlannedResource<IpResource>> ip;
     private final SortedMap<String, PlannedResource<FilterResource>> filter;
 
-    CloudPlanner(
+    CloudAccessPlanner(
             Plan plan,
             View view,
             Trusted<FabricSettings> settings,

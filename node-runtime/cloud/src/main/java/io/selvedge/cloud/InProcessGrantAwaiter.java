@@ -4,7 +4,7 @@ package io.selvedge.cloud;
 
 import io.selvedge.authority.files.AuthorityDirectories;
 import io.selvedge.authority.files.RecordKeyFile;
-import io.selvedge.enrollment.GrantIssuer;
+import io.selvedge.enrollment.GrantAwaiter;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.node.RecordLookup;
 import io.selvedge.replication.record.SignedRecord;
@@ -21,7 +21,7 @@ import java.util.function.Predicate;
  * Waits for grants from an authority that runs in the same process, by polling the node's own
  * records. Concurrent callers share the results of each poll. Thread-safe.
  */
-final class InProcessGrantIssuer implements GrantIssuer {
+final class InProcessGrantAwaiter implements GrantAwaiter {
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
     private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
 
@@ -30,7 +30,7 @@ final class InProcessGrantIssuer implements GrantIssuer {
     private List<SignedRecord> cachedRecords = List.of();
     private long lastPollNanos = System.nanoTime();
 
-    InProcessGrantIssuer(RecordLookup lookup, RecordPublicKey root) {
+    InProcessGrantAwaiter(RecordLookup lookup, RecordPublicKey root) {
         this.root = root;
         this.lookup = lookup;
     }

@@ -23,7 +23,7 @@ import java.util.TreeSet;
  * responder relies on the incoming probes, and sends its own only if inbound traffic stops or its
  * packets get no response. Not thread-safe. Times are milliseconds on a monotonic clock.
  */
-public final class ProbeSchedule {
+public final class ProbeTargetSelector {
     /**
      * The time without inbound packets after which a tunnel is suspected of having failed. It is
      * longer than the interval between the probes that the tunnel's initiator sends.

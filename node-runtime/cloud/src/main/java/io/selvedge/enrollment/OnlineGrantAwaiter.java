@@ -18,7 +18,7 @@ import java.util.function.Predicate;
  *
  * @param dataDir the data directory of the cloud node
  */
-public record OnlineGrantIssuer(Path dataDir, Duration timeout) implements GrantIssuer {
+public record OnlineGrantAwaiter(Path dataDir, Duration timeout) implements GrantAwaiter {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
 
     @Override

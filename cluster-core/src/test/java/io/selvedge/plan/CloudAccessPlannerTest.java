@@ -19,7 +19,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests planning when the cloud nodes use another CNI plugin. */
-class CloudPlannerTest {
+class CloudAccessPlannerTest {
 
     private static final String ROUTE = "edge 10.0.2.0/24 via 10.0.0.0 dev flannel.1 src 10.0.1.1";
     private static final String UNREACHABLE = "edge 10.0.2.0/24 unreachable";
