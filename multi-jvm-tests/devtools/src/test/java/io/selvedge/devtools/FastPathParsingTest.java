@@ -119,7 +119,7 @@ class FastPathParsingTest {
                 "status --lab -o json",
                 "explain a @file",
                 "explain a -- b",
-                "status --api https://a --enrolment b"
+                "status --api https://a --enrollment b"
             })
     void leavesOtherArgumentsToPicocli(String typed) {
         assertThat(FastCliArguments.of(words(typed))).isNull();

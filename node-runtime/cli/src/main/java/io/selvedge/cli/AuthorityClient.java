@@ -43,11 +43,11 @@ final class AuthorityClient implements FabricQueryClient {
             names = "--api",
             paramLabel = "URL",
             description =
-                    "URL of any cloud node's API, as https://address:port. Requires --enrolment.")
+                    "URL of any cloud node's API, as https://address:port. Requires --enrollment.")
     private @Nullable URI api;
 
     @Option(
-            names = "--enrolment",
+            names = "--enrollment",
             paramLabel = "DIR",
             description = "Enrollment directory that contains the client certificate for --api.")
     private @Nullable Path enrollmentDir;
@@ -101,7 +101,7 @@ final class AuthorityClient implements FabricQueryClient {
         if (api != null || enrollmentDir != null) {
             throw new CommandException(
                     ExitCode.USAGE,
-                    "--api and --enrolment must be used together; add the missing option");
+                    "--api and --enrollment must be used together; add the missing option");
         }
         return NodeSocketClient.line(socket(null), "GET " + target);
     }
@@ -116,7 +116,7 @@ final class AuthorityClient implements FabricQueryClient {
                 .orElseThrow(() ->
                         new CommandException(
                                 ExitCode.USAGE,
-                                "cannot find a node to query: %s does not exist; use --config FILE for a node on this host, or --api URL with --enrolment DIR%s"
+                                "cannot find a node to query: %s does not exist; use --config FILE for a node on this host, or --api URL with --enrollment DIR%s"
                                         .formatted(NodeSettings.DEFAULT_FILE, lab.usageHint())));
     }
 

@@ -31,7 +31,7 @@ public interface DropCounters {
      * Returns the counters of packets dropped because their source and destination are not allowed
      * to communicate, keyed by prefix pair. Only a limited number of pairs is tracked.
      */
-    default Map<DroppedTrafficCounter, NftCounter> deniedPairs() throws IOException {
+    default Map<DroppedTrafficPrefixes, NftCounter> deniedPairs() throws IOException {
         return Map.of();
     }
 }

@@ -111,8 +111,8 @@ public final class NftDriver implements Driver<FilterResource>, DropCounters {
     }
 
     @Override
-    public Map<DroppedTrafficCounter, NftCounter> deniedPairs() throws IOException {
-        var deniedPairs = new HashMap<DroppedTrafficCounter, NftCounter>();
+    public Map<DroppedTrafficPrefixes, NftCounter> deniedPairs() throws IOException {
+        var deniedPairs = new HashMap<DroppedTrafficPrefixes, NftCounter>();
         for (boolean v6 : new boolean[] {false, true}) {
             var set =
                     List.of(
@@ -122,7 +122,7 @@ public final class NftDriver implements Driver<FilterResource>, DropCounters {
                             "set",
                             "inet",
                             "selvedge",
-                            DroppedTrafficCounter.set(v6));
+                            DroppedTrafficPrefixes.set(v6));
             list(set).ifPresent(table -> deniedPairs.putAll(table.deniedPairs()));
         }
         return deniedPairs;

@@ -263,9 +263,9 @@ final class NftRules {
                 "denied",
                 "",
                 "update @%s { ip saddr & 255.255.255.0 . ip daddr & 255.255.255.0 counter }"
-                        .formatted(DroppedTrafficCounter.set(false)),
+                        .formatted(DroppedTrafficPrefixes.set(false)),
                 "update @%s { ip6 saddr & ffff:ffff:ffff:ffff:: . ip6 daddr & ffff:ffff:ffff:ffff:: counter }"
-                        .formatted(DroppedTrafficCounter.set(true)),
+                        .formatted(DroppedTrafficPrefixes.set(true)),
                 "counter name \"pair_dropped\" drop");
     }
 

@@ -75,7 +75,7 @@ final class NftScript {
             FilterResource.@Nullable FixedRules skeleton,
             Collection<NftFilterElement> planned,
             Map<String, NftCounter> counters,
-            Map<DroppedTrafficCounter, NftCounter> deniedPairs) {
+            Map<DroppedTrafficPrefixes, NftCounter> deniedPairs) {
         var text = new StringBuilder(deleteTable()).append("table " + TABLE + " {\n");
         for (var name : NftRules.COUNTERS) {
             var count = counters.getOrDefault(name, new NftCounter(0, 0));
@@ -95,10 +95,10 @@ final class NftScript {
             text.append(
                     "\tset %s { type %s . %s; size %d; flags dynamic; }\n"
                             .formatted(
-                                    DroppedTrafficCounter.set(v6),
+                                    DroppedTrafficPrefixes.set(v6),
                                     type,
                                     type,
-                                    DroppedTrafficCounter.MAX_COUNTED));
+                                    DroppedTrafficPrefixes.MAX_COUNTED));
             appendRateLimitSets(v6 ? "6" : "4", addressKey(v6), text);
         }
         if (skeleton != null) {
@@ -168,7 +168,7 @@ final class NftScript {
                         FloodProtectionRules.EXCEEDED,
                         family,
                         key,
-                        DroppedTrafficCounter.MAX_COUNTED,
+                        DroppedTrafficPrefixes.MAX_COUNTED,
                         3_600));
     }
 
@@ -227,11 +227,11 @@ final class NftScript {
     }
 
     private static Map<String, List<String>> deniedElements(
-            Map<DroppedTrafficCounter, NftCounter> deniedPairs) {
+            Map<DroppedTrafficPrefixes, NftCounter> deniedPairs) {
         var elements = new TreeMap<String, List<String>>();
         deniedPairs.forEach((pair, count) ->
                 elements.computeIfAbsent(
-                                DroppedTrafficCounter.set(pair.from().isV6()),
+                                DroppedTrafficPrefixes.set(pair.from().isV6()),
                                 _ -> new ArrayList<>())
                         .add(
                                 "%s . %s counter packets %d bytes %d"

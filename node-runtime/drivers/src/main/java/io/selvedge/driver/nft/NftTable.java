@@ -32,7 +32,7 @@ record NftTable(
         SortedSet<String> setsWithRanges,
         boolean hasChains,
         Map<String, NftCounter> counters,
-        Map<DroppedTrafficCounter, NftCounter> deniedPairs,
+        Map<DroppedTrafficPrefixes, NftCounter> deniedPairs,
         String fingerprint) {
 
     static NftTable parse(String json) throws IOException {
@@ -61,7 +61,7 @@ record NftTable(
         private final SortedSet<String> sets = new TreeSet<>();
         private final SortedSet<String> setsWithRanges = new TreeSet<>();
         private final Map<String, NftCounter> counters = new TreeMap<>();
-        private final Map<DroppedTrafficCounter, NftCounter> deniedPairs = new HashMap<>();
+        private final Map<DroppedTrafficPrefixes, NftCounter> deniedPairs = new HashMap<>();
         private final List<Object> structure = new ArrayList<>();
         private boolean hasChains;
 
@@ -100,8 +100,8 @@ record NftTable(
                 if (name.equals(NftScript.coveredSet(false))
                         || name.equals(NftScript.coveredSet(true))) {
                     covered.add(NftElementParser.covered(element));
-                } else if (name.equals(DroppedTrafficCounter.set(false))
-                        || name.equals(DroppedTrafficCounter.set(true))) {
+                } else if (name.equals(DroppedTrafficPrefixes.set(false))
+                        || name.equals(DroppedTrafficPrefixes.set(true))) {
                     count(element);
                 } else {
                     NftScript.setOf(name).ifPresent(set -> addInstalled(name, set, element));
@@ -117,7 +117,7 @@ record NftTable(
                         new NftCounter(
                                 number(counter.get("packets")), number(counter.get("bytes")));
                 NftElementParser.tuples(element)
-                        .forEach(tuple -> deniedPairs.put(DroppedTrafficCounter.of(tuple), count));
+                        .forEach(tuple -> deniedPairs.put(DroppedTrafficPrefixes.of(tuple), count));
             }
         }
 

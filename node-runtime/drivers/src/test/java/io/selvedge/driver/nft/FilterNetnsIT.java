@@ -147,7 +147,7 @@ class FilterNetnsIT {
     @Test
     void dropsDeniedPacketsWhenDeniedPairSetIsFull() throws IOException {
         var tried =
-                IntStream.range(0, DroppedTrafficCounter.MAX_COUNTED)
+                IntStream.range(0, DroppedTrafficPrefixes.MAX_COUNTED)
                         .mapToObj(i -> "10.%d.0.0 . 10.244.%d.0".formatted(i / 256, i % 256))
                         .collect(Collectors.joining(", "));
         node.exec("nft -f -", "add element inet selvedge denied4 { %s }\n".formatted(tried));
@@ -156,8 +156,8 @@ class FilterNetnsIT {
         assertThat(driver().deniedPairs()).isEmpty();
     }
 
-    private static DroppedTrafficCounter deniedPair(String from, String to) {
-        return new DroppedTrafficCounter(Cidr.parse(from), Cidr.parse(to));
+    private static DroppedTrafficPrefixes deniedPair(String from, String to) {
+        return new DroppedTrafficPrefixes(Cidr.parse(from), Cidr.parse(to));
     }
 
     @Test

@@ -29,7 +29,7 @@ import picocli.CommandLine.ParseResult;
 final class TargetOptionAppender extends StringWriter {
     /** The options that select the fabric or node on which a command operates. */
     private static final List<String> TARGET_OPTIONS =
-            List.of("--lab", "--config", "--socket", "--api", "--enrolment");
+            List.of("--lab", "--config", "--socket", "--api", "--enrollment");
 
     private static final Pattern COMMAND =
             Pattern.compile("(?m)(?<=')selvedge [a-z][^'\n]*(?=')|(?<=: )selvedge [a-z][^'\n]*$");

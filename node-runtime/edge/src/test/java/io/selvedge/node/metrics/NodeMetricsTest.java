@@ -12,7 +12,7 @@ import io.selvedge.dns.server.DnsServer;
 import io.selvedge.dns.server.ResolvConfReader;
 import io.selvedge.dns.zone.ZoneSettings;
 import io.selvedge.driver.nft.DropCounters;
-import io.selvedge.driver.nft.DroppedTrafficCounter;
+import io.selvedge.driver.nft.DroppedTrafficPrefixes;
 import io.selvedge.driver.nft.NftCounter;
 import io.selvedge.membership.TlsStores;
 import io.selvedge.model.Cidr;
@@ -73,12 +73,12 @@ class NodeMetricsTest {
         }
 
         @Override
-        public Map<DroppedTrafficCounter, NftCounter> deniedPairs() {
+        public Map<DroppedTrafficPrefixes, NftCounter> deniedPairs() {
             var own = Cidr.parse("10.244.1.0/24");
             return Map.of(
-                    new DroppedTrafficCounter(own, Cidr.parse("10.244.0.0/24")),
+                    new DroppedTrafficPrefixes(own, Cidr.parse("10.244.0.0/24")),
                             new NftCounter(2, 120),
-                    new DroppedTrafficCounter(Cidr.parse("10.244.9.0/24"), own),
+                    new DroppedTrafficPrefixes(Cidr.parse("10.244.9.0/24"), own),
                             new NftCounter(1, 60));
         }
     }

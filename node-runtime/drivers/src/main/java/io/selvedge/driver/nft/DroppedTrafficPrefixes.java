@@ -8,7 +8,7 @@ import io.selvedge.model.Cidr;
  * A source and destination prefix between which the packet filter dropped unauthorized traffic. The
  * prefixes are always /24 for IPv4 and /64 for IPv6, the usual size of a node's pod CIDR.
  */
-public record DroppedTrafficCounter(Cidr from, Cidr to) {
+public record DroppedTrafficPrefixes(Cidr from, Cidr to) {
     /** The maximum number of denied pairs per address family that are counted individually. */
     static final int MAX_COUNTED = 1024;
 
@@ -24,8 +24,8 @@ public record DroppedTrafficCounter(Cidr from, Cidr to) {
      * Converts an nftables set element, which stores the first address of each prefix, into a
      * denied pair.
      */
-    static DroppedTrafficCounter of(CidrTuple element) {
-        return new DroppedTrafficCounter(
+    static DroppedTrafficPrefixes of(CidrTuple element) {
+        return new DroppedTrafficPrefixes(
                 prefix(element.sides().getFirst()), prefix(element.sides().getLast()));
     }
 
