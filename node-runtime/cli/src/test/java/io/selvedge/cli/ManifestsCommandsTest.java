@@ -196,7 +196,7 @@ class ManifestsCommandsTest {
     private static String answer(String line) {
         var body =
                 line.startsWith("GET /v1/status")
-                        ? Map.of("declared", desiredHash(), "problems", List.of())
+                        ? Map.of("desired", desiredHash(), "problems", List.of())
                         : Map.of(
                                 "nodes",
                                 Stream.of("cloud1", "edge1", "edge2", "edge3", "edge4")

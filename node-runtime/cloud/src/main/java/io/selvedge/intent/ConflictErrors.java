@@ -88,9 +88,13 @@ final class ConflictErrors {
         return check.fabric()
                 .location()
                 .error(
-                        ("%d services have an address outside the service CIDRs of"
+                        ("%d %s an address outside the service CIDRs of"
                                         + " this Fabric, for example %s with %s")
-                                .formatted(services.size(), first.title(), outside),
+                                .formatted(
+                                        services.size(),
+                                        services.size() == 1 ? "service has" : "services have",
+                                        first.title(),
+                                        outside),
                         "add the range of these addresses to spec.serviceCIDRs");
     }
 

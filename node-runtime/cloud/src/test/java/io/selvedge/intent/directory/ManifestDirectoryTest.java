@@ -67,7 +67,7 @@ public class ManifestDirectoryTest {
                         "10.244.2.0/24",
                         "10.244.1.128/25",
                         "spec.podCIDRs[0]",
-                        "overlaps 10.244.1.0/24 of Node edge1, at nodes.yaml:23"),
+                        "overlaps 10.244.1.0/24 of Node edge1, declared at nodes.yaml:23"),
                 inconsistentEdit(
                         "nodes.yaml",
                         "10.244.2.0/24",
@@ -125,7 +125,7 @@ public class ManifestDirectoryTest {
                         "connectors:",
                         pools("10.244.128.0/17", "10.244.192.0/18"),
                         "spec.podPools[1].cidr",
-                        "overlaps 10.244.128.0/17 of spec.podPools[0]"));
+                        "overlaps 10.244.128.0/17 in spec.podPools[0]"));
     }
 
     private static String pools(String... cidrs) {

@@ -201,7 +201,7 @@ class EffectiveIntentTest {
                 .singleElement()
                 .satisfies(error -> {
                     assertThat(error.field()).isEqualTo("spec.connectors[0].publicAddresses[0]");
-                    assertThat(error.problem()).contains("unknown.example.com has no address");
+                    assertThat(error.problem()).contains("unknown.example.com does not resolve to an address");
                 });
     }
 

@@ -82,10 +82,10 @@ class RangeCheckTest {
             delimiter = '|',
             textBlock =
                     """
-                    10.240.0.0/13  | 10.240.0.0/13 overlaps 10.244.0.0/16 of Fabric beijing, at all.yaml:3
-                    10.96.4.0/24   | 10.96.4.0/24 overlaps 10.96.0.0/16 of Fabric beijing, at all.yaml:3
-                    100.71.8.0/24  | 100.71.8.0/24 overlaps 100.71.0.0/16 of Fabric beijing, at all.yaml:3
-                    10.50.0.0/17   | 10.50.0.0/17 overlaps 10.50.0.0/16 of Cluster shanghai, at all.yaml:
+                    10.240.0.0/13  | 10.240.0.0/13 overlaps 10.244.0.0/16 of Fabric beijing, declared at all.yaml:3
+                    10.96.4.0/24   | 10.96.4.0/24 overlaps 10.96.0.0/16 of Fabric beijing, declared at all.yaml:3
+                    100.71.8.0/24  | 100.71.8.0/24 overlaps 100.71.0.0/16 of Fabric beijing, declared at all.yaml:3
+                    10.50.0.0/17   | 10.50.0.0/17 overlaps 10.50.0.0/16 of Cluster shanghai, declared at all.yaml:
                     """)
     void rejectsClusterWithOverlappingCidr(String cidr, String error) {
         var clusters = cluster("shanghai", "10.50.0.0/16, 10.50.3.0/24");
@@ -248,7 +248,7 @@ class RangeCheckTest {
         assertThat(reserved.overlapping(Cidr.parse("100.71.0.0/16")))
                 .singleElement()
                 .asString()
-                .contains("100.64.0.0/12 overlaps 100.71.0.0/16");
+                .contains("100.64.0.0/12 overlaps the fabric CIDR 100.71.0.0/16");
     }
 
     private static String calico() {

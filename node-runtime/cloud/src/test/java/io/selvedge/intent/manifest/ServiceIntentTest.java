@@ -301,7 +301,7 @@ class ServiceIntentTest {
         assertThat(loaded.errors())
                 .singleElement()
                 .asString()
-                .contains("as Service shop/till with [fd00:96:0:0:0:0:0:5]");
+                .contains("for example Service shop/till with [fd00:96:0:0:0:0:0:5]");
     }
 
     @ParameterizedTest

@@ -95,7 +95,7 @@ class StatusCalculatorTest {
                 .startsWith("spec.podCIDRs[0]: 10.244.1.0/24 overlaps 10.244.1.0/24 of Node node1");
         assertThat(fabric.conditions("nodes/node1")).doesNotContainKey(ConditionType.ACCEPTED);
         assertThat(fabric.conditions("fabrics/beijing").get(ConditionType.ACCEPTED))
-                .hasFieldOrPropertyWithValue("truth", Status.TRUE);
+                .hasFieldOrPropertyWithValue("status", Status.TRUE);
     }
 
     @Test
