@@ -314,7 +314,7 @@ spec: { template: { metadata: { annotations: { selvedge.io/hash: %1$s } }, spec:
             var before = images();
             settle(() ->
                     get("configmap/operator", "{.data.state}")
-                            .contains("differs from the image in the chart"));
+                            .contains("differs from the image in the Helm release"));
             assertThat(images())
                     .as("no pod is updated while the release is half applied")
                     .isEqualTo(before);

@@ -133,7 +133,7 @@ public final class CliCdsTraining {
                         : question.print(answer, discard, discard, Selvedge::commandLine);
         if (code == ExitCode.USAGE.code()) {
             throw new IllegalStateException(
-                    ("class data sharing (CDS) training command '%s' exited with code %d")
+                    "class data sharing (CDS) training command '%s' exited with code %d"
                             .formatted(line, code));
         }
     }

@@ -113,7 +113,7 @@ final class ConflictErrors {
                                                 + " named %s; the part of a member before the first dot"
                                                 + " must be the fabric's name")
                                         .formatted(member.value(), cluster, own),
-                                ("use the form %s.NODE, where NODE is the name of the node")
+                                "use the form %s.NODE, where NODE is the name of the node"
                                         .formatted(own));
     }
 
