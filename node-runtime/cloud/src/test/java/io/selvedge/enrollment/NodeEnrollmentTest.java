@@ -118,7 +118,8 @@ class NodeEnrollmentTest {
         enroll("edge1");
         var key = registered("edge1");
 
-        assertThatThrownBy(() -> enroll("edge1")).hasMessageContaining("edge1 is already registered");
+        assertThatThrownBy(() -> enroll("edge1"))
+                .hasMessageContaining("edge1 is already registered");
         Files.move(directory("edge1"), temp.resolve("elsewhere"));
         assertThatThrownBy(() -> enroll("edge1")).hasMessageContaining("selvedge revoke edge1");
         assertThatThrownBy(() -> RootKeyDirectory.create(root.path(), RANDOM))
@@ -137,7 +138,8 @@ class NodeEnrollmentTest {
         assertThatThrownBy(() -> enroll("edge1", "egde2"))
                 .hasMessageContaining("does not declare node egde2 (declared nodes: cloud1, edge1");
         Files.writeString(temp.resolve("intent/bad.yaml"), "kind: [");
-        assertThatThrownBy(() -> enroll("edge1")).hasMessageContaining("bad.yaml:1:8: is not valid YAML");
+        assertThatThrownBy(() -> enroll("edge1"))
+                .hasMessageContaining("bad.yaml:1:8: is not valid YAML");
         Files.delete(temp.resolve("intent/bad.yaml"));
         authority =
                 AuthorityDirectory.create(temp.resolve("other"), root.signer(), "shanghai", RANDOM);

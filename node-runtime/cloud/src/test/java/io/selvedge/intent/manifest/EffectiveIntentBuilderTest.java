@@ -203,7 +203,8 @@ class EffectiveIntentBuilderTest {
                 .singleElement()
                 .satisfies(error -> {
                     assertThat(error.field()).isEqualTo("spec.connectors[0].publicAddresses[0]");
-                    assertThat(error.problem()).contains("unknown.example.com does not resolve to an address");
+                    assertThat(error.problem())
+                            .contains("unknown.example.com does not resolve to an address");
                 });
     }
 

@@ -65,7 +65,8 @@ class NftScriptTest {
         assertThat(after.fingerprint()).isEqualTo(before.fingerprint());
         assertThat(after.cover()).isEqualTo(before.cover());
         var pair =
-                new DroppedTrafficPrefixes(Cidr.parse("10.244.3.0/24"), Cidr.parse("10.244.1.0/24"));
+                new DroppedTrafficPrefixes(
+                        Cidr.parse("10.244.3.0/24"), Cidr.parse("10.244.1.0/24"));
         assertThat(after.deniedPairs()).isEqualTo(Map.of(pair, new NftCounter(2, 168)));
     }
 
