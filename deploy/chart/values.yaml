@@ -44,6 +44,16 @@ cluster:
   # connector's host.
   apiServer: ""
 
+# The settings of the DNS server on each node. Changes apply without a restart.
+dns:
+  # The DNS servers for specific domains, such as { corp.example: [10.0.0.53, "10.0.0.54:5353"] }.
+  stubDomains: {}
+  # The DNS servers for all other external names. [] uses each host's resolv.conf.
+  upstreamServers: []
+  # Whether edges answer the queries that their pods send to the kube-dns ClusterIP. Set it to false
+  # if those queries must reach CoreDNS.
+  redirectKubeDNS: true
+
 image:
   # The registry with the images that './selvedge images' builds. Use "localhost" for images loaded
   # with 'ctr images import'.

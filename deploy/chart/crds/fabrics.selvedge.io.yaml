@@ -143,6 +143,27 @@ spec:
                 properties:
                   cloud: { type: array, minItems: 1, maxItems: 32, items: *cidr }
                   edges: { type: array, maxItems: 32, items: *cidr }
+              dns:
+                type: object
+                description: The settings of the DNS server on each node. Changes apply without a restart.
+                properties:
+                  stubDomains:
+                    type: object
+                    maxProperties: 32
+                    additionalProperties:
+                      type: array
+                      minItems: 1
+                      maxItems: 4
+                      items: &dnsServer { type: string, maxLength: 53, pattern: '^[\[\]0-9a-fA-F.:]+$' }
+                    description: The DNS servers for each domain and its subdomains, as IP addresses with an optional port.
+                  upstreamServers:
+                    type: array
+                    maxItems: 4
+                    items: *dnsServer
+                    description: The DNS servers for all other external names. If empty, each node uses the servers in its host's resolv.conf.
+                  redirectKubeDNS:
+                    type: boolean
+                    description: Whether edges answer the queries that their pods send to the ClusterIP of the kube-dns Service. If not set, they do.
               workloads:
                 type: object
                 required: [image]

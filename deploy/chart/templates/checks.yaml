@@ -31,6 +31,22 @@
 {{- $errors = append $errors (printf "cluster.%s contains '%s', which is not a CIDR: use a form such as 10.244.0.0/16" $name .) }}
 {{- end }}{{ end }}
 {{- end }}
+{{- $dns := .Values.dns | default dict }}
+{{- $servers := dict "dns.upstreamServers" $dns.upstreamServers }}
+{{- range $domain, $list := $dns.stubDomains }}
+{{- $_ := set $servers (printf "dns.stubDomains[%s]" $domain) $list }}
+{{- if or (gt (len $domain) 100) (not (regexMatch `^([-\w]{1,63}\.)*[-\w]{1,63}\.?$` $domain)) }}
+{{- $errors = append $errors (printf "dns.stubDomains contains '%s', which is not a domain name of at most 100 characters: use a form such as corp.example" $domain) }}
+{{- else if regexMatch `(?i)(^|\.)(cluster\.local|svc\.global)\.?$` $domain }}
+{{- $errors = append $errors (printf "dns.stubDomains contains '%s', which each node answers itself: remove it" $domain) }}
+{{- end }}
+{{- end }}
+{{- $ipv4 := `((25[0-5]|(2[0-4]|1\d|[1-9]?)\d)\.){3}(25[0-5]|(2[0-4]|1\d|[1-9]?)\d)` }}
+{{- $ipv6 := `[[:xdigit:]]{0,4}(:[[:xdigit:]]{0,4}){2,7}` }}
+{{- $port := `(:([1-9]\d{0,3}|[1-5]\d{4}|6[0-4]\d{3}|65[0-4]\d\d|655[0-2]\d|6553[0-5]))?` }}
+{{- range $name, $list := $servers }}{{ range $list }}{{ if not (regexMatch (printf `^((%s|\[%s\])%s|%s)$` $ipv4 $ipv6 $port $ipv6) .) }}
+{{- $errors = append $errors (printf "%s contains '%s', which is not an IP address with an optional port: use a form such as 10.0.0.53 or 10.0.0.53:5353" $name .) }}
+{{- end }}{{ end }}{{ end }}
 {{- range $part := list "agent" "cloudAgent" "connector" }}
 {{- if regexMatch "^1?[0-9]{1,2}Mi?$" (dig "resources" "limits" "memory" "" (get $.Values $part) | toString) }}
 {{- $errors = append $errors (printf "%s.resources.limits.memory is too low for a JVM: set it to twice the memory request, or remove the limit" $part) }}

@@ -28,6 +28,11 @@ spec:
   {{ $field }}: {{ toJson . }}
   {{- end }}
   {{- end }}
+  {{- with .Values.dns }}
+  {{- if or .stubDomains .upstreamServers (eq (toString .redirectKubeDNS) "false") }}
+  dns: {{ toJson . }}
+  {{- end }}
+  {{- end }}
   workloads:
     image: {{ include "selvedge.edgeImage" . | quote }}
     strongswanImage: {{ include "selvedge.strongswanImage" . | quote }}

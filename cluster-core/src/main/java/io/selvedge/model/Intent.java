@@ -52,7 +52,29 @@ public record Intent(
             SortedSet<PodPool> podPools,
             @Nullable Cidr fabricCidr,
             @Nullable CloudNetwork cloud,
-            @Nullable ConnectorPorts ports) {
+            @Nullable ConnectorPorts ports,
+            @Nullable FabricDns dns) {
+        public FabricIntent(
+                String cluster,
+                SortedSet<Cidr> clusterCidrs,
+                SortedSet<Cidr> serviceCidrs,
+                SortedMap<String, List<IpAddress>> connectors,
+                SortedSet<PodPool> podPools,
+                @Nullable Cidr fabricCidr,
+                @Nullable CloudNetwork cloud,
+                @Nullable ConnectorPorts ports) {
+            this(
+                    cluster,
+                    clusterCidrs,
+                    serviceCidrs,
+                    connectors,
+                    podPools,
+                    fabricCidr,
+                    cloud,
+                    ports,
+                    null);
+        }
+
         public FabricIntent(
                 String cluster,
                 SortedSet<Cidr> clusterCidrs,
@@ -73,6 +95,7 @@ public record Intent(
         public FabricIntent {
             cloud = CloudNetwork.NONE.equals(cloud) ? null : cloud;
             ports = ConnectorPorts.DEFAULT.equals(ports) ? null : ports;
+            dns = FabricDns.DEFAULT.equals(dns) ? null : dns;
             podPools = Collections.unmodifiableSortedSet(new TreeSet<>(podPools));
             clusterCidrs = Collections.unmodifiableSortedSet(new TreeSet<>(clusterCidrs));
             serviceCidrs = Collections.unmodifiableSortedSet(new TreeSet<>(serviceCidrs));

@@ -49,7 +49,8 @@ public sealed interface Payload
             int mtu,
             Bytes lanKey,
             CloudNetwork cloud,
-            ConnectorPorts ports)
+            ConnectorPorts ports,
+            FabricDns dns)
             implements Payload {
         public static final int LAN_KEY_SIZE = 32;
 
@@ -64,6 +65,30 @@ public sealed interface Payload
             var copy = new TreeMap<Subject, List<IpAddress>>();
             connectors.forEach((node, addresses) -> copy.put(node, List.copyOf(addresses)));
             connectors = Collections.unmodifiableSortedMap(copy);
+        }
+
+        /** Creates settings with the default DNS settings. */
+        public FabricSettings(
+                String cluster,
+                SortedSet<Cidr> clusterCidrs,
+                SortedSet<Cidr> serviceCidrs,
+                Cidr fabricCidr,
+                SortedMap<Subject, List<IpAddress>> connectors,
+                int mtu,
+                Bytes lanKey,
+                CloudNetwork cloud,
+                ConnectorPorts ports) {
+            this(
+                    cluster,
+                    clusterCidrs,
+                    serviceCidrs,
+                    fabricCidr,
+                    connectors,
+                    mtu,
+                    lanKey,
+                    cloud,
+                    ports,
+                    FabricDns.DEFAULT);
         }
 
         /** Creates settings with the default connector ports. */

@@ -126,7 +126,8 @@ public final class IncrementalPlanner {
                         payload.mtu(),
                         payload.lanKey(),
                         payload.cloud(),
-                        payload.ports()),
+                        payload.ports(),
+                        payload.dns()),
                 trusted.record());
     }
 

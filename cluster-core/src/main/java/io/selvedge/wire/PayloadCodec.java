@@ -10,6 +10,7 @@ import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.CloudNetwork.Cni;
 import io.selvedge.model.CloudToEdgePolicy;
 import io.selvedge.model.ConnectorPorts;
+import io.selvedge.model.FabricDns;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.LocalPods;
@@ -23,6 +24,7 @@ import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.Subject;
 import io.selvedge.wire.proto.CommunityProto;
 import io.selvedge.wire.proto.ConnectorProto;
+import io.selvedge.wire.proto.DnsForwardProto;
 import io.selvedge.wire.proto.EndpointProto;
 import io.selvedge.wire.proto.FabricSettingsProto;
 import io.selvedge.wire.proto.HeldConnectorsProto;
@@ -100,7 +102,13 @@ final class PayloadCodec {
                         .setConnectorUdpPort(settings.ports().udp())
                         .setConnectorTcpPort(settings.ports().tcp())
                         .setConnectorWorkers(settings.ports().workers())
+                        .setKubeDnsNotRedirected(!settings.dns().redirectKubeDns())
                         .setLanKey(WireFields.string(settings.lanKey()));
+        settings.dns()
+                .forwards()
+                .forEach((zone, servers) ->
+                        proto.addDnsForwards(
+                                DnsForwardProto.newBuilder().setZone(zone).addAllServers(servers)));
         var cloud = settings.cloud();
         proto.setCloudCni(cloud.cni() == Cni.SELVEDGE ? "" : cloud.cni().toString())
                 .addAllCloudPods(WireFields.cidrs(cloud.pods()));
@@ -144,7 +152,17 @@ final class PayloadCodec {
                                 proto.getConnectorTcpPort(),
                                 0,
                                 0xffff),
-                        proto.getConnectorWorkers()));
+                        proto.getConnectorWorkers()),
+                dns(proto));
+    }
+
+    private static FabricDns dns(FabricSettingsProto proto) throws MalformedRecord {
+        var forwards = new TreeMap<String, List<String>>();
+        proto.getDnsForwardsList()
+                .forEach(each -> forwards.put(each.getZone(), each.getServersList()));
+        return WireFields.checked(
+                "settings.dns_forwards",
+                () -> new FabricDns(forwards, !proto.getKubeDnsNotRedirected()));
     }
 
     private static CloudNetwork cloud(FabricSettingsProto proto) throws MalformedRecord {

@@ -9,6 +9,7 @@ import io.selvedge.actors.publication.PublicationBuilder;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.ConnectorPorts;
+import io.selvedge.model.FabricDns;
 import io.selvedge.model.Intent.FabricIntent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.FabricSettings;
@@ -80,7 +81,8 @@ final class FabricPublisher {
                 MTU,
                 Bytes.EMPTY,
                 Objects.requireNonNullElse(intent.cloud(), CloudNetwork.NONE),
-                Objects.requireNonNullElse(intent.ports(), ConnectorPorts.DEFAULT));
+                Objects.requireNonNullElse(intent.ports(), ConnectorPorts.DEFAULT),
+                Objects.requireNonNullElse(intent.dns(), FabricDns.DEFAULT));
     }
 
     private static SortedMap<Subject, List<IpAddress>> connectors(

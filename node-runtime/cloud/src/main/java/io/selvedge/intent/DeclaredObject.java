@@ -5,6 +5,7 @@ package io.selvedge.intent;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork.Cni;
 import io.selvedge.model.ConnectorPorts;
+import io.selvedge.model.FabricDns;
 import io.selvedge.model.Intent.NodeIntent;
 import io.selvedge.model.Intent.PodPool;
 import io.selvedge.model.IpAddress;
@@ -161,7 +162,8 @@ public sealed interface DeclaredObject {
             List<Connector> connectors,
             Cni cni,
             NodeCidrs nodeCidrs,
-            ConnectorPorts ports)
+            ConnectorPorts ports,
+            FabricDns dns)
             implements DeclaredObject {
         @Override
         public String title() {
@@ -183,6 +185,7 @@ public sealed interface DeclaredObject {
                     cni,
                     nodeCidrs,
                     ports,
+                    dns,
                     fabricCidr == null ? null : fabricCidr.value(),
                     connectors.stream().map(Connector::content).collect(Collectors.toSet()));
         }

@@ -104,6 +104,7 @@ final class CustomResourceParser {
                                         "podPools",
                                         "cloudCNI",
                                         "nodeCIDRs",
+                                        "dns",
                                         "workloads",
                                         "connectorPort",
                                         "connectorTCPPort",
@@ -144,7 +145,8 @@ final class CustomResourceParser {
                 connectors,
                 cni(spec.find("cloudCNI")),
                 nodeCidrs(spec.find("nodeCIDRs")),
-                ports);
+                ports,
+                FabricDnsManifest.parse(spec.find("dns")));
     }
 
     private static ConnectorPorts ports(YamlField spec) throws ManifestException {

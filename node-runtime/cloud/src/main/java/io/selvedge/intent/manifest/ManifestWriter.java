@@ -20,6 +20,7 @@ import io.selvedge.intent.ValueWithLocation;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork.Cni;
 import io.selvedge.model.CloudToEdgePolicy;
+import io.selvedge.model.FabricDns;
 import io.selvedge.model.Role;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -197,6 +198,9 @@ public final class ManifestWriter {
         }
         if (fabric.ports().workers()) {
             spec.put("connectorWorkers", true);
+        }
+        if (!fabric.dns().equals(FabricDns.DEFAULT)) {
+            spec.put("dns", FabricDnsManifest.write(fabric.dns()));
         }
         var nodes = fabric.nodeCidrs();
         if (!nodes.cloud().isEmpty()) {

@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.model;
+
+import java.net.InetSocketAddress;
+import java.util.Collections;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+
+/**
+ * The DNS settings that apply to all nodes of a fabric.
+ *
+ * @param forwards the upstream servers for each zone, in the syntax of {@link #parseServer}; the
+ *     servers of {@link #ROOT_ZONE} replace the name servers of each host
+ * @param redirectKubeDns whether nodes answer the queries that their pods send to the ClusterIP of
+ *     the {@code kube-dns} Service
+ */
+public record FabricDns(SortedMap<String, List<String>> forwards, boolean redirectKubeDns) {
+    public static final String ROOT_ZONE = ".";
+    public static final int PORT = 53;
+
+    /** The maximum length of a zone name, which bounds the size of the settings record. */
+    public static final int MAX_ZONE_LENGTH = 100;
+
+    private static final Pattern ZONE = Pattern.compile("[-_a-z0-9]{1,63}(\\.[-_a-z0-9]{1,63})*");
+    private static final Pattern WITH_PORT = Pattern.compile("([^:]+|\\[.+]):([0-9]{1,5})");
+
+    public static final FabricDns DEFAULT = new FabricDns(new TreeMap<>(), true);
+
+    public FabricDns {
+        var copy = new TreeMap<String, List<String>>();
+        forwards.forEach((zone, servers) -> {
+            if (!zone.equals(ROOT_ZONE) && !isZone(zone)) {
+                throw new IllegalArgumentException("'%s' is not a DNS zone".formatted(zone));
+            }
+            servers.forEach(FabricDns::parseServer);
+            copy.put(zone, List.copyOf(servers));
+        });
+        forwards = Collections.unmodifiableSortedMap(copy);
+    }
+
+    /** Returns whether the text is a lower-case domain name without a trailing dot. */
+    public static boolean isZone(String text) {
+        return text.length() <= MAX_ZONE_LENGTH && ZONE.matcher(text).matches();
+    }
+
+    /**
+     * Parses a DNS server address such as {@code 10.0.0.1}, {@code 10.0.0.1:5353} or {@code
+     * [fd00::1]:5353}. The default port is 53.
+     *
+     * @throws IllegalArgumentException if the text is not a valid address
+     */
+    public static InetSocketAddress parseServer(String text) {
+        var withPort = WITH_PORT.matcher(text);
+        return withPort.matches()
+                ? new InetSocketAddress(
+                        IpAddress.parse(withPort.group(1)).toInetAddress(),
+                        Integer.parseInt(withPort.group(2)))
+                : new InetSocketAddress(IpAddress.parse(text).toInetAddress(), PORT);
+    }
+}
