@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan.service;
 
+import io.selvedge.model.FabricDns;
 import io.selvedge.model.Subject;
 import io.selvedge.plan.Plan;
 import io.selvedge.replication.service.TrustedServices;
@@ -18,6 +19,12 @@ public record ServiceDnsSnapshot(
         TrustedServices services, View view, Plan plan, Map<Subject, PeerLink> links) {
     public ServiceDnsSnapshot {
         links = Map.copyOf(links);
+    }
+
+    /** Returns the fabric's DNS settings, or the defaults if the node has no settings record. */
+    public FabricDns fabricDns() {
+        var settings = view.settings();
+        return settings == null ? FabricDns.DEFAULT : settings.payload().dns();
     }
 
     /**

@@ -6,6 +6,7 @@ import static io.selvedge.replication.gossip.TestRecords.FABRIC;
 import static io.selvedge.replication.gossip.TestRecords.FIRST;
 import static io.selvedge.replication.gossip.TestRecords.node;
 
+import io.selvedge.model.FabricDns;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.LocalPods;
 import io.selvedge.model.Payload;
@@ -87,6 +88,28 @@ public final class ServiceFixture {
                 plain.backbone(),
                 plain.recordKey(),
                 plain.ikeKey());
+    }
+
+    /** Replaces the DNS settings of the fabric. */
+    public void dns(FabricDns dns) {
+        var old = TestRecords.settings("beijing");
+        var settings =
+                new Payload.FabricSettings(
+                        old.cluster(),
+                        old.clusterCidrs(),
+                        old.serviceCidrs(),
+                        old.fabricCidr(),
+                        old.connectors(),
+                        old.mtu(),
+                        old.lanKey(),
+                        old.cloud(),
+                        old.ports(),
+                        dns);
+        var stored = new ArrayList<>(view.stored(FABRIC));
+        stored.removeIf(record -> record.payload().type().equals(settings.type()));
+        stored.add(
+                TestRecords.writtenBy(FIRST, new Subject("beijing", "settings"), FABRIC, settings));
+        view = view.update(Map.of(FABRIC, stored));
     }
 
     void community(Integer... members) {

@@ -4,6 +4,7 @@ package io.selvedge.dns.message;
 
 import io.selvedge.model.Bytes;
 import java.io.ByteArrayOutputStream;
+import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -16,6 +17,8 @@ import java.util.stream.Stream;
  */
 final class DnsReader {
     private final ByteBuffer in;
+    private boolean edns;
+    private int extendedRcode;
 
     DnsReader(byte[] bytes) {
         this.in = ByteBuffer.wrap(bytes);
@@ -42,43 +45,58 @@ final class DnsReader {
         in.position(DnsHeader.SIZE);
         var question = questions == 0 ? null : question(DnsHeader.SIZE);
         require(question == null || in.getChar() == DnsHeader.CLASS_IN);
-        var rcode = Rcode.of(flags & DnsHeader.RCODE);
-        if ((flags & DnsHeader.TRUNCATED) != 0) {
-            return new DnsResponse(in.getChar(0), true, question, DnsSections.empty(rcode));
+        boolean truncated = (flags & DnsHeader.TRUNCATED) != 0;
+        var answers = new ArrayList<ResourceRecord>();
+        var authority = new ArrayList<ResourceRecord>();
+        var additional = new ArrayList<ResourceRecord>();
+        try {
+            readRecords(in.getChar(6), answers);
+            if (!truncated) {
+                readRecords(in.getChar(8), authority);
+                readRecords(in.getChar(10), additional);
+            }
+        } catch (BufferUnderflowException
+                | IllegalArgumentException
+                | IndexOutOfBoundsException cutOff) {
+            // Some routers cut a response off in the middle of a record, with or without TC.
+            truncated = true;
+            authority.clear();
+            additional.clear();
         }
+        var rcode = Rcode.of(extendedRcode << 4 | (flags & DnsHeader.RCODE));
         boolean referral =
                 rcode == Rcode.NOERROR
+                        && !truncated
                         && in.getChar(6) == 0
-                        && (flags & (DnsHeader.AUTHORITATIVE | DnsHeader.RECURSION_AVAILABLE)) == 0;
+                        && (flags & (DnsHeader.AUTHORITATIVE | DnsHeader.RECURSION_AVAILABLE)) == 0
+                        && authority.stream().noneMatch(each -> each.type() == DnsType.SOA);
         return new DnsResponse(
                 in.getChar(0),
-                false,
+                truncated,
                 question,
-                new DnsSections(
-                        referral ? Rcode.REFUSED : rcode,
-                        records(in.getChar(6)),
-                        records(in.getChar(8)),
-                        records(in.getChar(10))));
+                new DnsSections(rcode, answers, authority, additional),
+                referral,
+                edns);
     }
 
     /**
-     * Reads the records of a section. OPT records, which apply to a single hop, and records of
-     * classes other than IN are skipped.
+     * Reads the records of a section into a list. OPT records, which apply to a single hop, and
+     * records of classes other than IN are skipped.
      */
-    private List<ResourceRecord> records(int count) {
-        var records = new ArrayList<ResourceRecord>();
+    private void readRecords(int count, List<ResourceRecord> records) {
         for (int i = 0; i < count; i++) {
             var name = name();
             int type = in.getChar();
             int recordClass = in.getChar();
             int ttl = in.getInt();
             var rdata = rdata(type, in.getChar());
-            require(type != DnsType.OPT || ttl >>> 24 == 0);
-            if (recordClass == DnsHeader.CLASS_IN && type != DnsType.OPT) {
+            if (type == DnsType.OPT) {
+                edns = true;
+                extendedRcode = ttl >>> 24;
+            } else if (recordClass == DnsHeader.CLASS_IN) {
                 records.add(new ResourceRecord(name, type, Math.max(0, ttl), rdata));
             }
         }
-        return records;
     }
 
     private Bytes rdata(int type, int length) {

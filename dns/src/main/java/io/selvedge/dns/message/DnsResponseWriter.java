@@ -110,10 +110,12 @@ public final class DnsResponseWriter {
             // Rotate pseudo-randomly. With plain round robin, a client that alternates between two
             // names would always get the same order.
             rotationSeed = rotationSeed * 1_664_525 + 1_013_904_223;
-            int all = answer.end(answer.rotatable);
-            int offset = answer.end((rotationSeed >>> 16) % answer.rotatable);
-            System.arraycopy(answer.body, offset, out, to, all - offset);
-            System.arraycopy(answer.body, 0, out, to + all - offset, offset);
+            int first = answer.firstRotatable;
+            int start = answer.end(first);
+            int end = answer.end(first + answer.rotatable);
+            int offset = answer.end(first + (rotationSeed >>> 16) % answer.rotatable);
+            System.arraycopy(answer.body, offset, out, to + start, end - offset);
+            System.arraycopy(answer.body, start, out, to + start + end - offset, offset - start);
         }
     }
 

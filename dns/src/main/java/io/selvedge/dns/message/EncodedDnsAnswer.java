@@ -35,26 +35,42 @@ public final class EncodedDnsAnswer {
     final int authorities;
 
     /**
-     * The number of address records at the start of the answer whose order is rotated between
-     * responses to spread the load. These records all have the same length.
+     * The number of address records, starting at {@link #firstRotatable}, whose order is rotated
+     * between responses to spread the load. These records all have the same length.
      */
     final int rotatable;
 
-    /** Whether answer records were omitted because they exceed the maximum message size. */
+    final int firstRotatable;
+
+    /**
+     * Whether answer records are missing, because they exceed the maximum message size or an
+     * upstream server omitted them.
+     */
     final boolean partial;
 
     final boolean stale;
     private final Rcode rcode;
 
     private EncodedDnsAnswer(EncodedDnsAnswer source, byte[] body, boolean stale) {
+        this(source, body, stale, source.partial, source.firstRotatable, source.rotatable);
+    }
+
+    private EncodedDnsAnswer(
+            EncodedDnsAnswer source,
+            byte[] body,
+            boolean stale,
+            boolean partial,
+            int firstRotatable,
+            int rotatable) {
         this.body = body;
         this.stale = stale;
         this.ttlOffsets = source.ttlOffsets;
         this.records = source.records;
         this.answers = source.answers;
         this.authorities = source.authorities;
-        this.rotatable = source.rotatable;
-        this.partial = source.partial;
+        this.rotatable = rotatable;
+        this.firstRotatable = firstRotatable;
+        this.partial = partial;
         this.rcode = source.rcode;
     }
 
@@ -84,6 +100,7 @@ public final class EncodedDnsAnswer {
         this.answers = Math.min(count, sections.answers().size());
         this.authorities = Math.min(count - answers, sections.authority().size());
         this.rotatable = Math.min(rotatable, answers);
+        this.firstRotatable = 0;
         this.partial = answers < sections.answers().size();
         this.stale = false;
         this.rcode = sections.rcode();
@@ -95,6 +112,43 @@ public final class EncodedDnsAnswer {
 
     public Rcode rcode() {
         return rcode;
+    }
+
+    public boolean isTruncated() {
+        return partial;
+    }
+
+    /** Returns a copy that is sent with the TC flag. */
+    public EncodedDnsAnswer truncated() {
+        return new EncodedDnsAnswer(this, body, stale, true, firstRotatable, rotatable);
+    }
+
+    /**
+     * Returns this answer with the address records at the end of its answer section rotated between
+     * responses, so that clients do not all use the first address of a cached answer.
+     */
+    public EncodedDnsAnswer rotated() {
+        int first = answers;
+        while (first > 0 && isAddressLike(first - 1, answers - 1)) {
+            first--;
+        }
+        return answers - first < 2
+                ? this
+                : new EncodedDnsAnswer(this, body, stale, partial, first, answers - first);
+    }
+
+    /**
+     * Returns whether two records are addresses with the same type, length and compressed owner
+     * name. No compression pointer refers to such records, so they can be reordered.
+     */
+    private boolean isAddressLike(int record, int other) {
+        int start = end(record);
+        int otherStart = end(other);
+        int type = DnsHeader.get(body, ttlOffsets[record] - 4);
+        return (type == DnsType.A || type == DnsType.AAAA)
+                && ttlOffsets[record] == start + 6
+                && end(record + 1) - start == end(other + 1) - otherStart
+                && Arrays.equals(body, start, start + 6, body, otherStart, otherStart + 6);
     }
 
     /** Returns the approximate memory usage in bytes. */

@@ -3,7 +3,7 @@
 package io.selvedge.dns.resolve;
 
 import io.selvedge.dns.message.DnsQuery.Request;
-import io.selvedge.dns.message.DnsSections;
+import io.selvedge.dns.message.DnsResponse;
 import io.selvedge.dns.message.EncodedDnsAnswer;
 import io.selvedge.dns.message.Rcode;
 import io.selvedge.dns.resolve.UpstreamCache.CachedAnswer;
@@ -41,9 +41,9 @@ final class DnsForwarder {
     private final UpstreamServers upstreams;
     private final ResolverIo io;
     private final DnsCounters counts;
-    private final UpstreamCache cache = new UpstreamCache();
     private final Map<Request, List<Waiter>> inFlight = new HashMap<>();
     private final Map<IpAddress, Integer> waitingByClient = new HashMap<>();
+    private UpstreamCache cache = new UpstreamCache();
     private int waiting;
 
     /**
@@ -55,7 +55,7 @@ final class DnsForwarder {
         void onAnswer(EncodedDnsAnswer answer, DnsResponseSource origin);
     }
 
-    private record Waiter(IpAddress client, Listener listener) {}
+    private record Waiter(IpAddress client, boolean tcp, Listener listener) {}
 
     DnsForwarder(
             ResolveSettings settings,
@@ -68,12 +68,16 @@ final class DnsForwarder {
         this.counts = counts;
     }
 
-    void resolve(Request request, IpAddress client, Listener listener) {
+    void clearCache() {
+        cache = new UpstreamCache();
+    }
+
+    void resolve(Request request, IpAddress client, boolean tcp, Listener listener) {
         long now = io.millis();
         var cached = usable(request);
         if (cached != null && now < cached.receivedAt + cached.ttlMillis) {
             listener.onAnswer(
-                    cached.answer.aged((int) ((now - cached.receivedAt) / 1_000)),
+                    cached.answer.aged((int) ((now - cached.receivedAt) / 1_000)).rotated(),
                     DnsResponseSource.CACHE);
             if (cached.positive && now - cached.receivedAt >= cached.ttlMillis * 9 / 10) {
                 refresh(request, cached);
@@ -92,7 +96,7 @@ final class DnsForwarder {
             waiting++;
             waitingByClient.merge(client, 1, Integer::sum);
             var waiters = lookUp(request);
-            waiters.add(new Waiter(client, listener));
+            waiters.add(new Waiter(client, tcp, listener));
             if (cached != null && waiters.size() == 1) {
                 io.schedule(
                         STALE_AFTER_MILLIS,
@@ -143,17 +147,43 @@ final class DnsForwarder {
                                     request,
                                     upstreams.of(request.question().name()),
                                     io,
-                                    answer -> complete(request, answer))
+                                    partial -> sendTruncated(request, partial),
+                                    response -> complete(request, response))
                             .start();
                     return new ArrayList<>();
                 });
     }
 
-    private void complete(Request request, @Nullable DnsSections answer) {
-        var waiters = Objects.requireNonNull(inFlight.remove(request));
+    /**
+     * Passes a truncated answer on to the waiting UDP clients, which can use its records or retry
+     * over TCP. A truncated answer is never cached.
+     */
+    private void sendTruncated(Request request, DnsResponse partial) {
+        var waiters = Objects.requireNonNull(inFlight.get(request));
+        var udp = new ArrayList<>(waiters);
+        udp.removeIf(Waiter::tcp);
+        waiters.removeIf(each -> !each.tcp());
+        var answer = encode(request, partial);
+        notifyWaiters(udp, each -> each.onAnswer(answer, DnsResponseSource.UPSTREAM));
+    }
+
+    private static EncodedDnsAnswer encode(Request request, DnsResponse response) {
+        var answer = new EncodedDnsAnswer(request.question().name(), response.sections(), 0);
+        return response.truncated() ? answer.truncated() : answer;
+    }
+
+    private void complete(Request request, @Nullable DnsResponse response) {
         long now = io.millis();
         var previous = usable(request);
-        var fresh = answer == null ? null : CachedAnswer.of(request.question(), answer, now);
+        if (response != null && response.isAnswer() && response.truncated()) {
+            completeTruncated(request, response, previous);
+            return;
+        }
+        var waiters = Objects.requireNonNull(inFlight.remove(request));
+        var fresh =
+                response == null || !response.isAnswer()
+                        ? null
+                        : CachedAnswer.of(request.question(), response.sections(), now);
         if (previous != null
                 && !previous.isFailure()
                 && (fresh == null
@@ -161,12 +191,45 @@ final class DnsForwarder {
             previous.retryAt = now + FAILURE_BACKOFF_MILLIS;
             notifyWaiters(waiters, each -> fail(previous, each));
         } else if (fresh == null) {
-            cache.put(request, new CachedAnswer(FAILURE, false, now, FAILURE_BACKOFF_MILLIS));
-            notifyWaiters(waiters, each -> fail(null, each));
+            var error = response == null ? FAILURE : passedOn(request, response);
+            if (error.rcode() != Rcode.NOERROR) {
+                cache.put(request, new CachedAnswer(error, false, now, FAILURE_BACKOFF_MILLIS));
+            }
+            notifyWaiters(waiters, each -> each.onAnswer(error, DnsResponseSource.UPSTREAM));
         } else {
             cache.put(request, fresh);
             notifyWaiters(waiters, each -> each.onAnswer(fresh.answer, DnsResponseSource.UPSTREAM));
         }
+    }
+
+    /**
+     * Ends a lookup whose answer no server provided in full. TCP clients cannot retry, so they get
+     * the records that arrived. Without any records, an expired answer is more useful.
+     */
+    private void completeTruncated(
+            Request request, DnsResponse partial, @Nullable CachedAnswer previous) {
+        boolean empty = partial.sections().answers().isEmpty();
+        if (previous == null) {
+            sendTruncated(request, partial);
+        }
+        var answer = encode(request, partial);
+        notifyWaiters(
+                Objects.requireNonNull(inFlight.remove(request)),
+                empty
+                        ? each -> fail(previous, each)
+                        : each -> each.onAnswer(answer, DnsResponseSource.UPSTREAM));
+    }
+
+    /**
+     * Returns the answer for a client when the upstream servers returned only an error or a
+     * referral. Errors about the format of the upstream query do not apply to the client's query.
+     */
+    private static EncodedDnsAnswer passedOn(Request request, DnsResponse response) {
+        return switch (response.sections().rcode()) {
+            case REFUSED, NOTIMP -> EncodedDnsAnswer.empty(response.sections().rcode());
+            case NOERROR -> encode(request, response);
+            default -> FAILURE;
+        };
     }
 
     private void notifyWaiters(List<Waiter> waiters, Consumer<Listener> action) {

@@ -7,13 +7,17 @@ import io.selvedge.dns.message.DnsQuery.Request;
 import io.selvedge.dns.message.DnsQuestion;
 import io.selvedge.dns.message.DnsResponseWriter;
 import io.selvedge.dns.message.DnsResponseWriter.ServerFlags;
+import io.selvedge.dns.message.DomainName;
 import io.selvedge.dns.message.EncodedDnsAnswer;
 import io.selvedge.dns.message.Rcode;
 import io.selvedge.dns.zone.DnsZoneAnswer;
 import io.selvedge.dns.zone.LocalDnsZones;
 import io.selvedge.dns.zone.ZoneSettings;
+import io.selvedge.model.FabricDns;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.service.ServiceDnsSnapshot;
+import java.net.InetSocketAddress;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -45,7 +49,7 @@ public final class DnsResponder {
             ResolveSettings settings, ServiceDnsSnapshot facts, ResolverIo io, DnsCounters counts) {
         this.settings = settings;
         this.counts = counts;
-        this.upstreams = new UpstreamServers(settings.forwards(), io);
+        this.upstreams = new UpstreamServers(forwards(settings, facts), io);
         this.forwarder = new DnsForwarder(settings, upstreams, io, counts);
         this.cookies = new ServerCookies(io);
         this.rates = new ResponseRateCounter(io);
@@ -57,6 +61,23 @@ public final class DnsResponder {
     public void update(ServiceDnsSnapshot facts) {
         zones = new LocalDnsZones(settings.zones(), facts);
         zoneCache.clear();
+        if (upstreams.forwards(forwards(settings, facts))) {
+            forwarder.clearCache();
+        }
+    }
+
+    /** Returns the fabric's upstream servers by zone, overridden by the node's own settings. */
+    private static Map<DomainName, List<InetSocketAddress>> forwards(
+            ResolveSettings settings, ServiceDnsSnapshot facts) {
+        var forwards = new HashMap<DomainName, List<InetSocketAddress>>();
+        facts.fabricDns()
+                .forwards()
+                .forEach((zone, servers) ->
+                        forwards.put(
+                                DomainName.parse(zone),
+                                servers.stream().map(FabricDns::parseServer).distinct().toList()));
+        forwards.putAll(settings.forwards());
+        return forwards;
     }
 
     public UpstreamServers upstreams() {
@@ -126,12 +147,27 @@ public final class DnsResponder {
                             localAnswer.rotatable());
             zoneCache.put(query, answer);
             send(query, requester, answer, DnsResponseSource.ZONE);
+        } else if (!requester.client().local()) {
+            // External clients get no recursion, not even for public names under "global".
+            var sections = zones.answerGlobal(request.question()).sections();
+            var answer = new EncodedDnsAnswer(request.question().name(), sections, 0);
+            send(query, requester, answer, DnsResponseSource.ZONE);
+        } else if (request.question().equals(DnsProbeMessage.QUESTION)) {
+            requester.send(
+                    writer.bytes(),
+                    writer.write(
+                            query,
+                            DnsProbeMessage.ANSWER,
+                            ServerFlags.AUTHORITATIVE_RECURSIVE,
+                            query.udpLimit(),
+                            null));
         } else {
             var queryCopy = query.copy();
             forward(
                     request,
                     localAnswer,
                     requester.client().address(),
+                    requester.isTcp(),
                     (answer, origin) -> send(queryCopy, requester, answer, origin));
         }
     }
@@ -151,23 +187,26 @@ public final class DnsResponder {
             Request request,
             @Nullable DnsZoneAnswer localAnswer,
             IpAddress client,
+            boolean tcp,
             DnsForwarder.Listener listener) {
         var target = localAnswer == null ? null : localAnswer.alias();
         if (localAnswer == null || target == null) {
-            forwarder.resolve(request, client, listener);
+            forwarder.resolve(request, client, tcp, listener);
             return;
         }
         forwarder.resolve(
                 new Request(new DnsQuestion(target, request.question().type()), false, false),
                 client,
+                tcp,
                 (answer, _) -> {
                     var whole =
-                            answer.rcode() == Rcode.SERVFAIL
+                            answer.rcode() != Rcode.NOERROR && answer.rcode() != Rcode.NXDOMAIN
                                     ? localAnswer.sections()
                                     : answer.sections(target)
                                             .withAliases(localAnswer.sections().answers());
+                    var encoded = new EncodedDnsAnswer(request.question().name(), whole, 0);
                     listener.onAnswer(
-                            new EncodedDnsAnswer(request.question().name(), whole, 0),
+                            answer.isTruncated() ? encoded.truncated() : encoded,
                             DnsResponseSource.ZONE);
                 });
     }
@@ -233,6 +272,7 @@ public final class DnsResponder {
                     new Request(question, false, false),
                     localAnswer,
                     HOST,
+                    true,
                     (answer, origin) -> {
                         var states = upstreams.states();
                         states.keySet()

@@ -43,7 +43,7 @@ final class UpstreamCache {
         }
 
         boolean isFailure() {
-            return answer.rcode() == Rcode.SERVFAIL;
+            return answer.rcode() != Rcode.NOERROR && answer.rcode() != Rcode.NXDOMAIN;
         }
 
         /**

@@ -6,14 +6,15 @@ import io.selvedge.dns.message.DnsQuery;
 import io.selvedge.dns.message.DnsQuery.Request;
 import io.selvedge.dns.message.DnsQuestion;
 import io.selvedge.dns.message.DnsResponse;
-import io.selvedge.dns.message.DnsSections;
 import io.selvedge.dns.message.DnsType;
 import io.selvedge.dns.message.Rcode;
 import io.selvedge.dns.resolve.UpstreamServers.Upstream;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -34,37 +35,50 @@ final class UpstreamDnsLookup {
     private final Request request;
     private final List<Upstream> remaining;
     private final ResolverIo io;
-    private final Consumer<@Nullable DnsSections> done;
+    private final Consumer<DnsResponse> onTruncated;
+    private final Consumer<@Nullable DnsResponse> done;
     private final List<ResolverIo.Cancellable> operations = new ArrayList<>();
     private final Map<Upstream, Long> waitingSince = new HashMap<>();
+    private final Set<Upstream> queriedOverTcp = new HashSet<>();
     private int attempt;
+
+    /** The most useful response so far that is not a complete answer. */
+    private @Nullable DnsResponse fallback;
 
     /**
      * Prepares a lookup without starting it.
      *
-     * @param done receives the answer, or null if no server provided one
+     * @param onTruncated receives a truncated answer if the complete answer takes long to arrive;
+     *     the lookup continues
+     * @param done receives the complete answer, or else a truncated answer, or else an error
+     *     response, or null if no server responded
      */
     UpstreamDnsLookup(
             Request request,
             List<Upstream> upstreams,
             ResolverIo io,
-            Consumer<@Nullable DnsSections> done) {
+            Consumer<DnsResponse> onTruncated,
+            Consumer<@Nullable DnsResponse> done) {
         this.request = request;
         this.remaining = new ArrayList<>(upstreams);
         this.io = io;
+        this.onTruncated = onTruncated;
         this.done = done;
     }
 
     void start() {
-        operations.add(io.schedule(TIMEOUT_MILLIS, () -> finish(null)));
+        operations.add(io.schedule(TIMEOUT_MILLIS, () -> finish(fallback)));
         queryNext();
     }
 
     private void queryNext() {
         operations.add(io.schedule(RETRY_MILLIS, this::queryNext));
         var upstream = remaining.get(attempt++ % remaining.size());
-        waitingSince.putIfAbsent(upstream, io.millis());
-        sendQuery(upstream, false, true);
+        if (!queriedOverTcp.contains(upstream)) {
+            // Some routers drop queries with EDNS, so a repeated query has none.
+            boolean repeated = waitingSince.putIfAbsent(upstream, io.millis()) != null;
+            sendQuery(upstream, false, request.dnssec() || (!repeated && upstream.acceptsEdns()));
+        }
     }
 
     private void sendQuery(Upstream upstream, boolean tcp, boolean edns) {
@@ -86,56 +100,78 @@ final class UpstreamDnsLookup {
 
     /**
      * Returns whether a response matches the query (RFC 5452, section 9.1). A response that does
-     * not match may be spoofed, so it is ignored while waiting for the real one.
+     * not match may be spoofed, so it is ignored while waiting for the real one. A response without
+     * a question matches only if it is an error or is truncated, and has no records.
      */
     private boolean matches(DnsResponse response, int id) {
         return response.id() == id
                 && (response.question() == null
-                        ? !isAnswer(response.sections().rcode())
+                        ? (response.truncated() || !response.isAnswer())
+                                && response.sections().answers().isEmpty()
                         : request.question().equals(response.question()));
-    }
-
-    private static boolean isAnswer(Rcode rcode) {
-        return rcode == Rcode.NOERROR || rcode == Rcode.NXDOMAIN;
     }
 
     private void onResponse(
             Upstream upstream, @Nullable DnsResponse response, boolean tcp, boolean edns) {
         waitingSince.remove(upstream);
-        if (response == null || response.sections().rcode() == Rcode.REFUSED) {
-            upstream.failed();
+        if (response != null && response.isAnswer()) {
+            upstream.answered(edns);
+            onAnswer(upstream, response, tcp, edns);
+        } else if (response != null && edns && rejectsEdns(response)) {
+            sendQuery(upstream, tcp, false);
+        } else {
+            // A server that fails only over TCP still answers most questions.
+            if (!tcp) {
+                upstream.reportedError(
+                        response == null
+                                || response.referral()
+                                || response.sections().rcode() == Rcode.REFUSED);
+            }
+            fallback = fallback == null ? response : fallback;
             giveUp(upstream);
+        }
+    }
+
+    /** Returns whether an error response may be caused by EDNS (RFC 6891, section 7). */
+    private static boolean rejectsEdns(DnsResponse response) {
+        var rcode = response.sections().rcode();
+        return rcode == Rcode.FORMERR
+                || rcode == Rcode.BADVERS
+                || (!response.edns() && !response.referral());
+    }
+
+    private void onAnswer(Upstream upstream, DnsResponse response, boolean tcp, boolean edns) {
+        if (!response.truncated()) {
+            finish(response);
             return;
         }
-        upstream.answered();
-        var rcode = response.sections().rcode();
-        if (response.truncated() && !tcp) {
-            sendQuery(upstream, true, edns);
-        } else if (rcode == Rcode.FORMERR && edns) {
-            sendQuery(upstream, tcp, false);
-        } else if (isAnswer(rcode) && !response.truncated()) {
-            finish(response.sections());
-        } else {
+        if (fallback == null || !fallback.isAnswer() || fallback.sections().answers().isEmpty()) {
+            fallback = response;
+        }
+        if (tcp) {
             giveUp(upstream);
+        } else if (queriedOverTcp.add(upstream)) {
+            operations.add(io.schedule(RETRY_MILLIS, () -> onTruncated.accept(response)));
+            sendQuery(upstream, true, edns);
         }
     }
 
     private void giveUp(Upstream upstream) {
         remaining.remove(upstream);
         if (remaining.isEmpty()) {
-            finish(null);
+            finish(fallback);
             return;
         }
         remaining.stream()
-                .filter(each -> !waitingSince.containsKey(each))
+                .filter(each -> !waitingSince.containsKey(each) && !queriedOverTcp.contains(each))
                 .findFirst()
                 .ifPresent(next -> {
                     waitingSince.put(next, io.millis());
-                    sendQuery(next, false, true);
+                    sendQuery(next, false, request.dnssec() || next.acceptsEdns());
                 });
     }
 
-    private void finish(@Nullable DnsSections answer) {
+    private void finish(@Nullable DnsResponse answer) {
         operations.forEach(ResolverIo.Cancellable::cancel);
         waitingSince.forEach((upstream, since) -> {
             if (io.millis() - since >= RETRY_MILLIS) {

@@ -3,6 +3,7 @@
 package io.selvedge.dns.server;
 
 import io.selvedge.dns.message.DnsQuestion;
+import io.selvedge.dns.message.DomainName;
 import io.selvedge.dns.resolve.DnsCounters;
 import io.selvedge.dns.resolve.DnsLookupResult;
 import io.selvedge.dns.resolve.DnsResponder;
@@ -44,13 +45,18 @@ public final class DnsServer implements AutoCloseable {
     /**
      * The settings of the DNS server.
      *
-     * @param resolvConf the path of the host's resolv.conf
+     * @param hostRoot the path at which this process sees the host's root directory
+     * @param resolvConf the path of resolv.conf on the host
      * @param batching whether to use native epoll with batched UDP I/O; the JDK's sockets are used
      *     if this is false or Netty's native library cannot be loaded
      * @param idle the time after which a TCP connection without queries is closed
      */
     public record Settings(
-            ResolveSettings resolve, Path resolvConf, boolean batching, Duration idle) {}
+            ResolveSettings resolve,
+            Path hostRoot,
+            Path resolvConf,
+            boolean batching,
+            Duration idle) {}
 
     /**
      * An address on which the DNS server listens over UDP and TCP.
@@ -65,10 +71,12 @@ public final class DnsServer implements AutoCloseable {
      *
      * @param bindErrors the error for each endpoint on which the server cannot listen; the server
      *     keeps retrying
+     * @param failingZones the zones for which no upstream server works, with their servers
      */
     public record Status(
             Map<ListenEndpoint, String> bindErrors,
             Map<InetSocketAddress, UpstreamServers.State> upstreams,
+            Map<DomainName, List<InetSocketAddress>> failingZones,
             boolean batching) {}
 
     /**
@@ -133,17 +141,33 @@ public final class DnsServer implements AutoCloseable {
         return CompletableFuture.supplyAsync(() -> responder.log().from(from), sockets.loop());
     }
 
-    private void resync() {
-        var servers = ResolvConfReader.read(settings.resolvConf());
-        if (servers != null) {
-            responder
-                    .upstreams()
-                    .hostServers(
-                            servers.stream()
-                                    .filter(each ->
-                                            !desired.contains(new ListenEndpoint(each, false)))
-                                    .toList());
+    /**
+     * Reads the host's name servers. If the stub resolver of systemd-resolved is listed but does not
+     * listen, the servers that it would forward to are used too. They are not used otherwise,
+     * because only the stub knows which names belong to a VPN.
+     */
+    private void updateHostServers() {
+        var upstreams = responder.upstreams();
+        var servers = ResolvConfReader.read(settings.hostRoot(), settings.resolvConf());
+        if (servers == null) {
+            return;
         }
+        var direct =
+                servers.contains(ResolvConfReader.STUB)
+                                && upstreams.isClosed(ResolvConfReader.STUB)
+                        ? ResolvConfReader.read(
+                                settings.hostRoot(), ResolvConfReader.STUB_UPSTREAMS)
+                        : null;
+        upstreams.hostServers(
+                Stream.concat(direct == null ? Stream.of() : direct.stream(), servers.stream())
+                        .filter(each -> !desired.contains(new ListenEndpoint(each, false)))
+                        .distinct()
+                        .toList());
+    }
+
+    private void resync() {
+        updateHostServers();
+        responder.upstreams().checkSuspects();
         listening.forEach((endpoint, channels) -> {
             if (!desired.contains(endpoint)) {
                 channels.forEach(DnsSockets.Listener::stop);
@@ -174,7 +198,12 @@ public final class DnsServer implements AutoCloseable {
             }
         }
         watcher.accept(
-                this, new Status(bindErrors, responder.upstreams().states(), sockets.isBatching()));
+                this,
+                new Status(
+                        bindErrors,
+                        responder.upstreams().states(),
+                        responder.upstreams().failingZones(),
+                        sockets.isBatching()));
     }
 
     @Override

@@ -11,6 +11,7 @@ import io.netty.channel.socket.DatagramPacket;
 import io.netty.handler.codec.LengthFieldBasedFrameDecoder;
 import io.selvedge.dns.message.DnsResponseWriter;
 import io.selvedge.dns.resolve.ResolverIo;
+import io.selvedge.plan.service.PodDnsPath;
 import java.net.InetSocketAddress;
 import java.security.SecureRandom;
 import java.util.concurrent.TimeUnit;
@@ -27,6 +28,9 @@ final class SocketResolverIo implements ResolverIo {
      * in the query.
      */
     private static final int DATAGRAM_MAX = 4_096;
+
+    private static final InetSocketAddress STUB_CLIENT =
+            new InetSocketAddress(PodDnsPath.STUB_CLIENT.toInetAddress(), 0);
 
     private final DnsSockets sockets;
     private final SecureRandom random = new SecureRandom();
@@ -88,7 +92,7 @@ final class SocketResolverIo implements ResolverIo {
                                 : sockets.register(
                                         sockets.udpChannel(upstream, DATAGRAM_MAX), this);
                 channel = opened;
-                opened.connect(upstream)
+                opened.connect(upstream, upstream.equals(ResolvConfReader.STUB) ? STUB_CLIENT : null)
                         .addListener(connected -> {
                             if (connected.isSuccess()) {
                                 send(opened, tcp, query);

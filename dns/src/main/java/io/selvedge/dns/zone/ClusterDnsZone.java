@@ -11,6 +11,7 @@ import io.selvedge.dns.message.ResourceRecord;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.ServiceSpec.Port;
 import io.selvedge.plan.service.DnsRankedEndpoint;
+import io.selvedge.plan.service.PodDnsPath;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -76,11 +77,18 @@ record ClusterDnsZone(ZoneSettings settings, ServiceDirectory directory) {
      */
     private DnsZoneAnswer services(DnsZoneQuestion query, List<String> path) {
         if (path.size() < 2) {
-            return path.isEmpty() || directory.hasNamespace(path.getFirst())
+            return path.isEmpty()
+                            || path.getFirst().equals(PodDnsPath.KUBE_SYSTEM)
+                            || directory.hasNamespace(path.getFirst())
                     ? query.noData("this name is only a parent of Service names")
                     : query.nxDomain("there is no Service in this namespace");
         }
         var service = directory.find(path.get(0), path.get(1));
+        if (service == null && path.equals(List.of(PodDnsPath.KUBE_SYSTEM, PodDnsPath.KUBE_DNS))) {
+            return query.addresses(
+                    "there is no kube-dns Service, so the name refers to this DNS server",
+                    settings.addresses());
+        }
         if (service == null) {
             return query.nxDomain("this node has no record of this Service");
         }

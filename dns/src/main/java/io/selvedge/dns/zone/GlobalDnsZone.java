@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.dns.zone;
 
+import io.selvedge.dns.message.DomainName;
 import java.util.List;
 
 /**
@@ -13,6 +14,23 @@ record GlobalDnsZone(ServiceDirectory directory) {
     private static final String NO_SUCH_NAME =
             "the name does not match any name pattern of the global zone, or refers to"
                     + " another cluster";
+
+    /**
+     * Returns whether a name under {@code global} belongs to the cluster. That zone is also a
+     * public top-level domain, in which the cluster's name may be registered, so a name without
+     * {@code svc} belongs to the cluster only if it refers to a global Service.
+     */
+    boolean contains(DomainName name) {
+        var path = name.relativeTo(ZoneSettings.GLOBAL).reversed();
+        if (path.size() >= 2 && path.getFirst().equals("svc")) {
+            return path.size() > 2 || directory.hasNamespace(path.get(1));
+        }
+        var service =
+                path.size() == 3 && isLocalCluster(path.getFirst())
+                        ? directory.find(path.get(1), path.get(2))
+                        : null;
+        return service != null && service.spec().options().global();
+    }
 
     DnsZoneAnswer answer(DnsZoneQuestion query) {
         var path = query.question().name().relativeTo(ZoneSettings.GLOBAL).reversed();

@@ -15,9 +15,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A snapshot of all DNS zones for which a node is authoritative: the cluster domain, {@code
- * global}, and the reverse names of cluster addresses. Lookups never fail and never query another
- * server. Not thread-safe.
+ * A snapshot of all DNS zones for which a node is authoritative: the cluster domain, the cluster's
+ * names under {@code global}, and the reverse names of cluster addresses. Lookups never fail and
+ * never query another server. Not thread-safe.
  */
 public final class LocalDnsZones {
     private static final int ALIASES_MAX = 8;
@@ -90,6 +90,14 @@ public final class LocalDnsZones {
         return null;
     }
 
+    /**
+     * Answers a question for any name under {@code global} as if no public domain of that name
+     * existed, for clients whose queries are never forwarded.
+     */
+    public DnsZoneAnswer answerGlobal(DnsQuestion question) {
+        return answerIn(ZoneSettings.GLOBAL, question);
+    }
+
     private @Nullable DnsZoneAnswer answerOnce(DnsQuestion question) {
         var name = question.name();
         var zone = name.isIn(settings.domain()) ? settings.domain() : ZoneSettings.GLOBAL;
@@ -97,8 +105,14 @@ public final class LocalDnsZones {
             var address = name.toAddress();
             return address == null ? null : cluster.reverse(question, address);
         }
+        return zone.equals(ZoneSettings.GLOBAL) && !global.contains(name)
+                ? null
+                : answerIn(zone, question);
+    }
+
+    private DnsZoneAnswer answerIn(DomainName zone, DnsQuestion question) {
         var query = new DnsZoneQuestion(question, zone, settings.ttl());
-        var labels = name.relativeTo(zone);
+        var labels = question.name().relativeTo(zone);
         if (labels.equals(DnsZoneQuestion.SERVER)) {
             return query.addresses("the name refers to this DNS server", settings.addresses());
         }

@@ -41,6 +41,9 @@ public final class DnsJava {
         response.getHeader().setFlag(Flags.RA);
         response.getHeader().setRcode(rcode);
         response.addRecord(query.getQuestion(), Section.QUESTION);
+        if (query.getOPT() != null) {
+            edns(response, 1_232);
+        }
         try (var zone =
                 new Master(
                         new ByteArrayInputStream(

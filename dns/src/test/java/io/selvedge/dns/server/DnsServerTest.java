@@ -248,7 +248,7 @@ class DnsServerTest {
         var server =
                 new DnsServer(
                         new DnsServer.Settings(
-                                resolve, directory.resolve("resolv.conf"), batching, idle),
+                                resolve, directory, Path.of("/resolv.conf"), batching, idle),
                         plant.facts(),
                         (_, condition) -> conditions.add(condition));
         opened.addFirst(server);

@@ -240,6 +240,7 @@ public final class CdsTrainingCommand implements Callable<Integer> {
                         new DnsServer(
                                 new DnsServer.Settings(
                                         resolveSettings,
+                                        Path.of("/"),
                                         directory.resolve("resolv.conf"),
                                         true,
                                         TIMEOUT),

@@ -16,6 +16,7 @@ import io.selvedge.driver.ip.ProbeNamespace;
 import io.selvedge.driver.nft.BootFilterDriver;
 import io.selvedge.driver.nft.DropCounters;
 import io.selvedge.driver.nft.NftDriver;
+import io.selvedge.driver.nft.service.DnsNatTable;
 import io.selvedge.membership.EdgeSerializerConfig;
 import io.selvedge.membership.MailboxMonitor;
 import io.selvedge.node.core.NodeCore;
@@ -23,6 +24,7 @@ import io.selvedge.node.core.NodeInput;
 import io.selvedge.node.diagnostics.FlightRecordWriter;
 import io.selvedge.node.diagnostics.NodeStatusBuilder;
 import io.selvedge.node.dns.DnsController;
+import io.selvedge.node.dns.PodDnsMonitor;
 import io.selvedge.node.install.DataFormatVersionCheck;
 import io.selvedge.node.install.SysctlBackup;
 import io.selvedge.node.metrics.MetricsServer;
@@ -176,7 +178,9 @@ public final class Node implements LivenessCheck, AutoCloseable {
         }
         var probes = new ProbeCounts();
         var kernel = new KernelMonitor(new CommandRunner(List.of()), settings.managedDevices());
-        var dns = new DnsController(settings.dns(), settings.dataDir(), statusRegistry);
+        var podDns = new PodDnsMonitor(host, pods.probe(), statusRegistry.faults());
+        kernel.onTableChange(DnsNatTable.NAME, _ -> podDns.onTableChange());
+        var dns = new DnsController(settings.dns(), settings.dataDir(), statusRegistry, podDns);
         var daemons = IkeDaemons.of(settings, identity, why -> reporting.repaired("ipsec", why));
         daemons.watch(kernel);
         var uplinks =

@@ -3,13 +3,19 @@
 package io.selvedge.driver.ip;
 
 import io.selvedge.driver.CommandRunner;
+import io.selvedge.driver.netlink.Netlink;
 import io.selvedge.model.Cidr;
 import io.selvedge.plan.IpResource.ProbePod;
 import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
 import java.util.stream.Collectors;
 
 /**
@@ -28,6 +34,28 @@ public record ProbeNamespace(CommandRunner commands, String name) {
         var prefix = new ArrayList<>(commands.prefix());
         prefix.addAll(List.of("nsenter", "--net=/run/netns/" + name));
         return new CommandRunner(prefix, commands.timeout());
+    }
+
+    /**
+     * Runs a task on a new thread inside the probe pod's network namespace, and returns its result.
+     * This is much cheaper than running a program there. The task must not start threads, because
+     * they would remain in the namespace.
+     */
+    public <T> T call(Callable<T> task) throws IOException {
+        var result =
+                new FutureTask<>(() -> {
+                    Netlink.enterNamespace(Path.of("/run/netns", name));
+                    return task.call();
+                });
+        Thread.ofPlatform().name("probe-pod").daemon().start(result);
+        try {
+            return result.get();
+        } catch (ExecutionException failed) {
+            throw new IOException(failed.getCause().getMessage(), failed);
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+            throw new InterruptedIOException("interrupted while waiting for the probe pod");
+        }
     }
 
     /**

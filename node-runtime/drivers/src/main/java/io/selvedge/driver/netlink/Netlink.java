@@ -15,6 +15,7 @@ import java.lang.invoke.MethodHandle;
 import java.math.BigInteger;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -41,6 +42,8 @@ public final class Netlink implements AutoCloseable {
     private static final int SOL_NETLINK = 270;
     private static final int NETLINK_CAP_ACK = 10;
     private static final int MSG_DONTWAIT = 0x40;
+    private static final int O_CLOEXEC = 0x80000;
+    private static final int CLONE_NEWNET = 0x40000000;
 
     /** The size of struct sockaddr_nl, in bytes. */
     private static final int ADDRESS_SIZE = 12;
@@ -241,6 +244,24 @@ public final class Netlink implements AutoCloseable {
                 return false;
             }
             throw rejected;
+        }
+    }
+
+    /**
+     * Moves the calling platform thread into a network namespace, so that the sockets that the
+     * thread opens belong to that namespace. Requires CAP_SYS_ADMIN.
+     */
+    public static void enterNamespace(Path namespace) throws IOException {
+        try (var arena = Arena.ofConfined()) {
+            long name = arena.allocateFrom(namespace.toString()).address();
+            int file = call("open", name, O_CLOEXEC, 0, 0, 0);
+            boolean entered = file >= 0 && call("setns", file, CLONE_NEWNET, 0, 0, 0) == 0;
+            if (file >= 0) {
+                var _ = call("close", file, 0, 0, 0, 0);
+            }
+            if (!entered) {
+                throw new IOException("failed to enter the network namespace " + namespace);
+            }
         }
     }
 

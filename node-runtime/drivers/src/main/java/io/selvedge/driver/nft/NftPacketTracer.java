@@ -223,9 +223,16 @@ public final class NftPacketTracer {
 
     /**
      * Traces the given flows and all IKE messages for 1.5 seconds, while {@code sender} generates
-     * packets on another thread.
+     * packets on another thread. Concurrent calls run one after the other, because they share the
+     * table.
      */
     public Results trace(Collection<Flow> flows, Runnable sender) throws IOException {
+        synchronized (NftPacketTracer.class) {
+            return traceExclusively(flows, sender);
+        }
+    }
+
+    private Results traceExclusively(Collection<Flow> flows, Runnable sender) throws IOException {
         var flowRules = flows.stream().map(Flow::traceRule).collect(Collectors.joining("\n"));
         var table =
                 """

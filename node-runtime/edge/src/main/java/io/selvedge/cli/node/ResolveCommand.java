@@ -32,7 +32,8 @@ import picocli.CommandLine.Spec;
             "Resolve a name with a node's DNS server and explain the response."
                     + " Shows which DNS rule produced the answer, and why any service"
                     + " endpoints were left out.",
-            "Exits with 1 if the response has no records."
+            "Exits with 1 if the response has no records, or if the node's pods cannot"
+                    + " reach the DNS server."
         },
         footer = {
             "  selvedge resolve till",
@@ -80,10 +81,19 @@ public final class ResolveCommand implements Callable<Integer> {
         }
         var answer = new JsonFieldReader(api.query("resolve", parameters));
         output.print(spec.commandLine().getOut(), () -> text(answer), answer::fields);
-        return (answer.objects("records").isEmpty() ? ExitCode.FAILED : ExitCode.DONE).code();
+        boolean failed = answer.objects("records").isEmpty() || !answer.text("podError").isEmpty();
+        return (failed ? ExitCode.FAILED : ExitCode.DONE).code();
     }
 
     private static String text(JsonFieldReader answer) {
+        if (!answer.text("podError").isEmpty()) {
+            return "%s %s, from %s: pods do not reach the node's DNS server\n%s\n"
+                    .formatted(
+                            answer.text("name"),
+                            answer.text("type"),
+                            answer.text("from"),
+                            answer.text("podError"));
+        }
         var origin =
                 switch (answer.text("origin")) {
                     case "zone" -> "answered from the local zone";

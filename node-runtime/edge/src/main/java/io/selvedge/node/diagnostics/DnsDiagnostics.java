@@ -39,6 +39,7 @@ record DnsDiagnostics(StatusRegistry statusRegistry, View view) {
     private static final int MAX_ENTRIES = 60;
 
     private static final long TIMEOUT_SECONDS = 5;
+    private static final String POD_ERROR = "podError";
 
     /**
      * The {@code ndots} setting of a pod's resolver. For a name with fewer dots, the search path is
@@ -52,8 +53,9 @@ record DnsDiagnostics(StatusRegistry statusRegistry, View view) {
      */
     Map<String, @Nullable Object> resolve(String name, String type) {
         var running = running();
-        var resolution =
-                await(running.server().explain(searchQuestions(name, type, running.domain())));
+        var lookup = running.server().explain(searchQuestions(name, type, running.domain()));
+        var podError = running.podCheck().get();
+        var resolution = await(lookup);
         var records = resolution.sections().answers();
         var endpoints = resolution.endpoints();
         var fields = new LinkedHashMap<String, @Nullable Object>();
@@ -68,6 +70,9 @@ record DnsDiagnostics(StatusRegistry statusRegistry, View view) {
         fields.put("endpoints", endpoints.stream().limit(MAX_ENTRIES).map(this::endpoint).toList());
         fields.put("more", Math.max(0, Math.max(records.size(), endpoints.size()) - MAX_ENTRIES));
         fields.put("notes", notes(resolution));
+        if (podError != null) {
+            fields.put(POD_ERROR, podError);
+        }
         return fields;
     }
 
@@ -97,6 +102,9 @@ record DnsDiagnostics(StatusRegistry statusRegistry, View view) {
                         .toList());
         fields.put("more", reply.number("more"));
         fields.put("notes", reply.texts("notes"));
+        if (!reply.text(POD_ERROR).isEmpty()) {
+            fields.put(POD_ERROR, reply.text(POD_ERROR));
+        }
         return fields;
     }
 

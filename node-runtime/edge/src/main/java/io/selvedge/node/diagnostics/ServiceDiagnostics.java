@@ -9,12 +9,14 @@ import io.selvedge.model.PeerLatencies;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.Subject;
 import io.selvedge.node.services.ServiceController;
+import io.selvedge.node.status.DnsServerState;
 import io.selvedge.node.status.MonotonicClock;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.plan.service.EndpointCandidate;
 import io.selvedge.plan.service.EndpointSelector;
 import io.selvedge.plan.service.EndpointSelector.Evaluation;
 import io.selvedge.plan.service.PeerLink;
+import io.selvedge.plan.service.PodDnsPath;
 import io.selvedge.plan.service.ServiceFrontend;
 import io.selvedge.plan.service.ServiceFrontendPlanner;
 import io.selvedge.plan.service.ServicePlanner;
@@ -144,6 +146,13 @@ final class ServiceDiagnostics {
                             each.entry().kind() != ServiceFrontend.Kind.NODE_PORT_FROM_TUNNEL)
                     .forEach(each -> ports.add(diagnostics.port(each)));
             trusted.spec().ports().forEach(port -> notes.addAll(notes(planner, port)));
+            if (service.equals(PodDnsPath.KUBE_SYSTEM + "/" + PodDnsPath.KUBE_DNS)
+                    && statusRegistry.dnsState() instanceof DnsServerState.Running) {
+                notes.add(
+                        "on edges, and on any node while the service has no endpoints, the node's"
+                                + " own DNS server answers port 53, unless the Fabric sets"
+                                + " dns.redirectKubeDNS to false");
+            }
             if (ports.isEmpty()) {
                 notes.add(
                         trusted.spec().clusterIps().isEmpty()

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.dns;
 
+import io.selvedge.dns.message.DomainName;
 import io.selvedge.dns.resolve.UpstreamServers;
 import io.selvedge.dns.server.DnsServer;
 import io.selvedge.dns.server.DnsServer.ListenEndpoint;
@@ -15,12 +16,14 @@ import io.selvedge.node.status.DnsServerState;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.plan.IpResource;
 import io.selvedge.plan.Plan;
+import io.selvedge.plan.service.PodDnsPath;
 import io.selvedge.plan.service.ServiceDnsSnapshot;
 import io.selvedge.replication.trust.View;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -36,6 +39,9 @@ public final class DnsController implements AutoCloseable {
     /** The component name under which DNS faults are reported. */
     public static final String COMPONENT = "dns";
 
+    private static final String STUB_DOMAINS_WARNING = "dns-stub-domains";
+
+    private final PodDnsMonitor monitor;
     private final DnsSettings settings;
     private final Path directory;
     private final StatusRegistry statusRegistry;
@@ -48,8 +54,14 @@ public final class DnsController implements AutoCloseable {
      * Creates a controller whose server has not started yet.
      *
      * @param directory a directory in which Netty may temporarily unpack its native library
+     * @param monitor is updated and closed by this controller
      */
-    public DnsController(DnsSettings settings, Path directory, StatusRegistry statusRegistry) {
+    public DnsController(
+            DnsSettings settings,
+            Path directory,
+            StatusRegistry statusRegistry,
+            PodDnsMonitor monitor) {
+        this.monitor = monitor;
         this.settings = settings;
         this.directory = directory;
         this.statusRegistry = statusRegistry;
@@ -62,9 +74,15 @@ public final class DnsController implements AutoCloseable {
      * if necessary.
      */
     public synchronized void update(ServiceDnsSnapshot now) {
-        if (!settings.enabled() || closed || (facts != null && facts.isSameAs(now))) {
+        if (closed || (facts != null && facts.isSameAs(now))) {
             return;
         }
+        var addresses = settings.addresses().stream().filter(each -> hasAddress(now.plan(), each));
+        monitor.update(PodDnsPath.of(now, addresses.toList()));
+        if (!settings.enabled()) {
+            return;
+        }
+        warnOfLocalStubDomains(now);
         facts = now;
         if (server != null) {
             server.serve(now, listeners(now.plan(), now.view()));
@@ -75,6 +93,25 @@ public final class DnsController implements AutoCloseable {
             if (starting) {
                 Thread.ofPlatform().name("dns-start").daemon().start(() -> start(now));
             }
+        }
+    }
+
+    private void warnOfLocalStubDomains(ServiceDnsSnapshot now) {
+        var domain = settings.server().resolve().zones().domain();
+        var ignored =
+                now.fabricDns().forwards().keySet().stream()
+                        .filter(zone -> DomainName.parse(zone).isIn(domain))
+                        .toList();
+        if (ignored.isEmpty()) {
+            statusRegistry.warnings().clear(STUB_DOMAINS_WARNING);
+        } else {
+            statusRegistry
+                    .warnings()
+                    .raise(
+                            STUB_DOMAINS_WARNING,
+                            ("the stub domains %s are ignored because they are in the cluster domain"
+                                            + " %s: remove them from the Fabric's dns.stubDomains")
+                                    .formatted(ignored, domain));
         }
     }
 
@@ -146,9 +183,14 @@ public final class DnsController implements AutoCloseable {
 
     private void onCondition(DnsServer watched, DnsServer.Status condition) {
         statusRegistry.heartbeats().beat(COMPONENT);
+        monitor.setListening(
+                condition.bindErrors().keySet().stream().allMatch(ListenEndpoint::external));
         statusRegistry.publish(
                 new DnsServerState.Running(
-                        watched, settings.server().resolve().zones().domain(), condition));
+                        watched,
+                        settings.server().resolve().zones().domain(),
+                        condition,
+                        monitor::check));
         updateFault(
                 statusRegistry.faults(),
                 condition.bindErrors().entrySet().stream()
@@ -161,15 +203,35 @@ public final class DnsController implements AutoCloseable {
                                                 listener.getKey().external()
                                                         ? "global"
                                                         : "enabled = off")));
-        updateFault(
-                statusRegistry.warnings(),
+        var loops =
                 condition.upstreams().entrySet().stream()
                         .filter(each -> each.getValue() == UpstreamServers.State.LOOPS)
                         .map(each ->
                                 ("the upstream DNS server %s forwards queries back"
                                                 + " to this node: configure a different upstream in"
                                                 + " selvedge.node.dns.forwards")
-                                        .formatted(ResolvConfReader.text(each.getKey()))));
+                                        .formatted(ResolvConfReader.text(each.getKey())));
+        var outages = condition.failingZones().entrySet().stream().map(DnsController::outage);
+        updateFault(statusRegistry.warnings(), Stream.concat(loops, outages));
+    }
+
+    private static String outage(Map.Entry<DomainName, List<InetSocketAddress>> zone) {
+        if (zone.getValue().isEmpty()) {
+            return "pods cannot resolve external names, because there is no upstream DNS server:"
+                    + " add a nameserver to the host's resolv.conf, or set the Fabric's"
+                    + " dns.upstreamServers";
+        }
+        boolean root = zone.getKey().equals(DomainName.ROOT);
+        return ("pods cannot resolve %s unless they are cached, because no upstream DNS server"
+                        + " answers (%s): check these servers and the path to them, or change %s")
+                .formatted(
+                        root ? "external names" : "names in " + zone.getKey(),
+                        zone.getValue().stream()
+                                .map(ResolvConfReader::text)
+                                .collect(Collectors.joining(", ")),
+                        root
+                                ? "the host's resolv.conf or the Fabric's dns.upstreamServers"
+                                : "the stub domain");
     }
 
     private static void updateFault(ActiveFaults to, Stream<String> messages) {
@@ -187,5 +249,6 @@ public final class DnsController implements AutoCloseable {
         if (server != null) {
             server.close();
         }
+        monitor.close();
     }
 }

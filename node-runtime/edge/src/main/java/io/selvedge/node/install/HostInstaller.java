@@ -19,6 +19,7 @@ import io.selvedge.driver.nft.NftDriver;
 import io.selvedge.driver.nft.NftPacketLossAlarm;
 import io.selvedge.driver.nft.NftPacketTracer;
 import io.selvedge.driver.nft.TunnelPolicer;
+import io.selvedge.driver.nft.service.DnsNatTable;
 import io.selvedge.driver.nft.service.NftServiceTable;
 import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.settings.NodeSettings;
@@ -124,6 +125,7 @@ public final class HostInstaller {
                         NftPacketTracer.TABLE,
                         NftPacketLossAlarm.UNANSWERED.table(),
                         NftPacketLossAlarm.UNRELAYED.table(),
+                        DnsNatTable.TABLE,
                         TunnelPolicer.TABLE)) {
             host.attempt(Map.of(), "", List.of("nft", "delete table " + table));
         }

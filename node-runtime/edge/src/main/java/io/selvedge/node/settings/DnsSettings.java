@@ -71,6 +71,7 @@ public record DnsSettings(
                 dns.getBoolean("enabled"),
                 new DnsServer.Settings(
                         resolve,
+                        Path.of(node.getString("services.root")),
                         Path.of(dns.getString("resolv-conf")),
                         dns.getBoolean("batching"),
                         IDLE_TIMEOUT),
@@ -113,7 +114,7 @@ public record DnsSettings(
                             .map(ResolvConfReader::parse)
                             .distinct()
                             .toList();
-            if (zone.isIn(zones.domain()) || zone.isIn(ZoneSettings.GLOBAL)) {
+            if (zone.isIn(zones.domain()) || zone.isIn(DomainName.parse("svc.global"))) {
                 throw new IllegalArgumentException(
                         ("the zone %s cannot be forwarded, because this node serves"
                                         + " it itself: remove the entry")

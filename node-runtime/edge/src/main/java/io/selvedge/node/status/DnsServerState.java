@@ -4,6 +4,8 @@ package io.selvedge.node.status;
 
 import io.selvedge.dns.message.DomainName;
 import io.selvedge.dns.server.DnsServer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** The lifecycle state of a node's DNS server. */
 public sealed interface DnsServerState {
@@ -13,7 +15,16 @@ public sealed interface DnsServerState {
     /** The DNS server is enabled but has not started yet. */
     record Starting() implements DnsServerState {}
 
-    /** The DNS server is running and serves the given cluster domain. */
-    record Running(DnsServer server, DomainName domain, DnsServer.Status condition)
+    /**
+     * The DNS server is running and serves the given cluster domain.
+     *
+     * @param podCheck sends queries as a pod would, and returns the reason why they are not
+     *     answered, or null; it blocks for up to a few seconds
+     */
+    record Running(
+            DnsServer server,
+            DomainName domain,
+            DnsServer.Status condition,
+            Supplier<@Nullable String> podCheck)
             implements DnsServerState {}
 }

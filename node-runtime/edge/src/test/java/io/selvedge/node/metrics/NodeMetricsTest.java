@@ -199,6 +199,7 @@ class NodeMetricsTest {
         var settings =
                 new DnsServer.Settings(
                         new ResolveSettings(zones, Map.of(), Duration.ZERO, false, 0, 0),
+                        Path.of("/"),
                         enrollmentDir,
                         false,
                         Duration.ZERO);
@@ -212,7 +213,9 @@ class NodeMetricsTest {
                                     Map.of(
                                             ResolvConfReader.parse("10.0.0.53"),
                                             UpstreamServers.State.DOWN),
-                                    false)));
+                                    Map.of(),
+                                    false),
+                            () -> null));
         }
         statusRegistry.publish(new StatusRegistry.ViewAndPlan(fabric.view(), fabric.plan(1)));
         statusRegistry.publish(new StatusRegistry.HostState(fabric.plan(1), true));

@@ -1,0 +1,173 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.dns;
+
+import io.selvedge.driver.CommandRunner;
+import io.selvedge.driver.ip.ProbeNamespace;
+import io.selvedge.driver.nft.service.DnsNatTable;
+import io.selvedge.node.status.ActiveFaults;
+import io.selvedge.node.status.MonotonicClock;
+import io.selvedge.plan.service.PodDnsPath;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Maintains the NAT rules that deliver the pods' queries to the node's DNS server, and raises a
+ * fault while queries from the probe pod are not answered. No program is run while the rules are
+ * unchanged and the queries are answered. Thread-safe.
+ */
+public final class PodDnsMonitor implements AutoCloseable {
+    /** The component name of the fault that is raised while pods get no DNS answers. */
+    static final String PATH_FAULT = "pod-dns";
+
+    static final String RULES_FAULT = "dns-rules";
+
+    private static final Logger LOG = LoggerFactory.getLogger(PodDnsMonitor.class);
+    private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(2);
+    private static final long INTERVAL_MILLIS = 10_000;
+    private static final long RETRY_MILLIS = 1_000;
+    private static final long DIAGNOSIS_INTERVAL_MILLIS = 20_000;
+
+    /** The minimum time between two passes, which limits the repair rate. */
+    private static final long MIN_PAUSE_MILLIS = 500;
+
+    /** The number of consecutive failures that raise the fault. A busy host can lose one query. */
+    private static final int FAILURE_THRESHOLD = 3;
+
+    private final DnsNatTable table;
+    private final PodDnsProbe probe;
+    private final ActiveFaults faults;
+    private final Semaphore wakeUps = new Semaphore(0);
+    private final AtomicBoolean tableChanged = new AtomicBoolean();
+    private final Thread worker = Thread.ofVirtual().name("pod-dns").unstarted(this::run);
+    private volatile @Nullable PodDnsPath desired;
+    private volatile boolean listening;
+
+    // Only the worker uses these fields.
+    private int failures;
+    private long probeDue = Long.MIN_VALUE;
+    private long diagnosisDue = Long.MIN_VALUE;
+
+    public PodDnsMonitor(CommandRunner host, ProbeNamespace pod, ActiveFaults faults) {
+        this.table = new DnsNatTable(host);
+        this.probe = new PodDnsProbe(host, pod);
+        this.faults = faults;
+    }
+
+    /** Sets the desired path. The first call starts the monitor. */
+    synchronized void update(PodDnsPath path) {
+        var previous = desired;
+        desired = path;
+        if (previous == null) {
+            worker.start();
+        } else if (!path.equals(previous)) {
+            wakeUps.release();
+        }
+    }
+
+    /** Sets whether the server listens on all of its pod addresses. Only then is it probed. */
+    void setListening(boolean now) {
+        listening = now;
+    }
+
+    /** Verifies the NAT rules soon, because another program may have changed them. */
+    public void onTableChange() {
+        if (!tableChanged.getAndSet(true)) {
+            wakeUps.release();
+        }
+    }
+
+    /**
+     * Sends queries from the probe pod now. Returns the reason why pods get no answers, or null if
+     * the queries are answered or cannot be sent.
+     */
+    @Nullable String check() {
+        var path = desired;
+        var failure = path == null ? null : firstFailure(path);
+        return failure == null ? null : faults.active().getOrDefault(PATH_FAULT, failure.summary());
+    }
+
+    private void run() {
+        try {
+            while (!Thread.currentThread().isInterrupted()) {
+                var path = desired;
+                if (path != null) {
+                    applyRules(path);
+                    probeIfDue(path);
+                }
+                Thread.sleep(MIN_PAUSE_MILLIS);
+                var _ = wakeUps.tryAcquire(probeDue - now(), TimeUnit.MILLISECONDS);
+                var _ = wakeUps.drainPermits();
+            }
+        } catch (InterruptedException closed) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private void applyRules(PodDnsPath path) {
+        try {
+            table.apply(path, tableChanged.getAndSet(false));
+            faults.clear(RULES_FAULT);
+        } catch (IOException failed) {
+            raise(RULES_FAULT, "failed to apply the NAT rules for DNS: " + failed.getMessage());
+        }
+    }
+
+    private void probeIfDue(PodDnsPath path) {
+        if (now() < probeDue) {
+            return;
+        }
+        var failure = listening ? firstFailure(path) : null;
+        failures = failure == null ? 0 : failures + 1;
+        if (failure == null) {
+            faults.clear(PATH_FAULT);
+            diagnosisDue = Long.MIN_VALUE;
+        } else if (failures >= FAILURE_THRESHOLD && now() >= diagnosisDue) {
+            diagnosisDue = now() + DIAGNOSIS_INTERVAL_MILLIS;
+            raise(PATH_FAULT, diagnose(path, failure));
+        }
+        probeDue = now() + (failure == null ? INTERVAL_MILLIS : RETRY_MILLIS);
+    }
+
+    private PodDnsProbe.@Nullable Failure firstFailure(PodDnsPath path) {
+        try {
+            return probe.firstFailure(path, QUERY_TIMEOUT);
+        } catch (IOException noProbePod) {
+            // The reconciler recreates the probe pod, and reports a fault if that fails.
+            LOG.debug("failed to send DNS queries from the probe pod", noProbePod);
+            return null;
+        }
+    }
+
+    private String diagnose(PodDnsPath path, PodDnsProbe.Failure failure) {
+        try {
+            return probe.diagnose(path, failure);
+        } catch (IOException | RuntimeException failed) {
+            return "%s; failed to find the cause: %s"
+                    .formatted(failure.summary(), failed.getMessage());
+        }
+    }
+
+    /** Raises a fault, unless closing the monitor has interrupted the failed operation. */
+    private void raise(String component, String message) {
+        if (!Thread.currentThread().isInterrupted()) {
+            faults.raise(component, message);
+        }
+    }
+
+    private static long now() {
+        return MonotonicClock.nowMillis();
+    }
+
+    /** Stops the monitor. The NAT rules stay installed. */
+    @Override
+    public void close() {
+        worker.interrupt();
+    }
+}
