@@ -51,7 +51,7 @@ public record ProbeNamespace(CommandRunner commands, String name) {
         try {
             return result.get();
         } catch (ExecutionException failed) {
-            throw new IOException(failed.getCause().getMessage(), failed);
+            throw new IOException("failed to use the probe pod: " + failed.getCause(), failed);
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
             throw new InterruptedIOException("interrupted while waiting for the probe pod");
