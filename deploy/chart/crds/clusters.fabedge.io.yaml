@@ -30,18 +30,24 @@ spec:
     - name: Accepted
       type: string
       jsonPath: .status.conditions[?(@.type=="Accepted")].status
-      description: Whether the CIDRs are free of conflicts
+      description: Whether the whole spec is valid and in effect
+    - name: Reason
+      type: string
+      jsonPath: .status.conditions[?(@.type=="Accepted")].reason
+      description: The reason for the status of the Accepted condition
     - name: Ready
       type: string
       jsonPath: .status.ready
-      description: Whether the tunnels to the cluster's connectors are healthy
+      description: False for another cluster, because tunnels to other clusters are not supported yet
     - name: Age
       type: date
       jsonPath: .metadata.creationTimestamp
     schema:
       openAPIV3Schema:
         type: object
-        description: Another Kubernetes cluster, whose connectors may be members of Communities.
+        description: >-
+          Another Kubernetes cluster. Selvedge only reserves its CIDRs. Edge clusters are not supported yet, so the
+          cluster gets no tunnels, and its nodes cannot be members of Communities.
         x-kubernetes-validations:
         - rule: "!self.metadata.name.contains('.') && size(self.metadata.name) <= 63"
           message: the name of a Cluster must have no dots and at most 63 characters, so that CLUSTER.NODE is unambiguous
@@ -55,11 +61,11 @@ spec:
               token:
                 type: string
                 maxLength: 16384
-                description: The token with which the cluster authenticates when it joins. Generated if empty.
+                description: Ignored. Selvedge neither generates nor accepts a token, because edge clusters are not supported yet.
               cidrs:
                 type: array
                 maxItems: 1000
-                description: The pod and Service CIDRs of the cluster.
+                description: The pod and Service CIDRs of the cluster, which this fabric must not use.
                 items:
                   type: string
                   maxLength: 43
@@ -70,7 +76,7 @@ spec:
               endpoints:
                 type: array
                 maxItems: 5000
-                description: The connectors of the cluster, and the edges that it exposes to other clusters.
+                description: Ignored. In FabEdge, the connectors of the cluster and the edges that it exposes to other clusters.
                 items:
                   type: object
                   properties:

@@ -27,6 +27,14 @@ spec:
       type: string
       jsonPath: .spec.members
       description: The nodes whose pods can communicate with each other
+    - name: Accepted
+      type: string
+      jsonPath: .status.conditions[?(@.type=="Accepted")].status
+      description: Whether the whole spec is valid and in effect
+    - name: Reason
+      type: string
+      jsonPath: .status.conditions[?(@.type=="Accepted")].reason
+      description: The reason for the status of the Accepted condition
     - name: Ready
       type: string
       jsonPath: .status.ready
@@ -57,7 +65,8 @@ spec:
                 type: array
                 maxItems: 5000
                 description: >-
-                  The members, each as CLUSTER.NODE, or as CLUSTER.connector for all connectors of a cluster.
+                  The members, each as CLUSTER.NODE, or as CLUSTER.connector for all connectors.
+                  Members of other clusters are ignored, because edge clusters are not supported yet.
                 items:
                   type: string
                   maxLength: 317

@@ -32,6 +32,18 @@ spec:
       type: string
       jsonPath: .spec.serviceCIDRs
       description: The Service CIDRs
+    - name: Accepted
+      type: string
+      jsonPath: .status.conditions[?(@.type=="Accepted")].status
+      description: Whether the whole spec is valid and in effect
+    - name: Reason
+      type: string
+      jsonPath: .status.conditions[?(@.type=="Accepted")].reason
+      description: The reason for the status of the Accepted condition
+    - name: Unconfirmed
+      type: string
+      jsonPath: .status.conditions[?(@.type=="ConfirmationRequired")].status
+      description: Whether a deletion or change of objects is blocked until a user confirms it
     - name: Ready
       type: string
       jsonPath: .status.ready

@@ -26,17 +26,27 @@ spec:
     - name: Type
       type: string
       jsonPath: .spec.type
+    - name: Accepted
+      type: string
+      jsonPath: .status.conditions[?(@.type=="Accepted")].status
+      description: Whether the whole spec is valid and in effect
+    - name: Reason
+      type: string
+      jsonPath: .status.conditions[?(@.type=="Accepted")].reason
+      description: The reason for the status of the Accepted condition
     - name: Ready
       type: string
       jsonPath: .status.conditions[?(@.type=="Ready")].status
-      description: Whether the DNS name of the service resolves
+      description: Always False, because GlobalService objects are not supported yet
     - name: Age
       type: date
       jsonPath: .metadata.creationTimestamp
     schema:
       openAPIV3Schema:
         type: object
-        description: A service that is provided by one or more clusters and has the same DNS name in all of them.
+        description: >-
+          Not supported yet. In FabEdge, a service of one or more clusters. Selvedge ignores the whole spec and
+          serves no DNS name for it. For a Service of this cluster, use the label fabedge.io/global-service instead.
         properties:
           apiVersion: { type: string }
           kind: { type: string }
@@ -47,7 +57,7 @@ spec:
               type:
                 type: string
                 enum: [ClusterIP, Headless]
-                description: ClusterIP if the endpoints are Services, or Headless if they are the pods of headless Services.
+                description: Ignored. In FabEdge, ClusterIP if the endpoints are Services, or Headless if they are the pods of headless Services.
               ports:
                 type: array
                 maxItems: 1000

@@ -38,6 +38,20 @@ groups:
     annotations:
       summary: "Component {{ $labels.part }} on {{ $labels.instance }} has a fault"
       description: Run 'selvedge doctor' to see the fault and how to fix it.
+  - alert: SelvedgeConfirmationRequired
+    expr: selvedge_intent_unconfirmed_objects > 0
+    for: 5m
+    labels: { severity: critical }
+    annotations:
+      summary: "The deletion or change of {{ $value }} objects is blocked until you confirm it"
+      description: Deleted objects may still allow traffic. Run 'kubectl describe fabric' to see the objects and the command that confirms the change.
+  - alert: SelvedgeIntentUnreadable
+    expr: selvedge_intent_unreadable == 1
+    for: 10m
+    labels: { severity: warning }
+    annotations:
+      summary: "{{ $labels.instance }} cannot read the desired state"
+      description: The previous desired state remains in effect, so changes and deletions are not applied. Run 'selvedge doctor' to see the cause.
   - alert: SelvedgeClearTextStopped
     expr: rate(selvedge_filter_dropped_packets_total{reason="clear"}[2m]) > 0
     for: 5m

@@ -32,6 +32,16 @@ rules:
 - apiGroups: [crd.projectcalico.org] # with Calico, these objects contain the pod address ranges
   resources: [ippools, ipamblocks]
   verbs: [list, watch]
+# These kinds are not supported yet, and are read only to warn about them.
+- apiGroups: [networking.k8s.io]
+  resources: [networkpolicies]
+  verbs: [list, watch]
+- apiGroups: [policy.networking.k8s.io]
+  resources: [adminnetworkpolicies, baselineadminnetworkpolicies, clusternetworkpolicies]
+  verbs: [list, watch]
+- apiGroups: [dns.fabedge.io]
+  resources: [globalservices]
+  verbs: [list, watch]
 # Health is reported in the status of these objects.
 - apiGroups: [""]
   resources: [nodes/status]
@@ -42,6 +52,13 @@ rules:
 - apiGroups: [selvedge.io]
   resources: [fabrics/status]
   verbs: [patch]
+- apiGroups: [dns.fabedge.io]
+  resources: [globalservices/status]
+  verbs: [patch]
+# An Event is stored in the namespace of its object, which can be any namespace.
+- apiGroups: [""]
+  resources: [events]
+  verbs: [create, patch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
@@ -50,31 +67,6 @@ metadata:
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
-  name: selvedge-cloud
-subjects:
-- kind: ServiceAccount
-  name: cloud
-  namespace: selvedge
----
-# Events about cluster-scoped objects are stored in the default namespace.
-apiVersion: rbac.authorization.k8s.io/v1
-kind: Role
-metadata:
-  name: selvedge-cloud
-  namespace: default
-rules:
-- apiGroups: [""]
-  resources: [events]
-  verbs: [create, patch]
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: RoleBinding
-metadata:
-  name: selvedge-cloud
-  namespace: default
-roleRef:
-  apiGroup: rbac.authorization.k8s.io
-  kind: Role
   name: selvedge-cloud
 subjects:
 - kind: ServiceAccount

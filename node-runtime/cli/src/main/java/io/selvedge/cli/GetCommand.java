@@ -25,7 +25,8 @@ import picocli.CommandLine.Spec;
         name = "get",
         description = {
             "List the objects in the manifests, with their source file and" + " validation status.",
-            "The status is accepted, last-good (the object is invalid and its last"
+            "The status is accepted, partly-accepted (a part of the object is ignored),"
+                    + " last-good (the object is invalid and its last"
                     + " valid version stays in effect) or rejected."
         },
         footer = {"  selvedge get", "  selvedge get node edge1 -o yaml"})

@@ -6,8 +6,11 @@ import io.selvedge.intent.DeclaredObject;
 import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.IntentResult;
 import io.selvedge.intent.LastGoodObjects;
+import io.selvedge.intent.ManifestError;
+import io.selvedge.intent.SourceLocation;
 import io.selvedge.intent.manifest.ManifestWriter;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -31,6 +34,8 @@ public record ObjectStatus(
     /** Indicates whether the authority accepted the object as it is currently written. */
     public enum Acceptance {
         ACCEPTED,
+        /** The object is in effect as it is currently written, but a part of it is ignored. */
+        PARTLY_ACCEPTED,
         /** The object is currently invalid, and its last valid version stays in effect. */
         LAST_GOOD,
         REJECTED;
@@ -47,9 +52,9 @@ public record ObjectStatus(
         if (!(manifests.declared() instanceof DeclaredObjects.Snapshot whole)) {
             return List.of();
         }
+        var result = location.effectiveIntent().preview(manifests.name(), whole);
         var good =
-                location.effectiveIntent().preview(manifests.name(), whole)
-                                instanceof IntentResult.Loaded(_, _, var inEffect)
+                result instanceof IntentResult.Loaded(_, _, var inEffect)
                         ? inEffect
                         : LastGoodObjects.EMPTY;
         var objects = new TreeMap<String, ObjectStatus>();
@@ -86,7 +91,32 @@ public record ObjectStatus(
                                         null));
             }
         }
+        var partlyIgnored = new HashSet<String>();
+        whole.rejections().forEach(rejection -> partlyIgnored.add(rejection.key()));
+        whole.declarations().stream()
+                .filter(declared -> hasError(declared, result.errors()))
+                .forEach(declared -> partlyIgnored.add(declared.key()));
+        for (var key : partlyIgnored) {
+            objects.computeIfPresent(key, (_, object) -> object.withIgnoredPart());
+        }
         return new ArrayList<>(objects.values());
+    }
+
+    /** Returns whether an error refers to the object as a whole, or to a member of a Community. */
+    private static boolean hasError(DeclaredObject declared, List<ManifestError> errors) {
+        var locations = new HashSet<>(List.of(declared.location()));
+        if (declared instanceof DeclaredObject.OfCommunity community) {
+            community.members().forEach(member -> locations.add(member.location()));
+        }
+        return errors.stream()
+                .map(each -> new SourceLocation(each.file(), each.line(), each.column(), each.field()))
+                .anyMatch(locations::contains);
+    }
+
+    private ObjectStatus withIgnoredPart() {
+        return acceptance == Acceptance.ACCEPTED
+                ? new ObjectStatus(kind, name, file, line, Acceptance.PARTLY_ACCEPTED, effective)
+                : this;
     }
 
     private static ObjectStatus fromLastGood(DeclaredObject last, String file) {

@@ -109,7 +109,12 @@ public record ProposedChange(
 
     /** Returns warnings about parts of the change that are valid but may be unintended. */
     public List<String> notes() {
-        return UnlabelledNodeWarning.warnings(nodes(current), nodes(proposed));
+        return Stream.concat(
+                        UnlabelledNodeWarning.warnings(nodes(current), nodes(proposed)).stream(),
+                        proposed.errors().stream()
+                                .filter(error -> error.isWarning() && change.touches(error.file()))
+                                .map(ManifestError::toString))
+                .toList();
     }
 
     private static Collection<NodeIntent> nodes(IntentResult result) {
@@ -122,7 +127,7 @@ public record ProposedChange(
      * touches, and new errors in other files.
      */
     public List<ManifestError> errors() {
-        return proposed.errors().stream()
+        return proposed.validationErrors().stream()
                 .filter(error -> change.touches(error.file()) || !current.errors().contains(error))
                 .toList();
     }
@@ -206,7 +211,10 @@ public record ProposedChange(
      * Returns whether a problem that the authority reports refers to a file that this change wrote.
      */
     boolean isCauseOf(String problem) {
-        return change.put().keySet().stream().anyMatch(file -> problem.startsWith(file + ":"));
+        return change.put().keySet().stream().anyMatch(file -> problem.startsWith(file + ":"))
+                && proposed.errors().stream()
+                        .noneMatch(error ->
+                                error.isWarning() && problem.startsWith(error.toString()));
     }
 
     void write() throws IOException {

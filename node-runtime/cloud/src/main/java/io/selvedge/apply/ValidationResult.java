@@ -12,6 +12,7 @@ import io.selvedge.intent.manifest.EffectiveIntentBuilder;
 import io.selvedge.model.IpAddress;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 
@@ -55,8 +56,8 @@ public record ValidationResult(List<String> errors, String successMessage, List<
         var notes = UnlabelledNodeWarning.warnings(List.of(), nodes);
         boolean fabric = whole.declarations().stream().anyMatch(OfFabric.class::isInstance);
         if (!fabric) {
-            return new ValidationResult(
-                    format(whole.rejections().stream().map(each -> each.error()).toList()),
+            return of(
+                    whole.rejections().stream().map(each -> each.error()).toList(),
                     "%s is valid on its own; use --config to check it against the other manifests"
                             .formatted(ManifestInputReader.name(path)),
                     notes);
@@ -65,8 +66,8 @@ public record ValidationResult(List<String> errors, String successMessage, List<
         var result =
                 EffectiveIntentBuilder.assembleWithoutFallback(
                         name, whole, _ -> List.of(PLACEHOLDER_ADDRESS));
-        return new ValidationResult(
-                format(result.errors()),
+        return of(
+                result.errors(),
                 ManifestInputReader.name(path) + " is a valid fabric configuration",
                 notes);
     }
@@ -82,10 +83,21 @@ public record ValidationResult(List<String> errors, String successMessage, List<
     /** Validates the manifests that the authority currently reads. */
     public static ValidationResult of(LocalAuthorityPaths location) {
         var proposal = ProposedChange.of(location, ManifestChange.NONE);
-        return new ValidationResult(
-                format(proposal.current().errors()),
+        return of(
+                proposal.current().errors(),
                 "all manifests in %s are valid".formatted(location.directories().intent()),
                 List.of());
+    }
+
+    /** Returns a result that lists the warnings among the given errors as notes. */
+    private static ValidationResult of(
+            List<ManifestError> errors, String successMessage, List<String> notes) {
+        var allNotes = new ArrayList<>(notes);
+        allNotes.addAll(format(errors.stream().filter(ManifestError::isWarning).toList()));
+        return new ValidationResult(
+                format(errors.stream().filter(error -> !error.isWarning()).toList()),
+                successMessage,
+                allNotes);
     }
 
     private static List<String> format(Collection<ManifestError> errors) {

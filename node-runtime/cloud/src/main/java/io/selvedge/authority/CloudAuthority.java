@@ -28,6 +28,7 @@ import io.selvedge.node.NodeAuthority;
 import io.selvedge.node.RecordLookup;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
 import io.selvedge.node.report.ReportSink;
+import io.selvedge.node.status.IntentSourceState;
 import io.selvedge.replication.record.SignedRecord;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -287,6 +288,11 @@ public final class CloudAuthority implements NodeAuthority {
     @Override
     public List<String> problems() {
         return controller == null ? List.of() : controller.problems();
+    }
+
+    @Override
+    public Optional<IntentSourceState> intentSource() {
+        return Optional.ofNullable(controller).map(IntentController::sourceState);
     }
 
     /**

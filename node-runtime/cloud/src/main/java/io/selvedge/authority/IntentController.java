@@ -14,7 +14,7 @@ import io.selvedge.intent.IntentResult;
 import io.selvedge.intent.IntentSource;
 import io.selvedge.intent.LastGoodObjects;
 import io.selvedge.intent.LastGoodObjects.AcceptedObject;
-import io.selvedge.intent.ManifestError;
+import io.selvedge.intent.ManifestErrorSummary;
 import io.selvedge.intent.ReservedCidrs;
 import io.selvedge.intent.directory.DirectoryIntentSource;
 import io.selvedge.intent.directory.DirectoryWatcher;
@@ -26,6 +26,7 @@ import io.selvedge.intent.manifest.HostResolver;
 import io.selvedge.kube.status.KubeStatusWriter;
 import io.selvedge.model.Intent;
 import io.selvedge.node.RecordLookup;
+import io.selvedge.node.status.IntentSourceState;
 import io.selvedge.replication.record.SignedRecord;
 import java.io.IOException;
 import java.security.SecureRandom;
@@ -39,6 +40,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -69,12 +71,6 @@ final class IntentController implements AutoCloseable {
      */
     private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
 
-    /**
-     * The maximum number of manifest errors to report, because a large file may have errors on
-     * every line.
-     */
-    private static final int MAX_REPORTED_ERRORS = 100;
-
     private final EntityFactory cores;
     private final IntentReconciler reconciler;
     private final JournalLossCheck lossCheck;
@@ -88,6 +84,11 @@ final class IntentController implements AutoCloseable {
     private final Consumer<Progress> listener;
     private final @Nullable KubeStatusWriter status;
     private volatile @Nullable DeclaredObjects declared;
+
+    /** The last snapshot of the source, until it has been assembled into an intent. */
+    private final AtomicReference<DeclaredObjects.@Nullable Snapshot> unprocessed =
+            new AtomicReference<>();
+
     private volatile RegistrationStore.@Nullable Snapshot keys;
     private @Nullable DirectoryWatcher watch;
     private @Nullable Thread thread;
@@ -188,6 +189,9 @@ final class IntentController implements AutoCloseable {
                     controller.wakeUps.release();
                 });
         controller.source.start(now -> {
+            if (now instanceof DeclaredObjects.Snapshot whole) {
+                controller.unprocessed.set(whole);
+            }
             controller.declared = now;
             controller.wakeUps.release();
         });
@@ -350,14 +354,21 @@ final class IntentController implements AutoCloseable {
     private SortedSet<String> readIntent() throws IOException {
         return switch (declared) {
             case null -> new TreeSet<>();
-            case DeclaredObjects.Unreadable(var reason) -> onUnreadable(reason);
+            case DeclaredObjects.Unreadable(var reason) -> {
+                // A deletion must apply even if the source failed immediately after reporting it.
+                var skipped = unprocessed.get();
+                if (skipped != null && read(skipped) instanceof IntentResult.Loaded loaded) {
+                    accept(loaded);
+                }
+                yield onUnreadable(reason);
+            }
             case DeclaredObjects.Snapshot whole ->
                     switch (read(whole)) {
                         case IntentResult.Loaded loaded -> {
                             accept(loaded);
-                            yield errorMessages(loaded.errors());
+                            yield ManifestErrorSummary.of(loaded.errors());
                         }
-                        case IntentResult.Rejected(var errors) -> errorMessages(errors);
+                        case IntentResult.Rejected(var errors) -> ManifestErrorSummary.of(errors);
                         case IntentResult.Unreadable(var reason) -> onUnreadable(reason);
                     };
         };
@@ -368,6 +379,7 @@ final class IntentController implements AutoCloseable {
         var reading =
                 immutableFields.check(
                         effectiveIntent.update(sourceName, immutableFields.check(whole)));
+        unprocessed.compareAndSet(whole, null);
         if (status != null) {
             updateStatus = () -> status.updateIntent(whole, reading);
         }
@@ -396,18 +408,14 @@ final class IntentController implements AutoCloseable {
         return new TreeSet<>(List.of(reason + "; the previous desired state stays in effect"));
     }
 
-    private static SortedSet<String> errorMessages(List<ManifestError> errors) {
-        var errorMessages = new TreeSet<String>();
-        errors.stream()
-                .limit(MAX_REPORTED_ERRORS)
-                .forEach(error -> errorMessages.add(error.toString()));
-        if (errors.size() > MAX_REPORTED_ERRORS) {
-            errorMessages.add(
-                    ("%d more manifest errors are not shown; fix the listed errors"
-                                    + " to see them")
-                            .formatted(errors.size() - MAX_REPORTED_ERRORS));
-        }
-        return errorMessages;
+    /** Returns the state of the source of the desired state, for the node's metrics. */
+    IntentSourceState sourceState() {
+        return switch (declared) {
+            case null -> new IntentSourceState(0, false);
+            case DeclaredObjects.Unreadable _ -> new IntentSourceState(0, true);
+            case DeclaredObjects.Snapshot whole ->
+                    new IntentSourceState(whole.unconfirmed().size(), false);
+        };
     }
 
     List<String> problems() {

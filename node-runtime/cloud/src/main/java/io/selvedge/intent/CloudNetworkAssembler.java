@@ -13,7 +13,6 @@ import io.selvedge.model.CloudToEdgePolicy;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Role;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -44,20 +43,8 @@ final class CloudNetworkAssembler {
     private final List<OfNode> nodes;
     private final Map<IpAddress, Long> addressCounts;
 
-    /**
-     * The names of the nodes that are denied access to the cloud. The denial applies even if the
-     * Node is rejected and its last valid version is used for everything else.
-     */
-    private final Set<String> deniedNodes = new HashSet<>();
-
-    CloudNetworkAssembler(
-            EffectiveManifestObjects objects, OfFabric fabric, DeclaredObjects.Snapshot declared) {
+    CloudNetworkAssembler(EffectiveManifestObjects objects, OfFabric fabric) {
         this.objects = objects;
-        for (var each : declared.declarations()) {
-            if (each instanceof OfNode node && node.node().cloudAccess().denied()) {
-                deniedNodes.add(node.node().name());
-            }
-        }
         this.fabric = fabric;
         this.nodes = objects.all(OfNode.class);
         this.addressCounts =
@@ -86,10 +73,7 @@ final class CloudNetworkAssembler {
 
     CloudToEdgePolicy access(OfNode node) {
         return node.isEdge()
-                ? new CloudToEdgePolicy(
-                        node.node().cloudAccess().denied()
-                                || deniedNodes.contains(node.node().name()),
-                        addresses(node))
+                ? new CloudToEdgePolicy(node.node().cloudAccess().denied(), addresses(node))
                 : CloudToEdgePolicy.PODS_ONLY;
     }
 

@@ -3,6 +3,7 @@
 package io.selvedge.intent;
 
 import io.selvedge.intent.CidrOverlapIndex.Claim;
+import io.selvedge.intent.DeclaredObject.OfCluster;
 import io.selvedge.intent.DeclaredObject.OfFabric;
 import io.selvedge.intent.DeclaredObject.OfNode;
 import io.selvedge.intent.DeclaredObject.OfService;
@@ -98,23 +99,34 @@ final class ConflictErrors {
                         "add the range of these addresses to spec.serviceCIDRs of the Fabric");
     }
 
+    static ManifestError otherCluster(OfCluster cluster) {
+        return cluster.location()
+                .warning(
+                        ("%s is not connected, because edge clusters are not supported yet:"
+                                        + " Selvedge only reserves its CIDRs, and creates no"
+                                        + " token, tunnels or DNS names for it")
+                                .formatted(cluster.title()),
+                        "delete the Cluster unless its CIDRs must remain reserved");
+    }
+
     static ManifestError memberOfOtherCluster(
-            ValueWithLocation<String> member, String cluster, boolean isKnown, String own) {
-        return isKnown
-                ? member.location()
-                        .error(
-                                ("Community member %s belongs to Cluster %s, but tunnels to"
-                                                + " other clusters are not supported yet")
-                                        .formatted(member.value(), cluster),
-                                "remove the member")
-                : member.location()
-                        .error(
-                                ("Community member %s belongs to cluster %s, but this fabric is"
-                                                + " named %s; the part of a member before the first dot"
-                                                + " must be the fabric's name")
-                                        .formatted(member.value(), cluster, own),
-                                "use the form %s.NODE, where NODE is the name of the node"
-                                        .formatted(own));
+            ValueWithLocation<String> member, String cluster, String own) {
+        return member.location()
+                .error(
+                        ("Community member %s is ignored: it belongs to cluster %s, and tunnels"
+                                        + " to other clusters (edge clusters) are not supported yet")
+                                .formatted(member.value(), cluster),
+                        "remove the member, because only nodes of cluster %s can be members"
+                                .formatted(own));
+    }
+
+    /** Returns the error for a member that is the name of a Node with dots in its name. */
+    static ManifestError memberWithoutCluster(ValueWithLocation<String> member, String own) {
+        return member.location()
+                .error(
+                        "Community member %s is ignored, because it lacks the cluster name"
+                                .formatted(member.value()),
+                        "write it as %s.%s".formatted(own, member.value()));
     }
 
     static ManifestError connectorDeleted(ValueWithLocation<String> node) {

@@ -4,6 +4,7 @@ package io.selvedge.intent;
 
 import java.util.List;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The result of reading an intent source: the individual declared objects, not yet checked against
@@ -25,6 +26,13 @@ public sealed interface DeclaredObjects {
             return new Snapshot(
                     parts.stream().flatMap(part -> part.declarations.stream()).toList(),
                     parts.stream().flatMap(part -> part.rejections.stream()).toList());
+        }
+
+        /** Returns one rejection for each object whose change needs confirmation by a user. */
+        public List<Rejection> unconfirmed() {
+            return rejections.stream()
+                    .filter(each -> each.error().category() == ManifestError.Category.UNCONFIRMED)
+                    .toList();
         }
 
         /**
@@ -68,6 +76,11 @@ public sealed interface DeclaredObjects {
      *
      * @param key the object's {@link DeclaredObject#key}; empty if the object cannot be identified,
      *     in which case it may be any object that the file previously declared
+     * @param restriction the part of the rejected change that applies nevertheless, if any
      */
-    record Rejection(String key, ManifestError error) {}
+    record Rejection(String key, ManifestError error, @Nullable AccessRestriction restriction) {
+        public Rejection(String key, ManifestError error) {
+            this(key, error, null);
+        }
+    }
 }

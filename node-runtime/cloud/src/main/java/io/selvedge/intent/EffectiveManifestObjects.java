@@ -2,8 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent;
 
+import io.selvedge.intent.DeclaredObject.OfCommunity;
 import io.selvedge.intent.DeclaredObject.OfFabric;
 import io.selvedge.intent.DeclaredObject.OfLab;
+import io.selvedge.intent.DeclaredObject.OfNode;
 import io.selvedge.intent.LastGoodObjects.AcceptedObject;
 import java.util.HashSet;
 import java.util.List;
@@ -45,11 +47,15 @@ final class EffectiveManifestObjects {
 
     private void addAll(DeclaredObjects.Snapshot declared) {
         var unparsedFiles = new HashSet<String>();
+        var unreadableFiles = new HashSet<String>();
         var cluster = cluster(declared);
         for (var rejection : declared.rejections()) {
             errors.add(rejection.error().withClusterName(cluster));
             if (rejection.key().isEmpty()) {
                 unparsedFiles.add(rejection.error().file());
+                if (!(rejection.restriction() instanceof AccessRestriction.FileComplete)) {
+                    unreadableFiles.add(rejection.error().file());
+                }
             } else {
                 rejected.add(rejection.key());
             }
@@ -60,7 +66,11 @@ final class EffectiveManifestObjects {
                 .forEach(this::add);
         last.objects()
                 .forEach((key, object) -> {
-                    if (rejected.contains(key) || unparsedFiles.contains(object.file())) {
+                    var files =
+                            object.declaration() instanceof OfCommunity
+                                    ? unreadableFiles
+                                    : unparsedFiles;
+                    if (rejected.contains(key) || files.contains(object.file())) {
                         effective.putIfAbsent(key, object);
                     }
                 });
@@ -177,6 +187,44 @@ final class EffectiveManifestObjects {
         rejectionCount++;
         errors.add(error);
         return true;
+    }
+
+    /**
+     * Removes from the effective objects all access that their rejected versions no longer grant.
+     * The restricted objects become the last valid versions, so a restart does not restore the
+     * access. Call this method after all validation.
+     */
+    void restrictAccess(DeclaredObjects.Snapshot declared, String cluster) {
+        for (var declaration : declared.declarations()) {
+            if (!isEffective(declaration)) {
+                restrict(declaration.key(), AccessRestriction.of(declaration));
+            }
+        }
+        var deletedMembers = new HashSet<String>();
+        for (var rejection : declared.rejections()) {
+            restrict(rejection.key(), rejection.restriction());
+            if (rejection.restriction() instanceof AccessRestriction.NodeDeleted
+                    && get(rejection.key()) instanceof OfNode node) {
+                deletedMembers.add(cluster + "." + node.node().name());
+            }
+        }
+        if (!deletedMembers.isEmpty()) {
+            for (var community : all(OfCommunity.class)) {
+                var remaining = new HashSet<>(ValueWithLocation.values(community.members()));
+                remaining.removeAll(deletedMembers);
+                restrict(community.key(), new AccessRestriction.Members(remaining));
+            }
+        }
+    }
+
+    private void restrict(String key, @Nullable AccessRestriction restriction) {
+        if (restriction != null) {
+            effective.computeIfPresent(
+                    key,
+                    (_, object) ->
+                            new AcceptedObject(
+                                    object.file(), restriction.applyTo(object.declaration())));
+        }
     }
 
     /** Returns the number of rejections so far. */

@@ -3,6 +3,7 @@
 package io.selvedge.intent;
 
 import io.selvedge.intent.DeclaredObject.Connector;
+import io.selvedge.intent.DeclaredObject.OfCluster;
 import io.selvedge.intent.DeclaredObject.OfCommunity;
 import io.selvedge.intent.DeclaredObject.OfEndpoints;
 import io.selvedge.intent.DeclaredObject.OfFabric;
@@ -43,7 +44,7 @@ public final class IntentAssembler {
     public static final String CONNECTOR_LABEL = "node-role.kubernetes.io/connector";
 
     /** The member name that FabEdge uses in a Community to refer to all connectors of a cluster. */
-    private static final String ANY_CONNECTOR = "connector";
+    public static final String ANY_CONNECTOR = "connector";
 
     private final EffectiveManifestObjects objects;
     private final LastGoodObjects last;
@@ -229,6 +230,10 @@ public final class IntentAssembler {
      * omitted and reported as errors.
      */
     private IntentResult buildResult(OfFabric fabric, DeclaredObjects.Snapshot read) {
+        objects.restrictAccess(read, fabric.cluster());
+        objects.all(OfCluster.class).stream()
+                .filter(cluster -> !cluster.name().equals(fabric.cluster()))
+                .forEach(cluster -> objects.report(ConflictErrors.otherCluster(cluster)));
         var connectors = new TreeMap<String, List<IpAddress>>();
         for (var connector : fabric.connectors()) {
             var name = connector.node().value();
@@ -243,7 +248,7 @@ public final class IntentAssembler {
         }
         var calico = new CalicoBlocks(objects);
         calico.reportPoolOverlaps(fabric);
-        var cloud = new CloudNetworkAssembler(objects, fabric, read);
+        var cloud = new CloudNetworkAssembler(objects, fabric);
         var nodes = new TreeMap<String, NodeIntent>();
         for (var node : objects.all(OfNode.class)) {
             nodes.put(
@@ -354,8 +359,10 @@ public final class IntentAssembler {
             String of = member.value().substring(0, dot);
             String node = member.value().substring(dot + 1);
             if (!of.equals(cluster)) {
-                boolean isKnown = objects.get(DeclaredObject.key("Cluster", of)) != null;
-                objects.report(ConflictErrors.memberOfOtherCluster(member, of, isKnown, cluster));
+                objects.report(
+                        node(member.value()) == null
+                                ? ConflictErrors.memberOfOtherCluster(member, of, cluster)
+                                : ConflictErrors.memberWithoutCluster(member, cluster));
             } else if (node(node) != null) {
                 known.add(member.value());
             } else if (node.equals(ANY_CONNECTOR)) {

@@ -3,11 +3,15 @@
 package io.selvedge.intent;
 
 import java.util.EnumSet;
+import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** A kind of Kubernetes object from which the intent is built. The Fabric is declared first. */
+/**
+ * A kind of Kubernetes object from which the intent is built, or which is read only to report that
+ * it is not supported. The Fabric is declared first.
+ */
 public enum IntentKind implements ApiKind {
     FABRIC("selvedge.io", "v1alpha1", "Fabric", "fabrics", DeletionRate.LOW),
     NODE("", "v1", "Node", "nodes", DeletionRate.LOW),
@@ -17,8 +21,30 @@ public enum IntentKind implements ApiKind {
     ENDPOINTS("discovery.k8s.io", "v1", "EndpointSlice", "endpointslices", DeletionRate.HIGH),
     SERVICE_CIDR("networking.k8s.io", "v1", "ServiceCIDR", "servicecidrs", DeletionRate.HIGH),
     POOL(IntentKind.CALICO, "v1", "IPPool", "ippools", DeletionRate.LOW),
-    BLOCK(IntentKind.CALICO, "v1", "IPAMBlock", "ipamblocks", DeletionRate.HIGH);
+    BLOCK(IntentKind.CALICO, "v1", "IPAMBlock", "ipamblocks", DeletionRate.HIGH),
+    GLOBAL_SERVICE(
+            "dns.fabedge.io", "v1alpha1", "GlobalService", "globalservices", DeletionRate.HIGH),
+    POLICY("networking.k8s.io", "v1", "NetworkPolicy", "networkpolicies", DeletionRate.HIGH),
+    ADMIN_POLICY(
+            IntentKind.POLICY_API,
+            "v1alpha1",
+            "AdminNetworkPolicy",
+            "adminnetworkpolicies",
+            DeletionRate.HIGH),
+    BASELINE_POLICY(
+            IntentKind.POLICY_API,
+            "v1alpha1",
+            "BaselineAdminNetworkPolicy",
+            "baselineadminnetworkpolicies",
+            DeletionRate.HIGH),
+    CLUSTER_POLICY(
+            IntentKind.POLICY_API,
+            "v1alpha2",
+            "ClusterNetworkPolicy",
+            "clusternetworkpolicies",
+            DeletionRate.HIGH);
 
+    private static final String POLICY_API = "policy.networking.k8s.io";
     private static final String CALICO = "crd.projectcalico.org";
 
     private final String group;
@@ -27,12 +53,9 @@ public enum IntentKind implements ApiKind {
     private final String plural;
     private final DeletionRate churn;
 
-    /**
-     * The rate at which objects of a kind are normally deleted, which determines whether a mass
-     * deletion is suspicious.
-     */
+    /** The rate at which objects of a kind are normally created and deleted. */
     private enum DeletionRate {
-        /** Objects are rarely deleted, so a mass deletion may be a mistake. */
+        /** Objects are rarely deleted. */
         LOW,
         /**
          * Mass deletions are routine, for example when a namespace is deleted or a controller
@@ -57,7 +80,17 @@ public enum IntentKind implements ApiKind {
         return EnumSet.complementOf(EnumSet.of(SERVICE, ENDPOINTS));
     }
 
-    /** Returns whether many objects of this kind may be deleted at once without confirmation. */
+    /** Returns the kinds that define the nodes, Communities and address ranges of a fabric. */
+    public static List<IntentKind> topologyKinds() {
+        return withoutServices().stream().filter(IntentKind::isSupported).toList();
+    }
+
+    /** Returns false for a kind whose objects have no effect and are only reported. */
+    public boolean isSupported() {
+        return this != GLOBAL_SERVICE && this != POLICY && !group.equals(POLICY_API);
+    }
+
+    /** Returns whether objects of this kind are created and deleted constantly. */
     public boolean hasHighChurn() {
         return churn == DeletionRate.HIGH;
     }
@@ -65,12 +98,12 @@ public enum IntentKind implements ApiKind {
     /** Returns whether objects of this kind belong to a namespace. */
     @Override
     public boolean isNamespaced() {
-        return this == SERVICE || this == ENDPOINTS;
+        return this == SERVICE || this == ENDPOINTS || this == POLICY || this == GLOBAL_SERVICE;
     }
 
     /** Returns whether the kind is optional: a cluster may lack it and install it later. */
     public boolean isOptional() {
-        return group.equals(CALICO) || this == SERVICE_CIDR;
+        return group.equals(CALICO) || this == SERVICE_CIDR || !isSupported();
     }
 
     /**

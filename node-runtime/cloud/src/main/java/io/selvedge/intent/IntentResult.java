@@ -44,10 +44,17 @@ public sealed interface IntentResult {
         return List.of();
     }
 
-    /** Returns this result, or a {@link Rejected} result if a loaded intent has any errors. */
+    /** Returns the errors for which validation fails, which are all errors except warnings. */
+    default List<ManifestError> validationErrors() {
+        return errors().stream().filter(error -> !error.isWarning()).toList();
+    }
+
+    /**
+     * Returns this result, or a {@link Rejected} result if a loaded intent has validation errors.
+     */
     default IntentResult strict() {
-        return this instanceof Loaded(_, var errors, _) && !errors.isEmpty()
-                ? new Rejected(errors)
+        return this instanceof Loaded && !validationErrors().isEmpty()
+                ? new Rejected(validationErrors())
                 : this;
     }
 }

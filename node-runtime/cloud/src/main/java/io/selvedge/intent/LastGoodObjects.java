@@ -41,7 +41,7 @@ public record LastGoodObjects(
      * Returns whether the stored version of an object has the same content as the given
      * declaration, ignoring source locations.
      */
-    boolean containsSame(DeclaredObject declaration) {
+    public boolean containsSame(DeclaredObject declaration) {
         var before = objects.get(declaration.key());
         return before != null
                 && (before.declaration().equals(declaration)

@@ -9,7 +9,13 @@ import java.util.Comparator;
  * at 1, and are 0 if the object was not read from a text file.
  */
 public record ManifestError(
-        String file, int line, int column, String field, String problem, String fix)
+        String file,
+        int line,
+        int column,
+        String field,
+        String problem,
+        String fix,
+        Category category)
         implements Comparable<ManifestError> {
     /**
      * A placeholder for the cluster name in a suggested fix. The name is unknown while a single
@@ -24,9 +30,34 @@ public record ManifestError(
                     .thenComparing(ManifestError::field)
                     .thenComparing(ManifestError::problem);
 
+    /** The category of a manifest error. Errors of every category are reported to the user. */
+    public enum Category {
+        /** The manifest is invalid, so commands that validate manifests reject it. */
+        INVALID,
+        /** The manifest is valid and may be applied, but a part of it has no effect. */
+        WARNING,
+        /** A change is not applied until a user confirms it. */
+        UNCONFIRMED
+    }
+
+    /** Creates an error of the category {@link Category#INVALID}. */
+    public ManifestError(
+            String file, int line, int column, String field, String problem, String fix) {
+        this(file, line, column, field, problem, fix, Category.INVALID);
+    }
+
+    /** Returns a copy with the given category. */
+    public ManifestError as(Category other) {
+        return new ManifestError(file, line, column, field, problem, fix, other);
+    }
+
+    public boolean isWarning() {
+        return category == Category.WARNING;
+    }
+
     ManifestError withClusterName(String cluster) {
-        return new ManifestError(
-                file, line, column, field, problem, fix.replace(CLUSTER + ".", cluster + "."));
+        var named = fix.replace(CLUSTER + ".", cluster + ".");
+        return new ManifestError(file, line, column, field, problem, named, category);
     }
 
     @Override

@@ -20,6 +20,11 @@ public record SourceLocation(String file, int line, int column, String field) {
         return new ManifestError(file, line, column, truncate(field), truncate(problem), fix);
     }
 
+    /** Returns an error for a valid value that has no effect. */
+    public ManifestError warning(String problem, String fix) {
+        return error(problem, fix).as(ManifestError.Category.WARNING);
+    }
+
     /**
      * Truncates text for an error message, because a manifest may contain megabytes where a single
      * word is expected.

@@ -336,6 +336,7 @@ final class ClusterStarter implements AutoCloseable {
             opened.close();
         } else {
             authority = opened;
+            statusRegistry.setIntentSource(opened::intentSource);
             component = opened.component().and(new RemoteQueryService(this::handleRemoteQuery));
             start(component);
         }

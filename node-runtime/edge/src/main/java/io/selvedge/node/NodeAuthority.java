@@ -10,6 +10,7 @@ import io.selvedge.node.report.ReportSink;
 import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.node.status.ActiveFaults;
+import io.selvedge.node.status.IntentSourceState;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.View;
 import java.io.IOException;
@@ -51,6 +52,9 @@ public interface NodeAuthority extends AutoCloseable {
      * empty on nodes that do not read the manifests.
      */
     List<String> problems();
+
+    /** Returns the state of the manifest source, or empty if this node reads no manifests. */
+    Optional<IntentSourceState> intentSource();
 
     /** Closes the authority. Must be called after the Akka cluster member has stopped. */
     @Override

@@ -24,7 +24,7 @@ public record AuthorityDirectories(
      * A Kubernetes cluster that supplies the desired state.
      *
      * @param kinds the kinds of object to watch
-     * @param removalLimit the fraction of objects, from 0 to 1, that may be deleted at once without
+     * @param removalLimit the fraction of Nodes, from 0 to 1, that may be deleted at once without
      *     confirmation by an operator
      */
     public record ClusterSource(

@@ -6,10 +6,12 @@ import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.fabric8.kubernetes.client.Watcher;
 import io.fabric8.kubernetes.client.WatcherException;
+import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.IntentKind;
 import io.selvedge.intent.manifest.ManifestReader;
 import io.selvedge.kube.client.KubeApiClient;
 import io.selvedge.kube.client.KubeApiConnectionConfig;
+import io.selvedge.kube.model.AgentAnnotationTranslator;
 import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.time.Duration;
@@ -86,7 +88,11 @@ final class ApiSession implements AutoCloseable {
             latestVersion =
                     client.list(kind, PAGE_SIZE, object -> objects.add(toCached(kind, object)));
         } catch (KubernetesClientException failed) {
-            boolean isDenied = isForbidden(failed) && !kind.isEssential();
+            // No failure to list an unsupported kind may block the intent.
+            boolean isDenied =
+                    kind.isSupported()
+                            ? isForbidden(failed) && !kind.isEssential()
+                            : !isNotFound(failed);
             if (!isDenied && !(isNotFound(failed) && kind.isOptional())) {
                 throw withCrdHint(kind, failed);
             }
@@ -107,12 +113,20 @@ final class ApiSession implements AutoCloseable {
      */
     void watch(Set<IntentKind> kinds, ToLongFunction<IntentKind> startVersion, Duration heartbeat) {
         for (var kind : kinds) {
-            if (!missing.contains(kind)) {
+            if (missing.contains(kind)) {
+                continue;
+            }
+            try {
                 client.watch(
                         kind,
                         startVersion.applyAsLong(kind),
                         (action, object) -> onEvent(kind, action, object),
                         cause -> events.add(new SessionEvent.WatchEnded(cause)));
+            } catch (KubernetesClientException failed) {
+                // Without a watch, the next session still lists the objects of an unsupported kind.
+                if (kind.isSupported()) {
+                    throw failed;
+                }
             }
         }
         heartbeatThread =
@@ -154,7 +168,7 @@ final class ApiSession implements AutoCloseable {
             client.currentVersion(kind);
             return true;
         } catch (KubernetesClientException failed) {
-            if (isNotFound(failed) || isForbidden(failed)) {
+            if (isNotFound(failed) || isForbidden(failed) || !kind.isSupported()) {
                 return false;
             }
             throw failed;
@@ -201,13 +215,31 @@ final class ApiSession implements AutoCloseable {
         manifest.put("apiVersion", kind.apiVersion());
         manifest.put("kind", kind.kindName());
         manifest.put("metadata", metadata);
-        var declared = ManifestReader.read(kind.plural() + "/" + name, manifest);
+        var declared = read(kind, kind.plural() + "/" + name, manifest, object);
         listener.onUpdate(kind, object, declared);
         return new CachedObject(
                 name,
                 version(object),
                 declared,
                 annotations.getOrDefault(IntentCache.CONFIRM_ANNOTATION, ""));
+    }
+
+    private static DeclaredObjects.Snapshot read(
+            IntentKind kind,
+            String location,
+            Map<String, Object> manifest,
+            GenericKubernetesResource object) {
+        if (kind == IntentKind.COMMUNITY && object.getMetadata().getDeletionTimestamp() != null) {
+            // A finalizer delays the removal of the object, but must not preserve its access.
+            return new DeclaredObjects.Snapshot(List.of(), List.of());
+        }
+        var declared = ManifestReader.read(location, manifest);
+        if (kind == IntentKind.FABRIC
+                && object.get("spec", "workloads", "arguments") instanceof Map<?, ?> arguments) {
+            return DeclaredObjects.Snapshot.concat(
+                    List.of(declared, AgentAnnotationTranslator.check(location, arguments)));
+        }
+        return declared;
     }
 
     private static String name(IntentKind kind, GenericKubernetesResource object) {

@@ -2,10 +2,12 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.kubernetes;
 
+import io.selvedge.intent.AccessRestriction;
 import io.selvedge.intent.DeclaredObject;
 import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.DeclaredObjects.Rejection;
 import io.selvedge.intent.IntentKind;
+import io.selvedge.intent.ManifestError;
 import io.selvedge.intent.SourceLocation;
 import io.selvedge.intent.kubernetes.ObjectCache.Anomaly;
 import java.time.Instant;
@@ -26,9 +28,10 @@ import java.util.function.Supplier;
 /**
  * Builds the desired state from all updates that the Kubernetes API server has sent so far.
  *
- * <p>A suspicious deletion, reappearance or rollback of an object is rejected, so the object
- * retains its last good state. The change takes effect once a user annotates a Fabric with the
- * confirmation code of the pending changes. Not thread-safe.
+ * <p>Deletions take effect immediately, with two exceptions that a user must confirm by annotating
+ * a Fabric with a confirmation code. If a list may be wrong, the objects retain their last good
+ * state. If many Nodes are deleted at once, they lose their access but retain their keys, because
+ * the revocation of a key cannot be undone. Not thread-safe.
  */
 final class IntentCache {
     /** The Fabric annotation with which users confirm changes that look like a mistake. */
@@ -47,6 +50,7 @@ final class IntentCache {
      * @param watchedKinds the kinds that are listed and watched
      * @param before the accepted objects, as stored by the previous run of this process
      * @param previousVersion the API server's resource version at that time; 0 if unknown
+     * @param limit supplies the limit for deletions of Nodes
      */
     IntentCache(
             Set<IntentKind> watchedKinds,
@@ -64,7 +68,7 @@ final class IntentCache {
                     new ObjectCache(
                             objects,
                             previousVersion,
-                            kind.hasHighChurn() ? BulkDeletionLimit.none() : limit.get()));
+                            kind == IntentKind.NODE ? limit.get() : BulkDeletionLimit.none()));
         }
     }
 
@@ -74,16 +78,10 @@ final class IntentCache {
     }
 
     void apply(IntentKind kind, WatchUpdate update, Instant now) {
-        // Ignore an empty list of a frequently changing kind such as Service, because a working
-        // cluster never loses all such objects at once. IPAMBlocks are exempt: uninstalling Calico
-        // deletes them all, and a user can confirm that.
-        if (kind.hasHighChurn()
-                && kind != IntentKind.BLOCK
-                && update instanceof WatchUpdate.FullList(var version, var all)
-                && all.isEmpty()) {
-            of(kind).ignoreUpTo(version);
-        } else {
-            of(kind).apply(update, now);
+        of(kind).apply(update, mayBeEmpty(kind), now);
+        if (!kind.isSupported()) {
+            // These objects have no effect, so there is no earlier state to protect.
+            of(kind).confirm();
         }
         switch (update) {
             case WatchUpdate.Denied _ -> {
@@ -99,6 +97,19 @@ final class IntentCache {
             case WatchUpdate.Deleted _, WatchUpdate.Bookmark _ -> {}
         }
         applyConfirmation();
+    }
+
+    /**
+     * Returns whether an empty list of a kind is plausible. A working cluster always has a Fabric,
+     * a Node and the Service {@code kubernetes}. An API server without a Fabric, which is listed
+     * first, may have lost all its data.
+     */
+    private boolean mayBeEmpty(IntentKind kind) {
+        return kind != IntentKind.FABRIC
+                && kind != IntentKind.NODE
+                && kind != IntentKind.SERVICE
+                && of(IntentKind.FABRIC).objects().values().stream()
+                        .anyMatch(fabric -> fabric.declared() != null);
     }
 
     /**
@@ -161,8 +172,11 @@ final class IntentCache {
                 DeclaredObject.key(kind.kindName(), ""),
                 new SourceLocation(kind.plural(), 0, 0, "")
                         .error(
-                                ("no permission to list and watch %s, so their last"
-                                                + " known state remains in effect")
+                                (kind.isSupported()
+                                                ? "no permission to list and watch %s, so their last"
+                                                        + " known state remains in effect"
+                                                : "failed to list %s, so Selvedge cannot warn about"
+                                                        + " these objects, which it does not support")
                                         .formatted(kind.fullName()),
                                 "run 'kubectl apply -f deploy/chart/rbac' to grant"
                                         + " the permission"));
@@ -191,9 +205,15 @@ final class IntentCache {
         var problem =
                 switch (anomaly) {
                     case MASS_DELETION ->
-                            ("%d of %d objects were deleted at once, so their last"
-                                            + " known state remains in effect: %s")
+                            ("%d of %d objects were deleted at once; these nodes have lost"
+                                            + " their Communities and cloud access, but their keys"
+                                            + " are not revoked yet: %s")
                                     .formatted(names.size(), objects.size(), list);
+                    case EMPTIED ->
+                            "the API server lists no objects of this kind and may have lost its"
+                                    + " data, so the last known state of these objects remains in"
+                                    + " effect: "
+                                    + list;
                     case ROLLED_BACK ->
                             "the API server has lost changes, as after a restore"
                                     + " from backup, so the last known state of these objects"
@@ -210,9 +230,13 @@ final class IntentCache {
                         .error(
                                 problem,
                                 "%s, or confirm with 'kubectl annotate --overwrite fabrics --all %s=%s'"
-                                        .formatted(remedy, CONFIRM_ANNOTATION, confirmationCode()));
+                                        .formatted(remedy, CONFIRM_ANNOTATION, confirmationCode()))
+                        .as(ManifestError.Category.UNCONFIRMED);
+        var restriction =
+                anomaly == Anomaly.MASS_DELETION ? new AccessRestriction.NodeDeleted() : null;
         return names.stream()
-                .map(name -> new Rejection(DeclaredObject.key(kind.kindName(), name), error))
+                .map(name -> DeclaredObject.key(kind.kindName(), name))
+                .map(key -> new Rejection(key, error, restriction))
                 .toList();
     }
 

@@ -68,7 +68,7 @@ public final class KubernetesIntentSource implements IntentSource {
      * @param before the currently accepted objects, which are used to detect suspicious deletions
      * @param versionFile the last known resource version, which is used to detect a restore from
      *     backup; the file need not exist
-     * @param maxRemovalFraction the fraction of objects, from 0 to 1, that may be deleted at once
+     * @param maxRemovalFraction the fraction of Nodes, from 0 to 1, that may be deleted at once
      *     without confirmation
      */
     public KubernetesIntentSource(
@@ -159,12 +159,17 @@ public final class KubernetesIntentSource implements IntentSource {
             if (event == null && !now().isBefore(deadline)) {
                 throw session.timeoutCause();
             }
-            while (event != null) {
-                handle(event);
-                event = session.events().poll();
+            try {
+                while (event != null) {
+                    handle(event);
+                    event = session.events().poll();
+                }
+            } finally {
+                // Also publish the events that precede the end of a watch, because the next list
+                // may fail. Deleting a CRD, for example, deletes its objects and ends their watch.
+                cache.settle(now());
+                publish(cache.declared(), listener);
             }
-            cache.settle(now());
-            publish(cache.declared(), listener);
         }
     }
 

@@ -19,9 +19,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Caches the Kubernetes objects of one kind and detects suspicious changes to them.
  *
- * <p>A deletion is accepted unless the API server's resource versions went backwards, as after a
- * restore from backup, or so many objects are deleted at once that it may be a mistake. Not
- * thread-safe.
+ * <p>A deletion is accepted unless it is inferred from a list that may be wrong, as after a restore
+ * from backup, or it exceeds the kind's {@link BulkDeletionLimit}. Not thread-safe.
  */
 final class ObjectCache {
     /**
@@ -53,8 +52,10 @@ final class ObjectCache {
 
     /** The reason why a change to an object is not accepted until a user confirms it. */
     enum Anomaly {
-        /** Too many objects, or all objects of the kind, were deleted at once. */
+        /** More objects were deleted at once than the limit allows. */
         MASS_DELETION,
+        /** The API server listed no objects of the kind, and may have lost its data. */
+        EMPTIED,
         /** The API server's resource versions went backwards, so it has lost changes. */
         ROLLED_BACK,
         /**
@@ -110,9 +111,14 @@ final class ObjectCache {
         return version;
     }
 
-    void apply(WatchUpdate update, Instant now) {
+    /**
+     * Applies a list or a watch event.
+     *
+     * @param mayBeEmpty whether an empty list is accepted as the deletion of all objects
+     */
+    void apply(WatchUpdate update, boolean mayBeEmpty, Instant now) {
         switch (update) {
-            case WatchUpdate.FullList all -> applyList(all, now);
+            case WatchUpdate.FullList all -> applyList(all, mayBeEmpty, now);
             case WatchUpdate.Changed(var object) -> {
                 if (!isOlder(object)) {
                     pendingDeletions.remove(object.name());
@@ -130,14 +136,6 @@ final class ObjectCache {
             case WatchUpdate.Bookmark(var at) -> advance(at);
             case WatchUpdate.Denied _ -> {}
         }
-    }
-
-    /**
-     * Advances the cache to the resource version of a list response without applying the listed
-     * objects, so that the next watch starts from that version.
-     */
-    void ignoreUpTo(long listed) {
-        version = listed;
     }
 
     /** Returns the resource version at which an anomaly was last detected. */
@@ -171,7 +169,12 @@ final class ObjectCache {
         version = Math.max(version, to);
     }
 
-    private void applyList(WatchUpdate.FullList all, Instant now) {
+    private void applyList(WatchUpdate.FullList all, boolean mayBeEmpty, Instant now) {
+        if (!pendingDeletions.isEmpty()) {
+            // These deletions were observed, so they apply even if the list may be wrong.
+            remove(pendingDeletions, now);
+            pendingDeletions.clear();
+        }
         long last = version == 0 ? previousVersion : version;
         boolean rolledBack =
                 all.version() < last
@@ -183,13 +186,12 @@ final class ObjectCache {
             put(object, rolledBack ? anomalyOf(object) : null);
         }
         version = all.version();
-        pendingDeletions.clear();
         objects.keySet().removeIf(name -> deleted.contains(name) && hasReappeared(name));
         deleted.removeIf(this::isMissing);
         if (rolledBack) {
             anomaly(deleted, Anomaly.ROLLED_BACK);
-        } else if (all.objects().isEmpty()) {
-            anomaly(deleted, Anomaly.MASS_DELETION);
+        } else if (all.objects().isEmpty() && !mayBeEmpty) {
+            anomaly(deleted, Anomaly.EMPTIED);
         } else if (!deleted.isEmpty()) {
             remove(deleted, now);
         }
@@ -274,7 +276,7 @@ final class ObjectCache {
     private void remove(Collection<String> deleted, Instant now) {
         int present =
                 (int) objects.values().stream().filter(each -> each.anomaly() == null).count();
-        if (limit.tryRemove(deleted.size(), present, now)) {
+        if (limit.isUnlimited() || limit.tryRemove(deleted.size(), present, now)) {
             objects.keySet().removeAll(deleted);
         } else {
             anomaly(deleted, Anomaly.MASS_DELETION);

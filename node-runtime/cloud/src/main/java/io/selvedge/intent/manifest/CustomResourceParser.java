@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.manifest;
 
+import io.selvedge.intent.AccessRestriction;
 import io.selvedge.intent.DeclaredObject;
 import io.selvedge.intent.DeclaredObject.Connector;
 import io.selvedge.intent.ManifestError;
@@ -12,6 +13,7 @@ import io.selvedge.model.ConnectorPorts;
 import io.selvedge.model.Intent.PodPool;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -47,10 +49,13 @@ final class CustomResourceParser {
 
     static DeclaredObject community(YamlField document) throws ManifestException {
         var name = name(document);
-        String example = "spec: { members: [beijing.edge1] }";
-        var spec = document.get("spec", example).allowOnly(Set.of("members"));
+        var spec = document.find("spec");
+        var items =
+                spec == null
+                        ? List.<YamlField>of()
+                        : spec.allowOnly(Set.of("members")).items("members");
         var members = new ArrayList<ValueWithLocation<String>>();
-        for (var member : spec.get("members", "members: [beijing.edge1]").items()) {
+        for (var member : items) {
             String text = member.text();
             int dot = text.indexOf('.');
             if (dot <= 0 || dot == text.length() - 1) {
@@ -65,15 +70,47 @@ final class CustomResourceParser {
     }
 
     /**
-     * Parses a Cluster, including one written by FabEdge. Its token and endpoints are allowed but
-     * currently ignored.
+     * Reads the members that an invalid Community lists. If the list cannot be read, or the
+     * Community is being deleted, the result has no members.
      */
-    static DeclaredObject cluster(YamlField document) throws ManifestException {
+    static AccessRestriction listedMembers(YamlField document) {
+        var listed = new HashSet<String>();
+        try {
+            if (document.get("metadata", "").find("deletionTimestamp") == null) {
+                for (var member : document.get("spec", "").items("members")) {
+                    if (member.isText()) {
+                        listed.add(member.text());
+                    }
+                }
+            }
+        } catch (ManifestException _) {
+            // The caller already reports the first error of the Community.
+        }
+        return new AccessRestriction.Members(listed);
+    }
+
+    /**
+     * Parses a Cluster, including one written by FabEdge. Its token and endpoints are reported as
+     * ignored.
+     */
+    static DeclaredObject cluster(YamlField document, Consumer<ManifestError> onIgnored)
+            throws ManifestException {
         var name = name(document);
-        var spec =
-                document.get("spec", "spec: { cidrs: [10.245.0.0/16] }")
-                        .allowOnly(Set.of("cidrs", "token", "endpoints"));
-        var cidrs = spec.find("cidrs");
+        var spec = document.find("spec");
+        if (spec != null) {
+            spec.allowOnly(Set.of("cidrs", "token", "endpoints"));
+            for (var unsupported : List.of("token", "endpoints")) {
+                var field = spec.find(unsupported);
+                if (field != null) {
+                    onIgnored.accept(
+                            field.location()
+                                    .warning(
+                                            "is ignored, because edge clusters are not supported yet",
+                                            "remove the field"));
+                }
+            }
+        }
+        var cidrs = spec == null ? null : spec.find("cidrs");
         return new DeclaredObject.OfCluster(
                 ManifestValueParser.clusterName(name),
                 name.location(),
@@ -109,6 +146,17 @@ final class CustomResourceParser {
                                         "connectorTCPPort",
                                         "connectorWorkers",
                                         "connectors"));
+        var workloads = spec.find("workloads");
+        // Only objects from Kubernetes have a slash in their location, as in fabrics/beijing.
+        if (workloads != null && !workloads.file().contains("/")) {
+            onIgnored.accept(
+                    workloads
+                            .location()
+                            .warning(
+                                    "is ignored, because the operator runs only if the"
+                                            + " authority reads from Kubernetes",
+                                    "remove the field"));
+        }
         var clusterCidrs = spec.get("clusterCIDRs", "clusterCIDRs: [10.244.0.0/16]");
         var serviceCidrs = spec.get("serviceCIDRs", "serviceCIDRs: [10.96.0.0/16]");
         String example = "connectors: [{ node: cloud1, publicAddresses: [203.0.113.2] }]";

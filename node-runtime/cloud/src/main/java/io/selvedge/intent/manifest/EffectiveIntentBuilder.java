@@ -23,8 +23,8 @@ import org.slf4j.LoggerFactory;
  * on every update.
  *
  * <p>If nothing is stored yet, an invalid object has no fallback, and omitting it could remove a
- * working node. In that case, no desired state is accepted until the Fabric and all Nodes and
- * Communities are valid.
+ * working node. In that case, no desired state is accepted while the Fabric, a Node or a
+ * Community is rejected as a whole.
  *
  * <p>Not thread-safe. Calls block on DNS and disk access.
  */
@@ -128,10 +128,22 @@ public final class EffectiveIntentBuilder {
         var now = lastGood.with(resolver.resolveAll(hosts, lastGood.hosts()));
         var result = IntentAssembler.assemble(source, declared, now, memory);
         boolean isUnsafe =
-                lastGood.objects().isEmpty()
-                        && !IntentAssembler.assemble(source, declared.essential(), now)
-                                .errors()
-                                .isEmpty();
+                lastGood.objects().isEmpty() && dropsObject(source, declared.essential(), now);
         return isUnsafe ? result.strict() : result;
+    }
+
+    /**
+     * Returns whether a whole object would be omitted from the intent. A partly accepted object is
+     * not omitted.
+     */
+    private static boolean dropsObject(
+            String source, DeclaredObjects.Snapshot declared, LastGoodObjects last) {
+        return !(IntentAssembler.assemble(source, declared, last)
+                        instanceof IntentResult.Loaded(_, _, var good))
+                || declared.rejections().stream()
+                        .anyMatch(rejection -> !good.objects().containsKey(rejection.key()))
+                || declared.declarations().stream()
+                        .filter(each -> !(each instanceof DeclaredObject.OfLab))
+                        .anyMatch(each -> !good.containsSame(each));
     }
 }

@@ -2,9 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.manifest;
 
+import io.selvedge.intent.AccessRestriction;
 import io.selvedge.intent.DeclaredObject;
 import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.DeclaredObjects.Rejection;
+import io.selvedge.intent.IntentKind;
 import io.selvedge.intent.ManifestError;
 import io.selvedge.intent.SourceLocation;
 import io.selvedge.model.DidYouMean;
@@ -13,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Parses the text of one manifest file into declarations and rejections. Each object yields either
@@ -44,7 +47,10 @@ public final class ManifestReader {
                                     "contains no objects",
                                     "delete the file if you want to remove the objects"
                                             + " that it contained");
-            rejections.add(new Rejection("", error));
+            // A blank file may be in the middle of being written, unlike a file with comments.
+            rejections.add(
+                    new Rejection(
+                            "", error, text.isBlank() ? null : new AccessRestriction.FileComplete()));
         }
         return new DeclaredObjects.Snapshot(declarations, rejections);
     }
@@ -71,12 +77,24 @@ public final class ManifestReader {
                                     object,
                                     error -> rejections.add(new Rejection(object.key(), error))));
                 } catch (ManifestException fault) {
-                    rejections.add(new Rejection(object.key(), fault.error()));
+                    rejections.add(new Rejection(object.key(), fault.error(), restriction(object)));
                 }
             }
         } catch (ManifestException noObjects) {
             rejections.add(new Rejection("", noObjects.error()));
         }
+    }
+
+    /** Returns the part of an invalid object that removes access, or null if there is none. */
+    private static @Nullable AccessRestriction restriction(ManifestObject object) {
+        if (object.key().isEmpty()) {
+            return new AccessRestriction.FileComplete();
+        }
+        return switch (object.kind()) {
+            case "Community" -> CustomResourceParser.listedMembers(object.fields());
+            case "Node" -> NodeManifestParser.accessLabels(object.fields());
+            default -> null;
+        };
     }
 
     /**
@@ -94,7 +112,7 @@ public final class ManifestReader {
             case "v1 Service" -> ServiceManifestParser.service(fields);
             case "discovery.k8s.io/v1 EndpointSlice" -> ServiceManifestParser.endpoints(fields);
             case "fabedge.io/v1alpha1 Community" -> CustomResourceParser.community(fields);
-            case "fabedge.io/v1alpha1 Cluster" -> CustomResourceParser.cluster(fields);
+            case "fabedge.io/v1alpha1 Cluster" -> CustomResourceParser.cluster(fields, onIgnored);
             case "selvedge.io/v1alpha1 Fabric" -> CustomResourceParser.fabric(fields, onIgnored);
             case "networking.k8s.io/v1 ServiceCIDR" -> ServiceManifestParser.cidrs(fields);
             case "selvedge.io/v1alpha1 Lab" -> CustomResourceParser.lab(fields);
@@ -104,8 +122,27 @@ public final class ManifestReader {
         };
     }
 
+    /** Returns the error for an object of a kind that Selvedge knows but does not implement. */
+    private static ManifestException unsupported(IntentKind kind, YamlField field) {
+        return kind == IntentKind.GLOBAL_SERVICE
+                ? field.fault(
+                        "GlobalService is not supported yet, so Selvedge serves no DNS name or"
+                                + " endpoint for this object",
+                        "for a Service of this cluster, set the label %s=true on the Service"
+                                .formatted(ServiceManifestParser.GLOBAL))
+                : field.fault(
+                        ("%s is not enforced by Selvedge, so it does not restrict pods on edges"
+                                        + " or on other nodes where Selvedge is the CNI")
+                                .formatted(kind.kindName()),
+                        "use Communities to restrict traffic between nodes");
+    }
+
     private static ManifestException unknown(YamlField apiVersion, YamlField kind)
             throws ManifestException {
+        var known = IntentKind.ofTitle(kind.text());
+        if (known != null && !known.isSupported()) {
+            return unsupported(known, kind);
+        }
         var expected = ManifestObject.KINDS.get(kind.text());
         if (expected == null) {
             var suggestions = DidYouMean.suggestions(kind.text(), ManifestObject.KINDS.keySet());

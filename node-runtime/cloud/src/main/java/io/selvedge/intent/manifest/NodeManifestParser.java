@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.manifest;
 
+import io.selvedge.intent.AccessRestriction;
 import io.selvedge.intent.DeclaredObject;
 import io.selvedge.intent.IntentAssembler;
 import io.selvedge.intent.ManifestError;
@@ -118,6 +119,23 @@ public final class NodeManifestParser {
                         firstOfEachFamily(tunnels));
         return new DeclaredObject.OfNode(
                 node, nameField.location(), podCidrs, publicAddresses.hosts(), marks);
+    }
+
+    /**
+     * Reads the labels that control access from an invalid Node. Other labels are not read, because
+     * they may be the invalid part. Labels that cannot be read grant no access.
+     */
+    static AccessRestriction accessLabels(YamlField document) {
+        try {
+            var labels = document.get("metadata", "").find("labels");
+            var fields = labels == null ? Map.<String, YamlField>of() : labels.fields();
+            var cloud = fields.get(CloudToEdgePolicy.LABEL);
+            return new AccessRestriction.NodeLabels(
+                    cloud != null && !(cloud.isText() && cloud.text().equals("true")),
+                    fields.containsKey(RELAY));
+        } catch (ManifestException _) {
+            return new AccessRestriction.NodeLabels(true, false);
+        }
     }
 
     /**

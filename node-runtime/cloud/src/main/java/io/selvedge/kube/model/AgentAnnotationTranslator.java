@@ -2,17 +2,21 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.model;
 
+import io.selvedge.intent.DeclaredObject;
+import io.selvedge.intent.DeclaredObjects;
+import io.selvedge.intent.SourceLocation;
 import io.selvedge.kube.model.OperatorInputs.NodeFacts;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Translates FabEdge's {@code argument.fabedge.io/*} Node annotations into settings for the node's
  * agent.
  */
-final class AgentAnnotationTranslator {
+public final class AgentAnnotationTranslator {
 
     private static final String INTERFACE_NAME = "[a-z][a-z0-9_-]{0,14}";
 
@@ -78,19 +82,44 @@ final class AgentAnnotationTranslator {
     static List<String> ignored(String owner, SortedMap<String, String> arguments) {
         var warnings = new ArrayList<String>();
         arguments.forEach((name, value) -> {
-            var setting = SUPPORTED.get(name);
-            if (setting == null || !value.matches(setting.valuePattern())) {
+            var reason = reasonToIgnore(name, value);
+            if (reason != null) {
                 warnings.add(
                         "argument.fabedge.io/%s on %s is ignored: %s"
-                                .formatted(
-                                        name,
-                                        owner,
-                                        setting == null
-                                                ? "Selvedge has no such setting"
-                                                : "the value must match "
-                                                        + setting.valuePattern()));
+                                .formatted(name, owner, reason));
             }
         });
         return warnings;
+    }
+
+    /**
+     * Returns a rejection for each entry of a Fabric's {@code spec.workloads.arguments} that is
+     * unsupported or has an invalid value.
+     *
+     * @param location the name that errors use for the Fabric
+     */
+    public static DeclaredObjects.Snapshot check(String location, Map<?, ?> arguments) {
+        var rejections = new ArrayList<DeclaredObjects.Rejection>();
+        arguments.forEach((name, value) -> {
+            var reason = reasonToIgnore(String.valueOf(name), String.valueOf(value));
+            if (reason != null) {
+                var warning =
+                        new SourceLocation(location, 0, 0, "spec.workloads.arguments." + name)
+                                .warning("is ignored: " + reason, "correct or remove the argument");
+                rejections.add(
+                        new DeclaredObjects.Rejection(DeclaredObject.key("Fabric", ""), warning));
+            }
+        });
+        return new DeclaredObjects.Snapshot(List.of(), rejections);
+    }
+
+    private static @Nullable String reasonToIgnore(String name, String value) {
+        var setting = SUPPORTED.get(name);
+        if (setting == null) {
+            return "Selvedge has no such setting";
+        }
+        return value.matches(setting.valuePattern())
+                ? null
+                : "the value must match " + setting.valuePattern();
     }
 }

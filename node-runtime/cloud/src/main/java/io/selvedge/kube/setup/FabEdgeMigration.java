@@ -178,7 +178,7 @@ public record FabEdgeMigration(KubeApiClient cluster, String namespace) {
 
     private Intent intent(FabEdgeOperator operator, List<String> notes) throws IOException {
         var objects = new ArrayList<ObjectNode>();
-        for (var kind : IntentKind.withoutServices()) {
+        for (var kind : IntentKind.topologyKinds()) {
             objects.addAll(cluster.list(kind, ""));
         }
         if (objects.stream().noneMatch(object -> object.path("kind").asText().equals("Fabric"))) {

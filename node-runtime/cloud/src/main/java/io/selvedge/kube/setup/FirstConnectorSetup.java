@@ -137,7 +137,7 @@ public record FirstConnectorSetup(KubeApiClient cluster, String node, Path confi
             throws IOException {
         var objects = new ArrayList<>(fabrics);
         objects.addAll(cluster.list(IntentKind.NODE, "?fieldSelector=metadata.name%3D" + node));
-        for (var kind : IntentKind.withoutServices()) {
+        for (var kind : IntentKind.topologyKinds()) {
             if (!Set.of(IntentKind.FABRIC, IntentKind.NODE, IntentKind.COMMUNITY).contains(kind)) {
                 objects.addAll(cluster.list(kind, ""));
             }

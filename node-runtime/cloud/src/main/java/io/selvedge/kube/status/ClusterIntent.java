@@ -3,17 +3,21 @@
 package io.selvedge.kube.status;
 
 import io.selvedge.intent.DeclaredObject;
+import io.selvedge.intent.DeclaredObject.OfCommunity;
 import io.selvedge.intent.DeclaredObject.OfEndpoints;
 import io.selvedge.intent.DeclaredObject.OfService;
 import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.DeclaredObjects.Rejection;
+import io.selvedge.intent.IntentAssembler;
 import io.selvedge.intent.IntentKind;
 import io.selvedge.intent.IntentResult;
 import io.selvedge.intent.ManifestError;
 import io.selvedge.model.Intent;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -26,14 +30,20 @@ import org.jspecify.annotations.Nullable;
  *
  * @param declarations the objects that were parsed successfully
  * @param rejections the objects, or parts of objects, that failed to parse
+ * @param outcomes the extent to which each object with errors is in effect, by location
  * @param intent the assembled intent; null while there is no valid intent
  */
 record ClusterIntent(
         Set<DeclaredObject> declarations,
         Set<Rejection> rejections,
         List<ManifestError> errors,
+        Map<String, AcceptanceOutcome> outcomes,
         @Nullable Intent intent) {
-    private static final Pattern OBJECT_REFERENCE = Pattern.compile("\\b(node|Community) (\\S+)");
+    private static final Pattern OBJECT_REFERENCE =
+            Pattern.compile("\\b(node|Community|Service(?= \\S+/)) (\\S+)");
+
+    /** The text that identifies the authority's message about a single member of a Community. */
+    private static final String IGNORED_MEMBER = " lists member ";
 
     /**
      * The text that identifies the authority's message about a node that has not joined yet. Such
@@ -46,6 +56,7 @@ record ClusterIntent(
         declarations = Set.copyOf(declarations);
         rejections = Set.copyOf(rejections);
         errors = List.copyOf(errors);
+        outcomes = Map.copyOf(outcomes);
     }
 
     static ClusterIntent of(DeclaredObjects.Snapshot declared, IntentResult result) {
@@ -55,30 +66,79 @@ record ClusterIntent(
                         .collect(Collectors.toUnmodifiableSet());
         var rejections = Set.copyOf(declared.rejections());
         return switch (result) {
-            case IntentResult.Loaded(var intent, var errors, _) ->
-                    new ClusterIntent(
-                            declarations,
-                            rejections,
-                            errors,
-                            new Intent(intent.fabric(), intent.nodes(), intent.communities()));
+            case IntentResult.Loaded(var intent, var errors, var good) -> {
+                var all = new ArrayList<>(errors);
+                all.addAll(inactiveMembers(declared, intent, errors));
+                yield new ClusterIntent(
+                        declarations,
+                        rejections,
+                        all,
+                        AcceptanceOutcome.of(declared, all, good),
+                        new Intent(intent.fabric(), intent.nodes(), intent.communities()));
+            }
             case IntentResult.Rejected(var errors) ->
-                    new ClusterIntent(declarations, rejections, errors, null);
+                    new ClusterIntent(declarations, rejections, errors, Map.of(), null);
             case IntentResult.Unreadable _ ->
-                    new ClusterIntent(declarations, rejections, List.of(), null);
+                    new ClusterIntent(declarations, rejections, List.of(), Map.of(), null);
         };
     }
 
     /**
+     * Returns an error for each Community member that is omitted because of a problem with its Node.
+     * The assembly of the intent reports only the problem of the Node.
+     */
+    private static List<ManifestError> inactiveMembers(
+            DeclaredObjects.Snapshot declared, Intent intent, List<ManifestError> errors) {
+        var reported =
+                errors.stream()
+                        .map(error -> List.of(error.file(), error.field()))
+                        .collect(Collectors.toSet());
+        var allConnectors = intent.fabric().cluster() + "." + IntentAssembler.ANY_CONNECTOR;
+        var inactive = new ArrayList<ManifestError>();
+        for (var declaration : declared.declarations()) {
+            if (declaration instanceof OfCommunity(var name, _, var members)) {
+                var community = intent.communities().get(name);
+                for (var member : members) {
+                    var at = member.location();
+                    if (community != null
+                            && !community.members().contains(member.value())
+                            && !member.value().equals(allConnectors)
+                            && !reported.contains(List.of(at.file(), at.field()))) {
+                        inactive.add(
+                                at.error(
+                                        "member %s is ignored, because its Node was rejected or deleted"
+                                                .formatted(member.value()),
+                                        "run 'selvedge doctor' for details"));
+                    }
+                }
+            }
+        }
+        return inactive;
+    }
+
+    /** Returns the keys of the objects whose change needs confirmation by a user. */
+    Set<String> unconfirmedKeys() {
+        return new DeclaredObjects.Snapshot(List.of(), List.copyOf(rejections))
+                .unconfirmed().stream().map(Rejection::key).collect(Collectors.toSet());
+    }
+
+    /**
      * Returns a copy that includes the rejection messages of the authority's entities. Each message
-     * is attributed to the first node or Community that it mentions.
+     * is attributed to the first node, Community or Service that it mentions.
      */
     ClusterIntent withRejections(Collection<String> messages) {
         var all = new ArrayList<>(errors);
-        messages.stream()
-                .filter(message -> !message.contains(NOT_JOINED))
-                .map(ClusterIntent::error)
-                .forEach(all::add);
-        return new ClusterIntent(declarations, rejections, all, intent);
+        var allOutcomes = new HashMap<>(outcomes);
+        for (var message : messages) {
+            if (!message.contains(NOT_JOINED)) {
+                var error = error(message);
+                all.add(error);
+                if (!message.contains(IGNORED_MEMBER)) {
+                    allOutcomes.put(error.file(), AcceptanceOutcome.NOT_APPLIED);
+                }
+            }
+        }
+        return new ClusterIntent(declarations, rejections, all, allOutcomes, intent);
     }
 
     private static ManifestError error(String message) {
@@ -86,12 +146,7 @@ record ClusterIntent(
         var location =
                 !reference.find()
                         ? "the authority"
-                        : (reference.group(1).equals("node")
-                                                ? IntentKind.NODE
-                                                : IntentKind.COMMUNITY)
-                                        .plural()
-                                + "/"
-                                + reference.group(2);
+                        : kind(reference.group(1)).plural() + "/" + reference.group(2);
         var parts = message.split("; ", 2);
         return new ManifestError(
                 location,
@@ -102,11 +157,24 @@ record ClusterIntent(
                 parts.length > 1 ? parts[1] : "run 'selvedge status' for details");
     }
 
+    private static IntentKind kind(String word) {
+        return switch (word) {
+            case "node" -> IntentKind.NODE;
+            case "Community" -> IntentKind.COMMUNITY;
+            default -> IntentKind.SERVICE;
+        };
+    }
+
     /**
      * Returns whether this intent was built from the current content of the object and not from an
-     * earlier version.
+     * earlier version. A Fabric whose own change needs confirmation is included, because the Fabric
+     * must report the confirmation code.
      */
     boolean reflects(ObservedKubeObject object) {
+        if (object.kind() == IntentKind.FABRIC
+                && unconfirmedKeys().contains(DeclaredObject.key("Fabric", object.name()))) {
+            return true;
+        }
         return declarations.containsAll(object.declared().declarations())
                 && rejections.containsAll(object.declared().rejections());
     }

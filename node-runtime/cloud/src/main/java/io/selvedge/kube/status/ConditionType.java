@@ -6,6 +6,8 @@ package io.selvedge.kube.status;
 enum ConditionType {
     /** Indicates whether the whole spec of the object is valid and in effect. */
     ACCEPTED("Accepted"),
+    /** Indicates on the Fabric whether a deletion or change is blocked until a user confirms it. */
+    CONFIRMATION_REQUIRED("ConfirmationRequired"),
     /** Indicates whether the tunnels that the object requires are healthy. */
     READY("Ready");
 

@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.Map;
+import java.util.Objects;
 import java.util.UUID;
 
 /**
@@ -31,7 +32,11 @@ final class KubeStatusClient implements AutoCloseable {
 
     /** Applies the object's conditions to its status subresource. */
     void write(ObservedKubeObject object) {
-        var metadata = new ObjectMetaBuilder().withName(object.name()).build();
+        var metadata =
+                new ObjectMetaBuilder()
+                        .withNamespace(object.namespace())
+                        .withName(object.simpleName())
+                        .build();
         client.applyStatus(object.kind(), MANAGER, metadata, Map.of("status", object.status()));
     }
 
@@ -42,10 +47,11 @@ final class KubeStatusClient implements AutoCloseable {
     void recordEvent(ObservedKubeObject object, StatusCondition condition, Instant date) {
         var identity = object.uid() + condition.reason() + condition.message();
         var time = date.toString();
+        var namespace = Objects.requireNonNullElse(object.namespace(), EVENT_NAMESPACE);
         var event =
                 new EventBuilder()
                         .withNewMetadata()
-                        .withNamespace(EVENT_NAMESPACE)
+                        .withNamespace(namespace)
                         .withName(
                                 MANAGER
                                         + "."
@@ -55,7 +61,8 @@ final class KubeStatusClient implements AutoCloseable {
                         .withNewInvolvedObject()
                         .withApiVersion(object.kind().apiVersion())
                         .withKind(object.kind().kindName())
-                        .withName(object.name())
+                        .withNamespace(object.namespace())
+                        .withName(object.simpleName())
                         .withUid(object.uid())
                         .endInvolvedObject()
                         .withType(condition.status() == Status.TRUE ? "Normal" : "Warning")
@@ -73,7 +80,7 @@ final class KubeStatusClient implements AutoCloseable {
                         .withComponent(MANAGER)
                         .endSource()
                         .build();
-        var events = client.fabric8().v1().events().inNamespace(EVENT_NAMESPACE);
+        var events = client.fabric8().v1().events().inNamespace(namespace);
         var _ = events.resource(event).patch(KubeApiClient.applyAs(MANAGER));
     }
 

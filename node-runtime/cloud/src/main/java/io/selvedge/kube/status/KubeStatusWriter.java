@@ -44,10 +44,6 @@ import org.slf4j.LoggerFactory;
 public final class KubeStatusWriter implements ObjectListener, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(KubeStatusWriter.class);
 
-    /** The kinds on which Selvedge writes a status. */
-    private static final Set<IntentKind> KINDS =
-            Set.of(IntentKind.FABRIC, IntentKind.COMMUNITY, IntentKind.CLUSTER, IntentKind.NODE);
-
     /** The delay that batches changes which arrive close together. */
     private static final Duration BATCH_DELAY = Duration.ofMillis(500);
 
@@ -72,6 +68,9 @@ public final class KubeStatusWriter implements ObjectListener, AutoCloseable {
     private final KubeApiConnectionConfig access;
     private final Nodes nodes;
     private final Map<String, ObservedKubeObject> objects = new ConcurrentHashMap<>();
+    private final Map<String, ObservedKubeObject> objectsWithoutStatus = new ConcurrentHashMap<>();
+    private final WarningEventWriter events;
+    private final Thread eventThread;
     private final StatusDebouncer debouncer = new StatusDebouncer();
     private final Semaphore updates = new Semaphore(0);
     private final Thread thread;
@@ -97,6 +96,13 @@ public final class KubeStatusWriter implements ObjectListener, AutoCloseable {
         this.access = access;
         this.nodes = nodes;
         this.thread = Thread.ofVirtual().name("kubernetes-status").unstarted(this::run);
+        this.events = new WarningEventWriter(access, objectsWithoutStatus, this::intentIfLeader);
+        this.eventThread = Thread.ofVirtual().name("kubernetes-events").unstarted(events);
+    }
+
+    private @Nullable ClusterIntent intentIfLeader() {
+        var intent = currentIntent;
+        return intent == null || !leader ? null : intent.withRejections(rejections);
     }
 
     /**
@@ -106,29 +112,38 @@ public final class KubeStatusWriter implements ObjectListener, AutoCloseable {
     public static KubeStatusWriter start(KubeApiConnectionConfig access, Nodes nodes) {
         var status = new KubeStatusWriter(access, nodes);
         status.thread.start();
+        status.eventThread.start();
         return status;
     }
 
     @Override
     public void close() {
         thread.interrupt();
+        eventThread.interrupt();
     }
 
     @Override
     public void onUpdate(
             IntentKind kind, GenericKubernetesResource object, DeclaredObjects.Snapshot declared) {
-        if (KINDS.contains(kind)) {
-            var now = ObservedKubeObject.of(kind, object, declared);
-            var before = objects.put(now.location(), now);
-            if (!now.equals(before)) {
-                updates.release();
-            }
+        var now = ObservedKubeObject.of(kind, object, declared);
+        var before = objectsOf(kind).put(now.location(), now);
+        if (AcceptedConditions.KINDS_WITH_STATUS.contains(kind) && !now.equals(before)) {
+            updates.release();
         }
     }
 
     @Override
     public void onDelete(IntentKind kind, String name) {
-        objects.remove(kind.plural() + "/" + name);
+        objectsOf(kind).remove(kind.plural() + "/" + name);
+    }
+
+    @Override
+    public void onList(IntentKind kind, Set<String> names) {
+        objectsOf(kind).values().removeIf(each -> each.kind() == kind && !names.contains(each.name()));
+    }
+
+    private Map<String, ObservedKubeObject> objectsOf(IntentKind kind) {
+        return AcceptedConditions.KINDS_WITH_STATUS.contains(kind) ? objects : objectsWithoutStatus;
     }
 
     /** Updates the parsed objects of the cluster and the intent that was assembled from them. */
@@ -167,7 +182,7 @@ public final class KubeStatusWriter implements ObjectListener, AutoCloseable {
 
     /** Returns the error that prevents status updates, or empty if there is none. */
     public Optional<String> lastError() {
-        return Optional.ofNullable(lastError);
+        return Optional.ofNullable(lastError).or(events::lastError);
     }
 
     private void run() {

@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  * A Kubernetes object as observed on the API server, with the conditions that Selvedge last wrote
  * to it.
  *
+ * @param name the object's name, as {@code namespace/name} for namespaced kinds
  * @param generation the object's {@code metadata.generation}; 0 for kinds that have none
  * @param declared the object's content, parsed like a manifest
  */
@@ -56,7 +57,9 @@ record ObservedKubeObject(
         var metadata = object.getMetadata();
         return new ObservedKubeObject(
                 kind,
-                metadata.getName(),
+                kind.isNamespaced()
+                        ? metadata.getNamespace() + "/" + metadata.getName()
+                        : metadata.getName(),
                 Objects.requireNonNullElse(metadata.getUid(), ""),
                 Objects.requireNonNullElse(metadata.getGeneration(), 0L),
                 declared,
@@ -68,6 +71,16 @@ record ObservedKubeObject(
      */
     String location() {
         return kind.plural() + "/" + name;
+    }
+
+    /** Returns the object's namespace, or null for a cluster-scoped kind. */
+    @Nullable String namespace() {
+        return kind.isNamespaced() ? name.substring(0, name.indexOf('/')) : null;
+    }
+
+    /** Returns the object's name without its namespace. */
+    String simpleName() {
+        return name.substring(name.indexOf('/') + 1);
     }
 
     boolean isNode() {
@@ -93,7 +106,8 @@ record ObservedKubeObject(
                 Collections.min(
                         conditions.values().stream().map(StoredCondition::generation).toList()));
         var ready = conditions.get(ConditionType.READY);
-        if (ready != null) {
+        // The status of a GlobalService has no field for the readiness.
+        if (ready != null && kind != IntentKind.GLOBAL_SERVICE) {
             status.put("ready", ready.value().status().toString());
             var tunnels = ready.value().tunnels();
             if (tunnels != null) {

@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.status;
 
-import io.selvedge.intent.ManifestError;
 import io.selvedge.kube.status.NodePollResult.NodeReport;
 import io.selvedge.kube.status.StatusCondition.Status;
 import io.selvedge.kube.status.StatusCondition.TunnelCount;
@@ -36,12 +35,6 @@ import org.jspecify.annotations.Nullable;
 record StatusCalculator(
         ClusterIntent desired, Set<String> locations, @Nullable NodePollResult poll) {
     private static final int MAX_LISTED_NAMES = 5;
-
-    /**
-     * The maximum length of a message. It is below the limit for conditions, so that the message
-     * also fits in an Event.
-     */
-    private static final int LENGTH_MAX = 1_000;
 
     /**
      * The name that represents all connectors of a Community when its tunnels are counted.
@@ -86,61 +79,40 @@ record StatusCalculator(
         }
         switch (object.kind()) {
             case FABRIC -> {
-                conditions.put(ConditionType.ACCEPTED, accepted(object, true));
+                conditions.put(
+                        ConditionType.CONFIRMATION_REQUIRED,
+                        new AcceptedConditions(desired).confirmationRequired());
+                conditions.put(ConditionType.ACCEPTED, accepted(object));
                 conditions.put(ConditionType.READY, poll == null ? NOT_POLLED : fabric(poll));
             }
             case COMMUNITY -> {
-                conditions.put(ConditionType.ACCEPTED, accepted(object, false));
+                conditions.put(ConditionType.ACCEPTED, accepted(object));
                 conditions.put(ConditionType.READY, community(object.name()));
             }
             case NODE -> {
                 // Set the Accepted condition on a Node only while it has an error, because other
                 // tools treat extra Node conditions as problems.
-                var accepted = accepted(object, false);
-                if (accepted.status() != Status.TRUE) {
+                var accepted = accepted(object);
+                if (accepted.status() == Status.FALSE) {
                     conditions.put(ConditionType.ACCEPTED, accepted);
                 }
                 conditions.put(
                         ConditionType.READY, poll == null ? NOT_POLLED : node(object.name(), poll));
             }
-            case CLUSTER -> conditions.put(ConditionType.ACCEPTED, accepted(object, false));
-            case SERVICE, ENDPOINTS, SERVICE_CIDR, POOL, BLOCK -> {}
+            case CLUSTER, GLOBAL_SERVICE -> {
+                conditions.put(ConditionType.ACCEPTED, accepted(object));
+                var intent = desired.intent();
+                if (intent != null && !intent.fabric().cluster().equals(object.name())) {
+                    conditions.put(ConditionType.READY, AcceptedConditions.UNSUPPORTED);
+                }
+            }
+            default -> {}
         }
         return conditions;
     }
 
-    /**
-     * Computes the Accepted condition of an object.
-     *
-     * @param includeUnowned whether to also include errors that belong to no existing object
-     */
-    private StatusCondition accepted(ObservedKubeObject object, boolean includeUnowned) {
-        var errors =
-                desired.errors().stream()
-                        .filter(error ->
-                                error.file().equals(object.location())
-                                        || (includeUnowned && !locations.contains(error.file())))
-                        .toList();
-        return errors.isEmpty()
-                ? new StatusCondition(Status.TRUE, "Accepted", "the spec is valid and in effect")
-                : new StatusCondition(
-                        Status.FALSE,
-                        "Rejected",
-                        truncate(
-                                errors.stream()
-                                        .map(error -> message(error, object.location()))
-                                        .collect(Collectors.joining("\n"))));
-    }
-
-    private static String message(ManifestError error, String location) {
-        var text = error.toString();
-        return error.file().equals(location)
-                ? text.substring(location.length() + ": ".length())
-                : text;
-    }
-
-    private static String truncate(String text) {
-        return text.length() <= LENGTH_MAX ? text : text.substring(0, LENGTH_MAX - 3) + "...";
+    private StatusCondition accepted(ObservedKubeObject object) {
+        return new AcceptedConditions(desired).of(object, locations);
     }
 
     private static StatusCondition fabric(NodePollResult poll) {

@@ -16,6 +16,8 @@ record StatusChange(ObservedKubeObject before, ObservedKubeObject next) {
      */
     List<StoredCondition> events() {
         return next.conditions().entrySet().stream()
+                // The Event for the Accepted condition already reports a required confirmation.
+                .filter(each -> each.getKey() != ConditionType.CONFIRMATION_REQUIRED)
                 .filter(each -> needsEvent(each.getKey(), each.getValue()))
                 .map(each -> each.getValue())
                 .toList();

@@ -94,7 +94,7 @@ final class StatusDebouncer {
             var pending = pendingByType.get(type);
             if (pending == null || pending.status() != found) {
                 var due =
-                        type == ConditionType.ACCEPTED || found == Status.TRUE
+                        type != ConditionType.READY || found == Status.TRUE
                                 ? now
                                 : now.plus(found == Status.FALSE ? FALSE_DELAY : UNKNOWN_DELAY);
                 pending = new PendingStatus(found, due);

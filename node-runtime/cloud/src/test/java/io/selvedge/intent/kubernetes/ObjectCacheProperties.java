@@ -73,14 +73,14 @@ class ObjectCacheProperties {
 
         private void deliver(WatchUpdate update) {
             if (connected) {
-                cache.apply(update, now);
+                cache.apply(update, false, now);
             }
         }
 
         void list() {
             now = now.plusSeconds(5);
             var objects = server.keySet().stream().map(this::object).toList();
-            cache.apply(new WatchUpdate.FullList(version, objects), now);
+            cache.apply(new WatchUpdate.FullList(version, objects), false, now);
             connected = true;
         }
 

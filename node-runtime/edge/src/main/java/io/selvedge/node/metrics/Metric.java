@@ -67,6 +67,15 @@ enum Metric {
             "Number of gossip messages and records that were rejected, by reason",
             "reason"),
 
+    INTENT_UNCONFIRMED_OBJECTS(
+            Type.GAUGE,
+            "Number of Kubernetes objects whose deletion or change needs confirmation; only on"
+                    + " nodes that read the manifests"),
+    INTENT_UNREADABLE(
+            Type.GAUGE,
+            "1 if the manifest directory or the Kubernetes API cannot be read, otherwise 0; only"
+                    + " on nodes that read the manifests"),
+
     DNS_RESPONSES_TOTAL(
             Type.COUNTER,
             "Number of DNS responses, by the source of the answer and the response code",

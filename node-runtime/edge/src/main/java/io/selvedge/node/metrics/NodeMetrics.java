@@ -67,6 +67,7 @@ public record NodeMetrics(
         tunnels(text);
         host(text);
         gossip(text);
+        intent(text);
         dns(text);
         queues(text);
         text.family(Metric.CHANGE_TO_KERNEL_SECONDS)
@@ -192,6 +193,14 @@ public record NodeMetrics(
         text.add(gossiped.receivedBytes(), "received");
         text.family(Metric.GOSSIP_REJECTED_TOTAL);
         addAll(text, RejectionReason.values(), fabric.rejections());
+    }
+
+    private void intent(PrometheusWriter text) {
+        var source = statusRegistry.intentSource();
+        text.family(Metric.INTENT_UNCONFIRMED_OBJECTS);
+        source.ifPresent(state -> text.add(state.unconfirmedObjects()));
+        text.family(Metric.INTENT_UNREADABLE);
+        source.ifPresent(state -> text.add(state.unreadable()));
     }
 
     private void dns(PrometheusWriter text) {

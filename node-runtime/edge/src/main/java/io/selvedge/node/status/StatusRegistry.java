@@ -20,6 +20,7 @@ import io.selvedge.report.Outbox;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -156,6 +157,7 @@ public final class StatusRegistry {
             new ChangeLatencies(() -> health() == PathHealth.HEALTHY);
     private final ApplyHistory applyHistory = new ApplyHistory();
     private volatile Supplier<@Nullable Long> dropped = () -> null;
+    private volatile Supplier<Optional<IntentSourceState>> intentSource = Optional::empty;
     private final ConcurrentSkipListMap<String, Supplier<QueueStats>> queues =
             new ConcurrentSkipListMap<>();
     private volatile Reports reports = new Reports(null, null);
@@ -267,6 +269,16 @@ public final class StatusRegistry {
 
     public @Nullable Long dropped() {
         return dropped.get();
+    }
+
+    /** Sets the supplier of {@link #intentSource}. */
+    public void setIntentSource(Supplier<Optional<IntentSourceState>> state) {
+        intentSource = state;
+    }
+
+    /** Returns the state of the manifest source, or empty if this node reads no manifests. */
+    public Optional<IntentSourceState> intentSource() {
+        return intentSource.get();
     }
 
     /** Returns the current backlog of each registered queue, by name. */

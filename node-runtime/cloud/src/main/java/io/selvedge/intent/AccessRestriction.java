@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.intent;
+
+import io.selvedge.intent.DeclaredObject.OfCommunity;
+import io.selvedge.intent.DeclaredObject.OfNode;
+import io.selvedge.model.CloudToEdgePolicy;
+import io.selvedge.model.Intent.NodeIntent;
+import io.selvedge.model.Role;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The part of a rejected change that removes access. It is applied to the last valid version of the
+ * object, so that an error elsewhere in the object cannot preserve the access.
+ */
+public sealed interface AccessRestriction {
+    /** The new version of a Community lists only these members. */
+    record Members(Set<String> listed) implements AccessRestriction {
+        public Members {
+            listed = Set.copyOf(listed);
+        }
+    }
+
+    /**
+     * The labels of the new version of a Node.
+     *
+     * @param cloudDenied whether the labels isolate the node's pods from the cloud
+     * @param relay whether the labels allow the node to relay traffic
+     */
+    record NodeLabels(boolean cloudDenied, boolean relay) implements AccessRestriction {}
+
+    /**
+     * A Node was deleted, but retains its keys and addresses until a user confirms the deletion.
+     * Meanwhile, the node is in no Community and is isolated from the cloud.
+     */
+    record NodeDeleted() implements AccessRestriction {}
+
+    /**
+     * A file has an error, but was read completely. A Community that the file no longer declares is
+     * therefore deleted.
+     */
+    record FileComplete() implements AccessRestriction {}
+
+    /** Returns the restriction that a declaration implies, or null if its kind grants no access. */
+    static @Nullable AccessRestriction of(DeclaredObject declaration) {
+        return switch (declaration) {
+            case OfCommunity community ->
+                    new Members(ValueWithLocation.values(community.members()));
+            case OfNode(var node, _, _, _, _) ->
+                    new NodeLabels(node.cloudAccess().denied(), node.roles().contains(Role.RELAY));
+            default -> null;
+        };
+    }
+
+    /** Returns the declaration without the access that this restriction removes. */
+    default DeclaredObject applyTo(DeclaredObject declaration) {
+        return switch (this) {
+            case Members(var listed)
+                    when declaration instanceof OfCommunity(var name, var location, var members) ->
+                    new OfCommunity(
+                            name,
+                            location,
+                            members.stream()
+                                    .filter(member -> listed.contains(member.value()))
+                                    .toList());
+            case NodeLabels(var cloudDenied, var relay) when declaration instanceof OfNode node ->
+                    restrict(node, cloudDenied, relay);
+            case NodeDeleted _ when declaration instanceof OfNode node ->
+                    restrict(node, true, false);
+            default -> declaration;
+        };
+    }
+
+    private static OfNode restrict(OfNode declared, boolean cloudDenied, boolean relay) {
+        var node = declared.node();
+        var roles = new TreeSet<>(node.roles());
+        roles.removeIf(role -> role == Role.RELAY && !relay);
+        var access = node.cloudAccess();
+        return new OfNode(
+                new NodeIntent(
+                        node.name(),
+                        node.uid(),
+                        roles,
+                        node.site(),
+                        node.zone(),
+                        node.region(),
+                        node.podCidrs(),
+                        node.publicAddresses(),
+                        node.blocks(),
+                        new CloudToEdgePolicy(access.denied() || cloudDenied, access.addresses()),
+                        node.publicPort()),
+                declared.location(),
+                declared.podCidrs(),
+                declared.publicHosts(),
+                declared.cniMetadata());
+    }
+}

@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.kube.status;
+
+import io.selvedge.intent.AccessRestriction;
+import io.selvedge.intent.DeclaredObject;
+import io.selvedge.intent.DeclaredObjects;
+import io.selvedge.intent.LastGoodObjects;
+import io.selvedge.intent.ManifestError;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** The extent to which a Kubernetes object that has errors is in effect. */
+enum AcceptanceOutcome {
+    PARTLY_ACCEPTED("PartlyAccepted", "The rest of the object is in effect."),
+    ISOLATED(
+            "PartlyAccepted",
+            "The label that denies cloud access is in effect. Otherwise, the last valid version"
+                    + " remains in effect."),
+    LAST_GOOD("Rejected", "The last valid version remains in effect."),
+    NOT_APPLIED("Rejected", "This version is not in effect."),
+    NO_EFFECT("Rejected", "The object has no effect.");
+
+    private final String reason;
+    private final String description;
+
+    AcceptanceOutcome(String reason, String description) {
+        this.reason = reason;
+        this.description = description;
+    }
+
+    /** Returns the reason for the Accepted condition and for Events. */
+    String reason() {
+        return reason;
+    }
+
+    /** Returns a sentence that describes which version of the object is in effect. */
+    String description() {
+        return description;
+    }
+
+    /**
+     * Returns the outcome for each object that has an error, by the object's location.
+     *
+     * @param good the objects that are in effect
+     */
+    static Map<String, AcceptanceOutcome> of(
+            DeclaredObjects.Snapshot declared, List<ManifestError> errors, LastGoodObjects good) {
+        var outcomes = new HashMap<String, AcceptanceOutcome>();
+        for (var rejection : declared.rejections()) {
+            outcomes.put(
+                    rejection.error().file(),
+                    ofRejected(rejection.key(), rejection.restriction(), good));
+        }
+        var locations = errors.stream().map(ManifestError::file).collect(Collectors.toSet());
+        for (DeclaredObject object : declared.declarations()) {
+            if (locations.contains(object.location().file())) {
+                outcomes.put(
+                        object.location().file(),
+                        good.containsSame(object)
+                                ? PARTLY_ACCEPTED
+                                : ofRejected(object.key(), AccessRestriction.of(object), good));
+            }
+        }
+        return outcomes;
+    }
+
+    private static AcceptanceOutcome ofRejected(
+            String key, @Nullable AccessRestriction restriction, LastGoodObjects good) {
+        if (!good.objects().containsKey(key)) {
+            return NO_EFFECT;
+        }
+        return switch (restriction) {
+            case AccessRestriction.Members _ -> PARTLY_ACCEPTED;
+            case AccessRestriction.NodeLabels labels when labels.cloudDenied() -> ISOLATED;
+            case null, default -> LAST_GOOD;
+        };
+    }
+}

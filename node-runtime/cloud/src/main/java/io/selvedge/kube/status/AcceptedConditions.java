@@ -1,0 +1,166 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.kube.status;
+
+import io.selvedge.intent.IntentKind;
+import io.selvedge.intent.ManifestError;
+import io.selvedge.kube.status.StatusCondition.Status;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Computes the Accepted condition of Kubernetes objects, which names the parts of an object that
+ * are ignored and the parts that are in effect. Has no side effects.
+ */
+record AcceptedConditions(ClusterIntent desired) {
+    static final StatusCondition ACCEPTED =
+            new StatusCondition(Status.TRUE, "Accepted", "the spec is valid and in effect");
+
+    /** The Ready condition of a GlobalService, or of the Cluster object of another cluster. */
+    static final StatusCondition UNSUPPORTED =
+            new StatusCondition(
+                    Status.FALSE, "Unsupported", "Selvedge does not support multiple clusters yet");
+
+    /** The kinds on which Selvedge writes a status. All other kinds only get Events. */
+    static final Set<IntentKind> KINDS_WITH_STATUS =
+            Set.of(
+                    IntentKind.FABRIC,
+                    IntentKind.COMMUNITY,
+                    IntentKind.CLUSTER,
+                    IntentKind.NODE,
+                    IntentKind.GLOBAL_SERVICE);
+
+    /**
+     * The maximum length of a message. It is below the limit for conditions, so that the message
+     * also fits in an Event.
+     */
+    private static final int LENGTH_MAX = 1_000;
+
+    /**
+     * Returns the Accepted condition of an object that has a status. The Fabric also reports the
+     * errors that belong to no existing object.
+     *
+     * @param locations the locations of all existing objects that have a status
+     */
+    StatusCondition of(ObservedKubeObject object, Set<String> locations) {
+        if (object.kind() == IntentKind.COMMUNITY
+                && object.declared().declarations().isEmpty()
+                && object.declared().rejections().isEmpty()) {
+            return new StatusCondition(
+                    Status.FALSE, "Terminating", "the Community is being deleted and has no effect");
+        }
+        boolean isFabric = object.kind() == IntentKind.FABRIC;
+        var errors =
+                desired.errors().stream()
+                        .filter(error ->
+                                error.file().equals(object.location())
+                                        || (isFabric
+                                                && !locations.contains(error.file())
+                                                && kindWithoutStatus(error.file()) == null))
+                        .toList();
+        if (errors.isEmpty()) {
+            return desired.intent() != null
+                    ? ACCEPTED
+                    : new StatusCondition(
+                            Status.UNKNOWN,
+                            "Pending",
+                            "the spec is valid, but is not applied until the errors of other"
+                                    + " objects are fixed; run 'selvedge doctor' for details");
+        }
+        return ofErrors(object.kind(), object.location(), errors);
+    }
+
+    /** Returns the Fabric's condition that shows whether any change needs confirmation. */
+    StatusCondition confirmationRequired() {
+        int count = desired.unconfirmedKeys().size();
+        return count == 0
+                ? new StatusCondition(Status.FALSE, "NothingToConfirm", "no change is blocked")
+                : new StatusCondition(
+                        Status.TRUE,
+                        "ChangesBlocked",
+                        ("the deletion or change of %d objects needs confirmation; see the Accepted"
+                                        + " condition")
+                                .formatted(count));
+    }
+
+    /** Returns a condition for each object that has errors but no status, by location. */
+    Map<String, StatusCondition> ofObjectsWithoutStatus() {
+        var conditions = new TreeMap<String, StatusCondition>();
+        desired.errors().stream()
+                .collect(Collectors.groupingBy(ManifestError::file))
+                .forEach((location, errors) -> {
+                    var kind = kindWithoutStatus(location);
+                    if (kind != null) {
+                        conditions.put(location, ofErrors(kind, location, errors));
+                    }
+                });
+        return conditions;
+    }
+
+    private static @Nullable IntentKind kindWithoutStatus(String location) {
+        return Stream.of(IntentKind.values())
+                .filter(kind -> !KINDS_WITH_STATUS.contains(kind))
+                .filter(kind -> location.startsWith(kind.plural() + "/"))
+                .findAny()
+                .orElse(null);
+    }
+
+    private StatusCondition ofErrors(IntentKind kind, String location, List<ManifestError> errors) {
+        var outcome =
+                desired.intent() == null
+                        ? AcceptanceOutcome.NOT_APPLIED
+                        : desired.outcomes()
+                                .getOrDefault(location, AcceptanceOutcome.PARTLY_ACCEPTED);
+        var text =
+                errors.stream()
+                        .map(error -> message(error, location))
+                        .collect(Collectors.joining("\n"));
+        if (errors.stream().anyMatch(e -> e.category() == ManifestError.Category.UNCONFIRMED)) {
+            return new StatusCondition(
+                    Status.FALSE, "ConfirmationRequired", truncate(text, LENGTH_MAX));
+        }
+        if (!kind.isSupported()) {
+            return new StatusCondition(Status.FALSE, "Unsupported", truncate(text, LENGTH_MAX));
+        }
+        var effect = truncate(effect(kind, location, outcome), LENGTH_MAX / 4);
+        return new StatusCondition(
+                Status.FALSE,
+                outcome.reason(),
+                truncate(text, LENGTH_MAX - effect.length() - 1) + "\n" + effect);
+    }
+
+    private String effect(IntentKind kind, String location, AcceptanceOutcome outcome) {
+        var intent = desired.intent();
+        if (intent == null || outcome != AcceptanceOutcome.PARTLY_ACCEPTED) {
+            return outcome.description();
+        }
+        var community =
+                kind == IntentKind.COMMUNITY
+                        ? intent.communities().get(location.substring(location.indexOf('/') + 1))
+                        : null;
+        if (community != null) {
+            return community.members().isEmpty()
+                    ? "No member is in effect."
+                    : "These members are in effect: " + String.join(", ", community.members());
+        }
+        return kind == IntentKind.CLUSTER
+                ? "Only the reservation of spec.cidrs is in effect."
+                : outcome.description();
+    }
+
+    private static String message(ManifestError error, String location) {
+        var text = error.toString();
+        return error.file().equals(location)
+                ? text.substring(location.length() + ": ".length())
+                : text;
+    }
+
+    private static String truncate(String text, int length) {
+        return text.length() <= length ? text : text.substring(0, length - 3) + "...";
+    }
+}
