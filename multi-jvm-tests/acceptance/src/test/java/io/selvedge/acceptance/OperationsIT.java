@@ -209,6 +209,7 @@ class OperationsIT {
             expected.add("SelvedgeAgentDown edge2");
             awaitFired(prometheus, fired, expected);
             assertThat(findAll("alert: (\\w+)", rules))
+                    .filteredOn(alert -> !AlertRulesIT.TESTED_ALERTS.contains(alert))
                     .containsExactlyInAnyOrderElementsOf(
                             expected.stream().map(each -> each.split(" ", -1)[0]).toList());
 

@@ -200,6 +200,25 @@ class KubernetesIntentSourceIT extends IntentSourceContract {
         }
     }
 
+    @Test
+    void deletesAllCommunitiesWithTheirCrd() throws Exception {
+        try (var source = source(2)) {
+            KUBERNETES.get().apply(COMMUNITY + "---\n" + COMMUNITY.replace("ended", "ended-too"));
+            source.start(updates::add);
+            await().until(() -> last().toString().contains("ended-too"));
+
+            kubectl("delete", "crd", "communities.fabedge.io");
+            await().until(() -> last().toString().contains("is not installed"));
+            assertThat(updates)
+                    .filteredOn(DeclaredObjects.Snapshot.class::isInstance)
+                    .last()
+                    .asString()
+                    .doesNotContain("ended");
+        } finally {
+            ChartDeployer.apply(KUBERNETES.get());
+        }
+    }
+
     private int rejected() {
         return last() instanceof DeclaredObjects.Snapshot whole ? whole.rejections().size() : -1;
     }

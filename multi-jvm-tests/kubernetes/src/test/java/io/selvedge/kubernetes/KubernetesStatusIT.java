@@ -14,6 +14,7 @@ import io.selvedge.intent.manifest.SampleManifests;
 import io.selvedge.kube.status.KubeStatusWriter;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.EnumSet;
@@ -50,6 +51,41 @@ class KubernetesStatusIT {
             kind: Cluster
             metadata: { name: shanghai }
             spec: { cidrs: [10.250.0.0/16] }
+            ---
+            apiVersion: dns.fabedge.io/v1alpha1
+            kind: GlobalService
+            metadata: { name: web, namespace: selvedge }
+            spec: { type: ClusterIP }
+            """;
+
+    private static final String POLICY_CRD =
+            """
+            apiVersion: apiextensions.k8s.io/v1
+            kind: CustomResourceDefinition
+            metadata: { name: %s, annotations: { api-approved.kubernetes.io: unapproved } }
+            spec:
+              group: policy.networking.k8s.io
+              scope: Cluster
+              names: { kind: %s, plural: %s }
+              versions:
+              - { name: %s, served: true, storage: true, schema: { openAPIV3Schema: { type: object } } }
+            """;
+
+    private static final String OBJECTS_WITHOUT_STATUS =
+            """
+            apiVersion: networking.k8s.io/v1
+            kind: NetworkPolicy
+            metadata: { name: deny, namespace: selvedge }
+            spec: { podSelector: {} }
+            ---
+            apiVersion: policy.networking.k8s.io/v1alpha1
+            kind: AdminNetworkPolicy
+            metadata: { name: deny }
+            ---
+            apiVersion: v1
+            kind: Service
+            metadata: { name: till, namespace: selvedge, annotations: { selvedge.io/nearest: moon } }
+            spec: { clusterIP: None }
             """;
 
     /**
@@ -82,6 +118,19 @@ class KubernetesStatusIT {
     static void deploy() throws IOException {
         Awaitility.setDefaultTimeout(Duration.ofMinutes(1));
         ChartDeployer.apply(KUBERNETES.get());
+        for (var kind :
+                List.of(
+                        IntentKind.ADMIN_POLICY,
+                        IntentKind.BASELINE_POLICY,
+                        IntentKind.CLUSTER_POLICY)) {
+            var version = kind.apiVersion().substring(kind.apiVersion().indexOf('/') + 1);
+            KUBERNETES
+                    .get()
+                    .apply(
+                            POLICY_CRD.formatted(
+                                    kind.fullName(), kind.kindName(), kind.plural(), version));
+        }
+        kubectl("wait", "--for=condition=Established", "crd", "--all", "--timeout=60s");
     }
 
     @AfterAll
@@ -128,8 +177,9 @@ class KubernetesStatusIT {
     void stop() throws IOException {
         source.close();
         status.close();
-        kubectl("delete", "nodes,fabrics,communities,clusters", "--all");
-        kubectl("delete", "events", "--all");
+        kubectl("delete", "nodes,fabrics,communities,clusters,adminnetworkpolicies", "--all");
+        kubectl("delete", "globalservices,networkpolicies,services", "--all", "-n", "selvedge");
+        kubectl("delete", "events", "--all", "--all-namespaces");
     }
 
     private static String kubectl(String... arguments) throws IOException {
@@ -139,9 +189,9 @@ class KubernetesStatusIT {
     @Test
     void writesStatusConditionsToObjects() throws IOException {
         assertThat(kubectl("get", "communities", "--no-headers").split(" +"))
-                .startsWith("line-1", "[\"beijing.node1\",\"beijing.node2\"]", "True", "1", "1");
+                .startsWith("line-1", "[\"beijing.node1\",\"beijing.node2\"]", "True", "Accepted", "True", "1", "1");
         kubectl("wait", "--for=condition=Ready", "fabric/beijing", "--timeout=60s");
-        kubectl("wait", "--for=condition=Accepted", "cluster/shanghai", "--timeout=60s");
+        kubectl("wait", "--for=condition=Accepted=False", "cluster/shanghai", "--timeout=60s");
         kubectl("wait", "--for=condition=SelvedgeReady", "node", "--all", "--timeout=60s");
         assertThat(
                         kubectl(
@@ -157,6 +207,9 @@ class KubernetesStatusIT {
     void writesNothingWhileStatusIsUnchanged() throws IOException {
         kubectl("wait", "--for=condition=SelvedgeReady", "node", "--all", "--timeout=60s");
         kubectl("wait", "--for=condition=Ready", "fabric/beijing", "--timeout=60s");
+        // The Ready conditions of unsupported objects are written last, after a delay.
+        kubectl("wait", "--for=condition=Ready=False", "cluster/shanghai", "--timeout=60s");
+        kubectl("wait", "--for=condition=Ready=False", "gsvc/web", "-n", "selvedge", "--timeout=60s");
         long written = writes();
         int before = polls.get();
         kubectl("annotate", "--overwrite", "nodes", "--all", "note=" + before);
@@ -191,8 +244,52 @@ class KubernetesStatusIT {
         kubectl("delete", "nodes", "--all");
         kubectl("wait", "--for=condition=Accepted=False", "fabric/beijing", "--timeout=60s");
         assertThat(kubectl("describe", "fabric", "beijing"))
-                .contains("nodes: 3 of 3 objects were deleted at once")
-                .contains("Warning  Rejected");
+                .contains("nodes: 3 of 3 objects were deleted at once");
+        assertThat(kubectl("get", "fabrics"))
+                .containsPattern("ACCEPTED +REASON +UNCONFIRMED")
+                .containsPattern("False +ConfirmationRequired +True");
+        awaitEvent("Warning +ConfirmationRequired +fabric/beijing");
+    }
+
+    @Test
+    void reportsPartlyAcceptedAndUnsupportedObjects() throws IOException {
+        KUBERNETES.get().apply(OBJECTS_WITHOUT_STATUS);
+        patch("community/line-1", "spec: { members: [beijing.node1, beijing.node2, wuhan.edge1] }");
+        patch("fabric/beijing", "spec: { workloads: { image: a, arguments: { proxy-mode: ipvs } } }");
+
+        awaitEvent("Warning +PartlyAccepted +community/line-1 .*wuhan.edge1 is ignored");
+        awaitEvent("Warning +PartlyAccepted +fabric/beijing .*arguments.proxy-mode: is ignored");
+        awaitEvent("Warning +PartlyAccepted +cluster/shanghai .*is not connected");
+        awaitEvent("selvedge .*Warning +Unsupported +globalservice/web");
+        awaitEvent("selvedge .*Warning +Unsupported +networkpolicy/deny .*is not enforced");
+        awaitEvent("Warning +Unsupported +adminnetworkpolicy/deny");
+        awaitEvent("selvedge .*Warning +Rejected +service/till .*not a topology level");
+        assertThat(kubectl("get", "globalservices", "-n", "selvedge"))
+                .containsPattern("web +ClusterIP +False +Unsupported");
+
+        kubectl("annotate", "-n", "selvedge", "service/till", "selvedge.io/nearest-");
+        awaitEvent("Normal +Accepted +service/till");
+    }
+
+    @Test
+    void communityWithFinalizerHasNoEffectOnceDeleted() throws IOException {
+        patch("community/line-1", "metadata: { finalizers: [example.com/wait] }");
+        try {
+            kubectl("delete", "community/line-1", "--wait=false");
+            awaitEvent("Warning +Terminating +community/line-1");
+            assertThat(Files.readString(state.resolve("good"))).doesNotContain("line-1");
+        } finally {
+            patch("community/line-1", "metadata: { finalizers: null }");
+        }
+    }
+
+    private static void patch(String object, String patch) throws IOException {
+        kubectl("patch", object, "--type=merge", "--patch", patch);
+    }
+
+    private static void awaitEvent(String pattern) {
+        await().untilAsserted(() ->
+                assertThat(kubectl("get", "events", "--all-namespaces")).containsPattern(pattern));
     }
 
     @Test

@@ -145,6 +145,15 @@ class ManifestsCommandsTest {
     }
 
     @Test
+    void getShowsPartlyAcceptedCommunity() throws IOException {
+        var file = demo.manifests().resolve("communities.yaml");
+        Files.writeString(file, Files.readString(file).replace("beijing.edge1", "shanghai.edge1"));
+
+        assertThat(run("get")).isZero();
+        assertThat(out.toString()).containsPattern("line-1 +communities.yaml:5 +partly-accepted");
+    }
+
+    @Test
     void getShowsObjectStatusAndExportsValidYaml() throws IOException {
         var nodes = demo.manifests().resolve("nodes.yaml");
         Files.writeString(nodes, Files.readString(nodes).replace("10.244.3.0/24", "10.244.3.0/33"));

@@ -4,6 +4,7 @@ package io.selvedge.intent.kubernetes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.selvedge.intent.AccessRestriction;
 import io.selvedge.intent.DeclaredObject;
 import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.IntentKind;
@@ -80,7 +81,12 @@ class IntentCacheTest {
                 .singleElement()
                 .asString()
                 .startsWith(
-                        "nodes: 3 of 20 objects were deleted at once, so their last known state remains in effect: node1, node2,");
+                        "nodes: 3 of 20 objects were deleted at once; these nodes have lost their"
+                                + " Communities and cloud access, but their keys are not revoked yet: node1,");
+        assertThat(whole().unconfirmed())
+                .extracting(DeclaredObjects.Rejection::restriction)
+                .hasSize(3)
+                .containsOnly(new AccessRestriction.NodeDeleted());
 
         confirm(errors().getFirst(), 91);
         assertThat(frozenNodes()).isEmpty();
@@ -261,10 +267,10 @@ class IntentCacheTest {
 
     /**
      * Deleting a namespace deletes many Services at once, so that needs no confirmation. An empty
-     * list is still ignored.
+     * list needs confirmation, because every cluster has the Service {@code kubernetes}.
      */
     @Test
-    void deletesManyServicesImmediatelyButIgnoresEmptyList() {
+    void deletesManyServicesImmediatelyButReportsEmptyList() {
         listCluster(10, 1);
         cache.apply(IntentKind.SERVICE, list(11, services(1, 20)), now);
         for (int i = 1; i <= 9; i++) {
@@ -277,8 +283,101 @@ class IntentCacheTest {
         assertThat(errors()).isEmpty();
 
         cache.apply(IntentKind.SERVICE, list(91), now);
-        assertThat(whole().declarations()).hasSize(2 + 3);
+        assertThat(whole().unconfirmed()).hasSize(3);
+        assertThat(errors()).singleElement().asString().contains("may have lost its data");
+    }
+
+    @Test
+    void appliesEveryObservedDeletionOfCommunitiesImmediately() {
+        listCluster(10, 3);
+        cache.apply(IntentKind.COMMUNITY, list(20, communities(3)), now);
+        for (int i = 1; i <= 3; i++) {
+            cache.apply(IntentKind.COMMUNITY, new WatchUpdate.Deleted("line" + i, 20 + i), now);
+            assertThat(whole().declarations()).hasSize(4 + 3 - i);
+            assertThat(errors()).isEmpty();
+        }
+    }
+
+    @Test
+    void appliesDeletionsOfCommunitiesDuringDowntime() {
+        for (int remaining : List.of(1, 0)) {
+            cache = restartedCache(20, communities(3));
+            cache.apply(IntentKind.FABRIC, list(30, fabric(5, "")), now);
+            cache.apply(IntentKind.NODE, list(30, nodes(1, 3)), now);
+            listOthersWith(IntentKind.COMMUNITY, list(30, communities(remaining)));
+
+            assertThat(whole().declarations()).hasSize(4 + remaining);
+            assertThat(errors()).isEmpty();
+        }
+    }
+
+    @Test
+    void retainsCommunitiesThatAnEmptiedOrRestoredServerOmits() {
+        for (var fabrics : List.of(list(30), list(15, fabric(5, "")))) {
+            cache = restartedCache(20, communities(3));
+            cache.apply(IntentKind.FABRIC, fabrics, now);
+            cache.apply(IntentKind.NODE, list(fabrics.version()), now);
+            listOthers(fabrics.version());
+
+            assertThat(whole().unconfirmed())
+                    .filteredOn(each -> each.restriction() == null)
+                    .extracting(DeclaredObjects.Rejection::key)
+                    .contains("Community line1", "Community line2", "Community line3");
+        }
+    }
+
+    @Test
+    void appliesAnyNumberOfDeletionsOfIpPools() {
+        listCluster(10, 1);
+        var pools =
+                IntStream.rangeClosed(1, 5)
+                        .mapToObj(i ->
+                                object(IntentKind.POOL, "pool" + i, Map.of("disabled", true)))
+                        .toArray(CachedObject[]::new);
+        cache.apply(IntentKind.POOL, list(20, pools), now);
+        for (int i = 1; i <= 3; i++) {
+            cache.apply(IntentKind.POOL, new WatchUpdate.Deleted("pool" + i, 20 + i), now);
+        }
+
+        assertThat(whole().declarations()).hasSize(2 + 2);
         assertThat(errors()).isEmpty();
+    }
+
+    @Test
+    void needsNoConfirmationForUnsupportedKindsAfterRestore() {
+        listCluster(10, 1);
+        cache.apply(
+                IntentKind.ADMIN_POLICY,
+                list(20, object(IntentKind.ADMIN_POLICY, "deny", Map.of())),
+                now);
+        assertThat(errors()).singleElement().asString().contains("is not enforced");
+
+        cache.apply(IntentKind.ADMIN_POLICY, list(12), now);
+        assertThat(errors()).isEmpty();
+    }
+
+    private void listOthersWith(IntentKind kind, WatchUpdate.FullList list) {
+        EnumSet.complementOf(EnumSet.of(IntentKind.FABRIC, IntentKind.NODE))
+                .forEach(each -> cache.apply(each, each == kind ? list : list(list.version()), now));
+    }
+
+    private static CachedObject[] communities(int count) {
+        var spec = Map.of("members", List.of("beijing.node1"));
+        return IntStream.rangeClosed(1, count)
+                .mapToObj(i -> object(IntentKind.COMMUNITY, "line" + i, spec))
+                .toArray(CachedObject[]::new);
+    }
+
+    private static CachedObject object(IntentKind kind, String name, Map<String, ?> spec) {
+        return cachedObject(
+                name,
+                11,
+                "",
+                Map.of(
+                        "apiVersion", kind.apiVersion(),
+                        "kind", kind.kindName(),
+                        "metadata", Map.of("name", name),
+                        "spec", spec));
     }
 
     @Test

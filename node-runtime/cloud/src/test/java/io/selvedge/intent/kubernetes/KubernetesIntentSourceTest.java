@@ -163,6 +163,19 @@ class KubernetesIntentSourceTest {
                 .contains("no permission to list and watch clusters.fabedge.io");
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {403, 404, 500})
+    void unsupportedKindThatCannotBeListedDoesNotBlockTheIntent(int code) throws IOException {
+        errorStatus = code;
+        denied = "/networkpolicies";
+        try (var source = source()) {
+            source.start(updates::add);
+            await().atMost(Duration.ofSeconds(20)).until(() -> !updates.isEmpty());
+        }
+        assertThat(((DeclaredObjects.Snapshot) updates.getFirst()).rejections())
+                .hasSize(code == 404 ? 0 : 1);
+    }
+
     @Test
     void persistsLatestResourceVersion() throws IOException {
         try (var source = source()) {

@@ -4,13 +4,17 @@ package io.selvedge.intent.manifest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.selvedge.intent.AccessRestriction;
 import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.IntentResult;
 import io.selvedge.intent.ManifestError;
+import io.selvedge.intent.ManifestErrorSummary;
 import io.selvedge.intent.directory.ManifestDirectory;
 import io.selvedge.intent.directory.ManifestDirectoryTest;
+import io.selvedge.model.CloudToEdgePolicy;
 import io.selvedge.model.Intent;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.Role;
 import java.io.IOException;
 import java.net.UnknownHostException;
 import java.nio.file.Files;
@@ -21,9 +25,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests which parts of the desired state remain in effect while the manifests contain errors. */
 class EffectiveIntentBuilderTest {
@@ -159,6 +167,122 @@ class EffectiveIntentBuilderTest {
                 .matches(e -> e.problem().contains("Node node9 does not exist"));
     }
 
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "{ members: [beijing.node1, beijing.node0, node3] }",
+                "{ members: [beijing.node1, beijing.node0, 7] }",
+                "{ members: [beijing.node1, beijing.node0], ports: [80] }"
+            })
+    void invalidCommunityLosesRemovedMembersAndGainsNone(String spec) throws IOException {
+        replace("line.yaml", "{ members: [beijing.node1, beijing.node2] }", spec);
+        assertThat(members()).containsExactly("beijing.node1");
+        assertThat(errors).hasSize(1);
+
+        write("line.yaml", "kind: [");
+        restart();
+        assertThat(members()).containsExactly("beijing.node1");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"{ members: [] }", "{ members: null }", "{}", "null"})
+    void communityWithoutMembersIsValid(String spec) throws IOException {
+        replace("line.yaml", "{ members: [beijing.node1, beijing.node2] }", spec);
+
+        assertThat(members()).isEmpty();
+        assertThat(errors).isEmpty();
+    }
+
+    @Test
+    void communityDeclaredTwiceHasOnlyTheCommonMembers() throws IOException {
+        write("new-line.yaml", community("line", "node0", "node1"));
+
+        assertThat(members()).containsExactly("beijing.node1");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"# commented out\n", "{ apiVersion: v1, kind: Pod }"})
+    void deletesCommunityThatAReadableFileWithErrorsOmits(String text) throws IOException {
+        write("line.yaml", "");
+        assertThat(members()).hasSize(2);
+
+        write("line.yaml", text);
+        assertThat(intent().communities()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"10.244.1.0/33", "10.244.2.0/24"})
+    void rejectedNodeLosesTheAccessThatItsLabelsRemove(String podCidr) throws IOException {
+        var relay = NodeManifestParser.RELAY + ": \"\", ";
+        replace("node1.yaml", "labels: { ", "labels: { " + relay);
+        assertThat(node("node1").roles()).contains(Role.RELAY);
+
+        replace("node1.yaml", relay, CloudToEdgePolicy.LABEL + ": \"false\", ");
+        replace("node1.yaml", "10.244.1.0/24", podCidr);
+        assertThat(podCidrs("node1")).isEqualTo("[10.244.1.0/24]");
+        assertThat(node("node1").roles()).containsExactly(Role.EDGE);
+        assertThat(node("node1").cloudAccess().denied()).isTrue();
+    }
+
+    @Test
+    void deletedNodeLosesAccessWhileDeletionIsUnconfirmed() throws IOException {
+        Files.delete(directory.resolve("node1.yaml"));
+        var unconfirmed =
+                new DeclaredObjects.Rejection(
+                        "Node node1",
+                        new ManifestError("nodes", 0, 0, "", "were deleted", "confirm"),
+                        new AccessRestriction.NodeDeleted());
+        var files = (DeclaredObjects.Snapshot) new ManifestDirectory(directory).declared();
+        effective.update(
+                "intent", new DeclaredObjects.Snapshot(files.declarations(), List.of(unconfirmed)));
+
+        restart();
+        var stored = ManifestDirectoryTest.loaded(effective.stored("intent"));
+        assertThat(stored.communities().values())
+                .flatExtracting(Intent.CommunityIntent::members)
+                .containsExactly("beijing.node2");
+        assertThat(stored.nodes().values())
+                .filteredOn(node -> node.cloudAccess().denied())
+                .extracting(Intent.NodeIntent::name)
+                .containsExactly("node1");
+    }
+
+    @Test
+    void partlyAcceptedObjectsDoNotBlockTheFirstIntent() throws IOException {
+        Files.delete(lastGoodFile());
+        restart();
+        replace("line.yaml", "beijing.node2", "hangzhou.connector");
+
+        assertThat(members()).containsExactly("beijing.node1");
+        assertThat(errors)
+                .singleElement()
+                .asString()
+                .contains("hangzhou.connector is ignored", "(edge clusters) are not supported yet");
+    }
+
+    @Test
+    void clusterIsReportedButPassesValidation() throws IOException {
+        write("c.yaml", "{ apiVersion: fabedge.io/v1alpha1, kind: Cluster, metadata: { name: c } }");
+
+        assertThat(reload().strict()).isInstanceOf(IntentResult.Loaded.class);
+        assertThat(reload().errors()).singleElement().asString().contains("c is not connected");
+    }
+
+    @Test
+    void summarizesHundredsOfPoliciesInOneLine() throws IOException {
+        var policy =
+                "--- { apiVersion: networking.k8s.io/v1, kind: NetworkPolicy, metadata: { name: p%d } }\n";
+        write(
+                "a.yaml",
+                IntStream.range(0, 300).mapToObj(policy::formatted).collect(Collectors.joining()));
+        replace("node1.yaml", "10.244.1.0/24", "10.244.1.0/33");
+
+        assertThat(ManifestErrorSummary.of(reload().errors()))
+                .satisfiesExactly(
+                        line -> assertThat(line).contains("is not enforced", "and 299 more"),
+                        line -> assertThat(line).startsWith("node1.yaml"));
+    }
+
     @Test
     void expandsConnectorMemberUnlessNodeHasThatName() throws IOException {
         write("line.yaml", community("line", "node1", "connector"));
@@ -274,6 +398,10 @@ class EffectiveIntentBuilderTest {
 
     private String podCidrs(String node) throws IOException {
         return Objects.requireNonNull(intent().nodes().get(node)).podCidrs().toString();
+    }
+
+    private Intent.NodeIntent node(String name) throws IOException {
+        return Objects.requireNonNull(intent().nodes().get(name));
     }
 
     private Set<String> members() throws IOException {

@@ -341,7 +341,6 @@ class ManifestReaderTest {
                 bad(NODE, "spec:", "\tspec:", 12, "", "correct the syntax"),
                 bad(COMMUNITY, "beijing.edge1", "edge4", 4, "spec.members[0]", "CLUSTER.edge4"),
                 bad(COMMUNITY, "members:", "member:", 4, "spec.member", "did you mean members?"),
-                bad(COMMUNITY, "members: [beijing.edge1]", "", 4, "spec.members", "add it"),
                 bad(COMMUNITY, "fabedge.io/", "selvedge.io/", 1, "apiVersion", "use fabedge.io/"),
                 bad(FABRIC, "beijing", "bei.jing", 3, "metadata.name", "63"),
                 bad(FABRIC, "spec:", "specs: {}\nspec:", 4, "specs", "remove it"),

@@ -269,7 +269,7 @@ class RangeCheckTest {
                 IntentAssembler.assemble("intent", ManifestReader.read("all.yaml", text), last);
         loaded = (IntentResult.Loaded) reading;
         last = loaded.good();
-        return loaded.errors();
+        return loaded.validationErrors();
     }
 
     private String blocks(String node) {

@@ -21,6 +21,7 @@ import io.selvedge.node.paths.FpingProber.Purpose;
 import io.selvedge.node.paths.ProbeCounts;
 import io.selvedge.node.status.DnsServerState;
 import io.selvedge.node.status.DriverOperationCounter;
+import io.selvedge.node.status.IntentSourceState;
 import io.selvedge.node.status.QueueStats;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.status.StatusRegistry.GossipStats;
@@ -47,6 +48,7 @@ import java.time.LocalDate;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
@@ -81,6 +83,18 @@ class NodeMetricsTest {
                     new DroppedTrafficPrefixes(Cidr.parse("10.244.9.0/24"), own),
                             new NftCounter(1, 60));
         }
+    }
+
+    @Test
+    void exportsStateOfIntentSourceOnlyOnNodeThatReadsIt() throws IOException {
+        assertThat(scrape(new FakeDrops()).family(Metric.INTENT_UNREADABLE).samples()).isEmpty();
+
+        populateStatus();
+        var scraped = scrape(new FakeDrops());
+        assertThat(scraped.family(Metric.INTENT_UNCONFIRMED_OBJECTS).samples().values())
+                .containsExactly(2.0);
+        assertThat(scraped.family(Metric.INTENT_UNREADABLE).samples().values())
+                .containsExactly(0.0);
     }
 
     @Test
@@ -164,6 +178,7 @@ class NodeMetricsTest {
      * one tunnel that is down.
      */
     private void populateStatus() throws IOException {
+        statusRegistry.setIntentSource(() -> Optional.of(new IntentSourceState(2, false)));
         var budget = new DataBudget(1_000, 1);
         statusRegistry.publish(
                 List.of(
