@@ -103,7 +103,7 @@ public enum IntentKind implements ApiKind {
 
     /** Returns whether the kind is optional: a cluster may lack it and install it later. */
     public boolean isOptional() {
-        return group.equals(CALICO) || this == SERVICE_CIDR || !isSupported();
+        return group.equals(CALICO) || this == SERVICE_CIDR || this == CLUSTER || !isSupported();
     }
 
     /**

@@ -177,6 +177,17 @@ class KubernetesIntentSourceTest {
     }
 
     @Test
+    void missingClusterCrdDoesNotBlockTheIntent() throws IOException {
+        errorStatus = 404;
+        denied = "/clusters";
+        try (var source = source()) {
+            source.start(updates::add);
+            await().atMost(Duration.ofSeconds(20)).until(() -> !updates.isEmpty());
+        }
+        assertThat(updates.getFirst()).isInstanceOf(DeclaredObjects.Snapshot.class);
+    }
+
+    @Test
     void persistsLatestResourceVersion() throws IOException {
         try (var source = source()) {
             source.start(updates::add);
