@@ -208,7 +208,7 @@ class KubernetesIntentSourceIT extends IntentSourceContract {
             await().until(() -> last().toString().contains("ended-too"));
 
             kubectl("delete", "crd", "communities.fabedge.io");
-            await().until(() -> last().toString().contains("is not installed"));
+            await().untilAsserted(() -> assertThat(last().toString()).contains("is not installed"));
             assertThat(updates)
                     .filteredOn(DeclaredObjects.Snapshot.class::isInstance)
                     .last()

@@ -183,14 +183,16 @@ final class ApiSession implements AutoCloseable {
         return failed.getCode() == HttpURLConnection.HTTP_FORBIDDEN;
     }
 
-    /** Replaces a 404 for a required kind with an error that explains how to install the CRDs. */
+    /**
+     * Replaces a 404 for a required kind with an error that explains how to install the CRDs. The
+     * error has no cause, because users are shown only the root cause.
+     */
     private static RuntimeException withCrdHint(IntentKind kind, RuntimeException failed) {
         return failed instanceof KubernetesClientException error && isNotFound(error)
                 ? new KubernetesClientException(
                         ("the resource type %s is not installed; run 'kubectl apply"
                                         + " -f deploy/chart/crds'")
-                                .formatted(kind.fullName()),
-                        failed)
+                                .formatted(kind.fullName()))
                 : failed;
     }
 

@@ -188,6 +188,20 @@ class KubernetesIntentSourceTest {
     }
 
     @Test
+    void namesMissingCommunityCrd() throws IOException {
+        errorStatus = 404;
+        denied = "/communities";
+        try (var source = source()) {
+            source.start(updates::add);
+            await().atMost(Duration.ofSeconds(20)).until(() -> !updates.isEmpty());
+        }
+        assertThat(updates.getFirst())
+                .isInstanceOf(DeclaredObjects.Unreadable.class)
+                .asString()
+                .contains("communities.fabedge.io is not installed");
+    }
+
+    @Test
     void persistsLatestResourceVersion() throws IOException {
         try (var source = source()) {
             source.start(updates::add);
