@@ -163,6 +163,44 @@ class KubernetesIntentSourceTest {
                 .contains("no permission to list and watch clusters.fabedge.io");
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {403, 404, 500})
+    void unsupportedKindThatCannotBeListedDoesNotBlockTheIntent(int code) throws IOException {
+        errorStatus = code;
+        denied = "/networkpolicies";
+        try (var source = source()) {
+            source.start(updates::add);
+            await().atMost(Duration.ofSeconds(20)).until(() -> !updates.isEmpty());
+        }
+        assertThat(((DeclaredObjects.Snapshot) updates.getFirst()).rejections())
+                .hasSize(code == 404 ? 0 : 1);
+    }
+
+    @Test
+    void missingClusterCrdDoesNotBlockTheIntent() throws IOException {
+        errorStatus = 404;
+        denied = "/clusters";
+        try (var source = source()) {
+            source.start(updates::add);
+            await().atMost(Duration.ofSeconds(20)).until(() -> !updates.isEmpty());
+        }
+        assertThat(updates.getFirst()).isInstanceOf(DeclaredObjects.Snapshot.class);
+    }
+
+    @Test
+    void namesMissingCommunityCrd() throws IOException {
+        errorStatus = 404;
+        denied = "/communities";
+        try (var source = source()) {
+            source.start(updates::add);
+            await().atMost(Duration.ofSeconds(20)).until(() -> !updates.isEmpty());
+        }
+        assertThat(updates.getFirst())
+                .isInstanceOf(DeclaredObjects.Unreadable.class)
+                .asString()
+                .contains("communities.fabedge.io is not installed");
+    }
+
     @Test
     void persistsLatestResourceVersion() throws IOException {
         try (var source = source()) {
