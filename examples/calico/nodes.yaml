@@ -3,7 +3,8 @@ kind: Node
 metadata:
   name: cloud1
   labels: { node-role.kubernetes.io/connector: "" }
-  annotations: { projectcalico.org/IPv4VXLANTunnelAddr: 10.244.7.64 }
+  # This address is borrowed from the block of cloud2, as happens when a pool has no free block.
+  annotations: { projectcalico.org/IPv4VXLANTunnelAddr: 10.244.9.190 }
 status: { addresses: [{ type: InternalIP, address: 10.99.1.2 }] }
 ---
 apiVersion: v1

@@ -154,9 +154,9 @@ record BaseNodePlan(
     }
 
     /**
-     * Adds the resources for a node whose pods use another CNI plugin. With Flannel this includes
-     * the gateway address, because Flannel creates it only with the first pod and the host needs it
-     * earlier.
+     * Adds the resources for a node whose pods use another CNI plugin. They include the gateway
+     * address, which probes and routes need even while the plugin has not assigned it. Flannel
+     * assigns the address only with the first pod, and Calico only while Felix's device exists.
      */
     private static void addForOtherCni(
             Trusted<FabricSettings> settings,
@@ -181,12 +181,16 @@ record BaseNodePlan(
                                 failClosedReason(settings)));
             }
         }
-        if (own != null && settings.payload().cloud().cni() == Cni.FLANNEL) {
+        if (own != null) {
             for (var pods : own.payload().podCidrs()) {
-                ip.add(
-                        new PlannedResource<>(
-                                new IpResource.Address(pods.gateway(), config.ownDevice()),
-                                grantReason(own)));
+                // Only a single address is Calico's tunnel address. A pod may have any other address.
+                if (settings.payload().cloud().cni() == Cni.FLANNEL
+                        || pods.length() == pods.base().bits()) {
+                    ip.add(
+                            new PlannedResource<>(
+                                    new IpResource.Address(pods.gateway(), config.ownDevice()),
+                                    grantReason(own)));
+                }
             }
         }
     }

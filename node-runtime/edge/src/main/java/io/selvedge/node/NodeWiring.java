@@ -6,6 +6,7 @@ import akka.actor.typed.ActorRef;
 import akka.actor.typed.Behavior;
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.cni.CniDriver;
+import io.selvedge.driver.hostport.HostPortRestorer;
 import io.selvedge.driver.ip.IpDriver;
 import io.selvedge.driver.ip.KernelMonitor;
 import io.selvedge.driver.ip.PathRouteDriver;
@@ -13,6 +14,7 @@ import io.selvedge.driver.ip.ProbeNamespace;
 import io.selvedge.driver.nft.BootFilter;
 import io.selvedge.driver.nft.BootFilterDriver;
 import io.selvedge.driver.nft.HostNatRulesDriver;
+import io.selvedge.driver.nft.NftBlockedPorts;
 import io.selvedge.driver.nft.NftDriver;
 import io.selvedge.driver.nft.NftPacketLossAlarm;
 import io.selvedge.driver.nft.NodeAddressNatRules;
@@ -24,6 +26,7 @@ import io.selvedge.node.core.NodeEffect;
 import io.selvedge.node.core.NodeInput;
 import io.selvedge.node.dns.DnsController;
 import io.selvedge.node.health.HealthActor;
+import io.selvedge.node.health.HostChecks;
 import io.selvedge.node.health.RelayDropTracer;
 import io.selvedge.node.paths.FpingProber;
 import io.selvedge.node.paths.FpingProber.Purpose;
@@ -51,11 +54,14 @@ import io.selvedge.node.uplinks.UplinksActor;
 import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.Plan;
 import io.selvedge.replication.trust.View;
+import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -196,7 +202,35 @@ record NodeWiring(
                         listener -> armAlarm(NftPacketLossAlarm.UNANSWERED, listener),
                         probeRate::startFastMode,
                         Node.PRESSURE::isHigh,
+                        hostChecks(host),
                         core.andThen(new PeerRecoveryListener(cluster::reconnect)),
+                        statusRegistry));
+    }
+
+    private HostChecks hostChecks(CommandRunner host) {
+        var services = settings.services();
+        var hostPorts =
+                new HostPortRestorer(
+                        host,
+                        services.cniResults(),
+                        Stream.concat(
+                                        Stream.ofNullable(services.cniBinDir()),
+                                        Stream.of(Path.of("/opt/cni/bin"), Path.of("/usr/lib/cni")))
+                                .toList(),
+                        settings.dataDir().resolve("portmap"));
+        kernel.onRuleDeleted(hostPorts::onRuleDeleted);
+        var portConnections = new AtomicLong();
+        kernel.onQuotaDepleted(NftBlockedPorts.NAME, portConnections::incrementAndGet);
+        return new HostChecks(
+                new HostChecks.Dependencies(
+                        host,
+                        new ProbeNamespace(host, settings.probeNamespace()).inside(),
+                        kernel::foreignRuleChanges,
+                        kernel::changes,
+                        portConnections::get,
+                        hostPorts,
+                        identity.signer(),
+                        settings.disabledChecks(),
                         statusRegistry));
     }
 

@@ -5,6 +5,7 @@ package io.selvedge.driver.ip;
 import io.selvedge.driver.ChildProcess;
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.netlink.Netlink;
+import io.selvedge.driver.netlink.NetlinkMessage;
 import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.ratelimit.Throttle;
 import io.selvedge.ratelimit.TokenBucketRate;
@@ -19,6 +20,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
@@ -89,6 +91,8 @@ public final class KernelMonitor implements AutoCloseable {
     private final Map<String, IntConsumer> tableListeners = new ConcurrentHashMap<>();
     private final Set<ChildProcess> running = ConcurrentHashMap.newKeySet();
     private final AtomicLong changes = new AtomicLong();
+    private final AtomicLong foreignRuleChanges = new AtomicLong();
+    private volatile Consumer<NetlinkMessage> deletedRuleListener = _ -> {};
     private final AtomicBoolean notifyScheduled = new AtomicBoolean();
     private volatile long notifiedAt = System.nanoTime();
     private volatile boolean closed;
@@ -199,7 +203,26 @@ public final class KernelMonitor implements AutoCloseable {
         return changes.get();
     }
 
+    /**
+     * Returns a counter that increases with each change that {@link #onForeignRule} reports, without
+     * throttling.
+     */
+    public long foreignRuleChanges() {
+        return foreignRuleChanges.get();
+    }
+
+    /**
+     * Sets the listener that receives each deleted nftables rule, on a monitor thread. The message
+     * is valid only during the call.
+     */
+    public void onRuleDeleted(Consumer<NetlinkMessage> listener) {
+        deletedRuleListener = listener;
+    }
+
     private void onEvent(boolean foreign, boolean loss) {
+        if (foreign) {
+            foreignRuleChanges.incrementAndGet();
+        }
         if (foreign && foreignNotifyScheduled.compareAndSet(false, true)) {
             long millis = foreignThrottle.reserve(Instant.EPOCH.plusNanos(System.nanoTime()));
             runAfter(
@@ -291,6 +314,9 @@ public final class KernelMonitor implements AutoCloseable {
                     tableListeners.values().forEach(listener -> listener.accept(0));
                     LockSupport.parkNanos(DEBOUNCE_DELAY.toNanos());
                 } else {
+                    NetlinkMessage.all(events).stream()
+                            .filter(NftEvent::isRuleDeletion)
+                            .forEach(deletedRuleListener);
                     NftEvent.read(events).forEach(this::handleNftEvent);
                 }
             }

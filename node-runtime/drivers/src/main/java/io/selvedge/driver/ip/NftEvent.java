@@ -50,6 +50,11 @@ record NftEvent(Kind kind, String table, int sender) {
         return events;
     }
 
+    /** Returns whether a message has the type NFT_MSG_DELRULE. */
+    static boolean isRuleDeletion(NetlinkMessage message) {
+        return (message.type() & 0xff) == 8;
+    }
+
     private static @Nullable Kind kind(int type, int sender) {
         return switch (type) {
             case 0, 3, 6 -> Kind.RULES_CHANGED; // NFT_MSG_NEWTABLE, NEWCHAIN, NEWRULE

@@ -35,7 +35,9 @@ public enum NftPacketLossAlarm {
     /**
      * Fires when this host appears to drop the pings that it should relay from one tunnel to
      * another. The sign is a ping that arrives although the previous ping between the same
-     * addresses never left the host.
+     * addresses never left the host. The alarm also covers the probes from cloud agents to edges,
+     * which it recognizes by {@link #AGENT_PROBE_BYTES}. Other pings of cloud pods are ignored,
+     * because a NetworkPolicy may drop them.
      *
      * <p>Such pings are then traced through nftables until one leaves the host. The trace rule is
      * added only after the alarm fires, because any trace rule adds overhead to every chain on the
@@ -59,14 +61,24 @@ public enum NftPacketLossAlarm {
             	type filter hook forward priority -400; policy accept;
             	icmp type echo-request iifname TUNNELS oifname TUNNELS goto relayed
             	icmpv6 type echo-request iifname TUNNELS oifname TUNNELS goto relayed
+            	icmp type echo-request ip length 111 oifname TUNNELS goto relayed
+            	icmpv6 type echo-request ip6 length 91 oifname TUNNELS goto relayed
+            	icmp type echo-reply ip length 111 iifname TUNNELS ct state established goto relayed
+            	icmpv6 type echo-reply ip6 length 91 iifname TUNNELS ct state established goto relayed
             }
             chain leaves {
             	type filter hook postrouting priority 400; policy accept;
-            	icmp type echo-request delete @stuck4 { ip saddr . ip daddr }
-            	icmpv6 type echo-request delete @stuck6 { ip6 saddr . ip6 daddr }
+            	icmp type { echo-request, echo-reply } delete @stuck4 { ip saddr . ip daddr }
+            	icmpv6 type { echo-request, echo-reply } delete @stuck6 { ip6 saddr . ip6 daddr }
             }
             """,
             List.of("stuck limit rate 10/second meta nftrace set 1"));
+
+    /**
+     * The payload size of a cloud agent's probes to edges, in bytes. It results in the IPv4 and IPv6
+     * length fields that {@link #UNRELAYED} matches.
+     */
+    public static final int AGENT_PROBE_BYTES = 83;
 
     private static final Logger LOG = LoggerFactory.getLogger(NftPacketLossAlarm.class);
 

@@ -34,6 +34,9 @@ public final class NftPacketTracer {
      */
     public static final String TABLE = "inet selvedge-trace";
 
+    /** Serializes traces, because they all use the same table. */
+    private static final Object TABLE_LOCK = new Object();
+
     private static final String FORWARD_CHAIN = "forwarded";
     private static final String POSTROUTING_CHAIN = "left";
     private static final String INPUT_CHAIN = "taken";
@@ -226,6 +229,12 @@ public final class NftPacketTracer {
      * packets on another thread.
      */
     public Results trace(Collection<Flow> flows, Runnable sender) throws IOException {
+        synchronized (TABLE_LOCK) {
+            return traceExclusively(flows, sender);
+        }
+    }
+
+    private Results traceExclusively(Collection<Flow> flows, Runnable sender) throws IOException {
         var flowRules = flows.stream().map(Flow::traceRule).collect(Collectors.joining("\n"));
         var table =
                 """

@@ -26,13 +26,33 @@ import org.jspecify.annotations.Nullable;
  * The cache survives a reboot, so a pod is considered running only while the host end of its veth
  * exists.
  */
-record CniResultCache(Path directory) {
+public record CniResultCache(Path directory) {
     private static final Path DEVICES = Path.of("/proc/thread-self/net/dev");
     private static final int MAX_FILE_BYTES = 256 * 1024;
 
+    /**
+     * The cache entry of a running pod.
+     *
+     * @param id the ID of the pod's sandbox
+     * @param cached the whole cache entry
+     * @param result the result of the CNI ADD, which is part of the entry
+     */
+    public record Entry(String id, RunningPod pod, Map<String, Object> cached, Map<?, ?> result) {}
+
+    /** Returns the entries of the running pods, or an empty list if the cache does not exist. */
+    public List<Entry> running() throws IOException {
+        return Files.isDirectory(directory) ? running(new HashSet<>()) : List.of();
+    }
+
     PodSandboxes read() throws IOException {
         var known = new HashSet<String>();
-        var running = new ArrayList<RunningPod>();
+        var running = running(known).stream().map(Entry::pod).toList();
+        return new PodSandboxes(known, running);
+    }
+
+    /** Returns the entries of the running pods, and adds the IDs of all sandboxes to a set. */
+    private List<Entry> running(Set<String> known) throws IOException {
+        var running = new ArrayList<Entry>();
         try (var files = Files.newDirectoryStream(directory, HostNetworkSettings.NETWORK + "-*")) {
             var results = new ArrayList<Map<String, Object>>();
             for (var file : files) {
@@ -45,14 +65,16 @@ record CniResultCache(Path directory) {
                             .map(line -> line.replaceFirst(":.*", "").strip())
                             .collect(Collectors.toSet());
             for (var cached : results) {
-                known.add(String.valueOf(cached.get("containerId")));
+                var id = String.valueOf(cached.get("containerId"));
+                known.add(id);
                 if (cached.get("result") instanceof Map<?, ?> result
                         && hostDevicesExist(result, devices)) {
-                    pod(cached, result).ifPresent(running::add);
+                    pod(cached, result)
+                            .ifPresent(pod -> running.add(new Entry(id, pod, cached, result)));
                 }
             }
         }
-        return new PodSandboxes(known, running);
+        return running;
     }
 
     /**

@@ -117,6 +117,7 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
      *     response
      * @param probeFaster increases the probe rate briefly
      * @param busy reports whether the host is overloaded
+     * @param hostChecks checks the traffic that the probes do not cover
      * @param core receives probe results and path MTUs for the node's core logic
      */
     public record Dependencies(
@@ -128,6 +129,7 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
             Consumer<Runnable> onSynRetransmit,
             Runnable probeFaster,
             BooleanSupplier busy,
+            HostChecks hostChecks,
             Consumer<NodeInput> core,
             StatusRegistry statusRegistry) {}
 
@@ -382,6 +384,7 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
         requestDiagnosis(current);
         tasks.endRound(healths.size());
         deps.statusRegistry().publish(new StatusRegistry.Tunnels(healths));
+        deps.hostChecks().tick(current);
         reportPeers(current, healths);
         var verified =
                 new NodeInput.RelaysVerified(
@@ -497,6 +500,7 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
 
     private Behavior<Command> stop() {
         probers.values().forEach(Prober::close);
+        deps.hostChecks().close();
         return this;
     }
 }

@@ -3,13 +3,17 @@
 package io.selvedge.node.health;
 
 import io.selvedge.driver.CommandRunner;
+import io.selvedge.driver.nft.LegacyIptables;
 import io.selvedge.driver.nft.NftPacketLossAlarm;
 import io.selvedge.driver.nft.NftPacketTracer;
+import io.selvedge.driver.nft.NftPacketTracer.FlowResult;
 import io.selvedge.node.status.ActiveFaults;
 import io.selvedge.plan.HostNetworkSettings;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.Comparator;
+import java.util.Collections;
+import java.util.List;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -17,19 +21,19 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Finds the firewall chain of another program that drops the traffic that a connector relays
- * between edges. The connector's own probes cannot detect these drops, because they are not
- * relayed. The trace starts when the {@link NftPacketLossAlarm#UNRELAYED} alarm fires, and runs for
- * as long as the edges' probes are dropped.
+ * between edges, or between edges and other cloud nodes. The connector's own probes cannot detect
+ * these drops, because they are not relayed. The trace starts when the {@link
+ * NftPacketLossAlarm#UNRELAYED} alarm fires, and runs for as long as the probes are dropped.
  */
 public record RelayDropTracer(CommandRunner host, ActiveFaults faults) implements Runnable {
     private static final Logger LOG = LoggerFactory.getLogger(RelayDropTracer.class);
-    private static final String FAULT_KEY = "relay";
+    static final String FAULT_KEY = "relay";
 
     /**
-     * The duration of the first packet trace. A short trace is enough, because an edge that has
-     * just lost a probe switches to a fast probe rate.
+     * The durations of the first packet traces. A short trace is normally enough, because a node that
+     * has just lost a probe sends more probes. Together they exceed the health probe interval.
      */
-    private static final Duration INITIAL_TRACE = Duration.ofSeconds(2);
+    private static final List<Integer> INITIAL_TRACE_SECONDS = List.of(2, 3, 4, 4, 6);
 
     /** The duration of later traces, which is slightly longer than the health probe interval. */
     private static final Duration FOLLOW_UP_TRACE = Duration.ofSeconds(17);
@@ -37,11 +41,19 @@ public record RelayDropTracer(CommandRunner host, ActiveFaults faults) implement
     @Override
     public void run() {
         try {
-            var first = findDrop(INITIAL_TRACE);
-            for (var message = first == null ? findDrop(FOLLOW_UP_TRACE) : first;
-                    message != null;
-                    message = findDrop(FOLLOW_UP_TRACE)) {
+            // Short traces come first, because a fault is raised only when a trace has finished.
+            List<FlowResult> stuck = List.of();
+            String message = null;
+            for (int i = 0; i < INITIAL_TRACE_SECONDS.size() && message == null; i++) {
+                var before = stuck;
+                stuck = trace(Duration.ofSeconds(INITIAL_TRACE_SECONDS.get(i)));
+                message = describe(stuck, before);
+            }
+            while (message != null) {
                 faults.raise(FAULT_KEY, message);
+                var before = stuck;
+                stuck = trace(FOLLOW_UP_TRACE);
+                message = describe(stuck, before);
             }
         } catch (IOException failed) {
             LOG.atWarn().setCause(failed).log("failed to trace relayed packets");
@@ -50,25 +62,62 @@ public record RelayDropTracer(CommandRunner host, ActiveFaults faults) implement
         }
     }
 
-    private @Nullable String findDrop(Duration time) throws IOException {
+    /** Returns the traced flows that this host forwards from or to a tunnel. */
+    private List<FlowResult> trace(Duration time) throws IOException {
         return new NftPacketTracer(host)
                 .listen(time).flows().values().stream()
-                        .filter(trail -> isTunnel(trail.inputDevice()) && isTunnel(trail.device()))
-                        .filter(trail -> trail.dropped() != null && !trail.dropped().isManaged())
-                        .map(trail ->
-                                ("packets relayed between edges are dropped on this"
-                                                + " host by %s; add a rule to that chain that accepts"
-                                                + " packets from interface %s to %2$s")
-                                        .formatted(trail.dropped(), devices(trail)))
-                        .min(Comparator.naturalOrder())
-                        .orElse(null);
+                        .filter(trail -> trail.inputDevice() != null && trail.device() != null)
+                        .filter(trail -> isTunnel(trail.inputDevice()) || isTunnel(trail.device()))
+                        // A concurrent path diagnosis traces the probe pod's packets, whose faults
+                        // are reported for its tunnels.
+                        .filter(trail ->
+                                !trail.forwarded()
+                                        || (isTunnel(trail.inputDevice())
+                                                && isTunnel(trail.device())))
+                        .toList();
+    }
+
+    /**
+     * Describes the rules that drop the flows, or returns null if there are none. A trace does not
+     * show drops by iptables-legacy. They are assumed if flows are stuck in two consecutive traces,
+     * because a flow is no longer traced once a packet has passed.
+     */
+    private @Nullable String describe(List<FlowResult> stuck, List<FlowResult> before) {
+        var messages = new TreeSet<String>();
+        for (var trail : stuck) {
+            var drop = trail.dropped();
+            if (drop != null && !drop.isManaged()) {
+                messages.add(describe(trail, drop.toString()));
+            }
+        }
+        var untraced = stuck.stream().filter(each -> each.dropped() == null).toList();
+        if (messages.isEmpty()
+                && !Collections.disjoint(untraced, before)
+                && (LegacyIptables.mayDrop(host, false) || LegacyIptables.mayDrop(host, true))) {
+            untraced.forEach(
+                    trail -> messages.add(describe(trail, "chain FORWARD of iptables-legacy")));
+        }
+        return messages.isEmpty() ? null : messages.first();
+    }
+
+    private static String describe(FlowResult trail, String cause) {
+        if (isTunnel(trail.inputDevice()) && isTunnel(trail.device())) {
+            return ("packets relayed between edges are dropped on this host by %s; add a rule to"
+                            + " that chain that accepts packets from interface %s to %2$s")
+                    .formatted(cause, devices(trail));
+        }
+        return ("packets between edges and the pods of other cloud nodes are dropped on this host"
+                        + " by %s; add rules to that chain that accept all packets from and to the"
+                        + " interfaces ipsec*, such as 'iptables -I FORWARD -i ipsec+ -j ACCEPT' and"
+                        + " the same with '-o'")
+                .formatted(cause);
     }
 
     /**
      * Returns the interface pattern for the suggested firewall rule. If an IKE worker's device is
      * involved, the pattern matches all tunnel devices.
      */
-    private static String devices(NftPacketTracer.FlowResult trail) {
+    private static String devices(FlowResult trail) {
         return Stream.of(trail.inputDevice(), trail.device())
                         .allMatch(HostNetworkSettings.RELAY_DEVICE::equals)
                 ? HostNetworkSettings.RELAY_DEVICE

@@ -15,6 +15,8 @@ import io.selvedge.driver.ipsec.EspBackend;
 import io.selvedge.driver.nft.BootFilter;
 import io.selvedge.driver.nft.BootFilterDriver;
 import io.selvedge.driver.nft.HostNatRulesDriver;
+import io.selvedge.driver.nft.NftBlockedPorts;
+import io.selvedge.driver.nft.NftCheckpoints;
 import io.selvedge.driver.nft.NftDriver;
 import io.selvedge.driver.nft.NftPacketLossAlarm;
 import io.selvedge.driver.nft.NftPacketTracer;
@@ -122,6 +124,9 @@ public final class HostInstaller {
                         "inet selvedge",
                         NftServiceTable.TABLE,
                         NftPacketTracer.TABLE,
+                        NftCheckpoints.EGRESS_TABLE,
+                        NftCheckpoints.GOSSIP_TABLE,
+                        NftBlockedPorts.TABLE,
                         NftPacketLossAlarm.UNANSWERED.table(),
                         NftPacketLossAlarm.UNRELAYED.table(),
                         TunnelPolicer.TABLE)) {

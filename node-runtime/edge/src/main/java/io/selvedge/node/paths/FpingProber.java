@@ -111,6 +111,12 @@ public final class FpingProber implements Prober {
         }
 
         private List<String> normalOptions() {
+            if (this == IN_CLOUD) {
+                // The cloud's CNI can delete the route, and fping reports probes that it could not
+                // send only when it exits.
+                return List.of(
+                        "--count=10", "--period=" + periodMillis, "--timeout=" + timeoutMillis);
+            }
             return usesNewProcess()
                     ? List.of("--count=1", "--timeout=" + timeoutMillis)
                     : List.of("--loop", "--period=" + periodMillis, "--timeout=" + timeoutMillis);

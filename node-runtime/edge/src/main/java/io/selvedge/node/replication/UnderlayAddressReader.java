@@ -57,6 +57,9 @@ public final class UnderlayAddressReader {
     /** The flags RTF_REJECT and RTF_LOCAL from linux/ipv6_route.h. */
     private static final int REJECT_OR_LOCAL = 0x0200 | 0x80000000;
 
+    /** The flag RTF_ANYCAST from linux/ipv6_route.h. */
+    private static final int ANYCAST = 0x00100000;
+
     private static final Path ADDRESSES_IPV6 = Path.of("/proc/net/if_inet6");
     private static final int ADDRESS_FLAGS = 4;
 
@@ -98,7 +101,9 @@ public final class UnderlayAddressReader {
                 }
             }
         }
-        return new HostNetwork(prefixes, routers(routes, routesOfIpv6));
+        var routers = routers(routes, routesOfIpv6);
+        hostRoutes(routes, routesOfIpv6, managedDevices).forEach(routers::putIfAbsent);
+        return new HostNetwork(prefixes, routers);
     }
 
     /**
@@ -220,6 +225,42 @@ public final class UnderlayAddressReader {
             }
         }
         routers.keySet().removeIf(prefix -> prefix.length() == 0);
+        return routers;
+    }
+
+    /**
+     * Returns the routes to single addresses that have no gateway, with the address itself as the
+     * next hop. Calico routes a tunnel address in this way if the address is borrowed from another
+     * node's block. Routes to Calico's local pods are omitted, because they change frequently.
+     */
+    static SortedMap<Cidr, HostNetwork.Router> hostRoutes(
+            List<String> routes, List<String> routesOfIpv6, Set<String> managedDevices) {
+        var found = new ArrayList<HostNetwork.Router>();
+        for (var line : routes) {
+            var field = line.split("\t", -1);
+            if (field.length > MASK
+                    && field[GATEWAY].equals(NONE)
+                    && field[MASK].equals("FFFFFFFF")
+                    && !field[0].equals("*")) {
+                found.add(new HostNetwork.Router(address(field[DESTINATION]), field[0]));
+            }
+        }
+        for (var line : routesOfIpv6) {
+            var field = line.split(" +", -1);
+            if (field.length > DEVICE
+                    && field[PREFIX_LENGTH].equals("80")
+                    && field[NEXT_HOP].matches("0+")
+                    && !isUplinkRoute(field)
+                    && (Integer.parseUnsignedInt(field[FLAGS], 16) & (REJECT_OR_LOCAL | ANYCAST))
+                            == 0) {
+                found.add(new HostNetwork.Router(addressOfIpv6(field[0]), field[DEVICE]));
+            }
+        }
+        var routers = new TreeMap<Cidr, HostNetwork.Router>();
+        found.stream()
+                .filter(each -> !managedDevices.contains(each.device()))
+                .filter(each -> !each.device().startsWith("cali"))
+                .forEach(each -> routers.putIfAbsent(each.address().asCidr(), each));
         return routers;
     }
 

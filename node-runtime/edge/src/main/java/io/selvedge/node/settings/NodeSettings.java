@@ -16,6 +16,8 @@ import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -108,6 +110,7 @@ public record NodeSettings(
         var _ = ServiceSettings.of(config);
         var _ = DnsSettings.of(config);
         var _ = UplinkSettings.of(config);
+        var _ = disabledChecks(config);
         var _ = port(config, "stun-port");
         return new NodeSettings(
                 required(config, "name"),
@@ -143,6 +146,17 @@ public record NodeSettings(
 
     public ServiceSettings services() {
         return ServiceSettings.of(all);
+    }
+
+    /** Returns the fault names of the health checks that are turned off. */
+    public Set<String> disabledChecks() {
+        return disabledChecks(all);
+    }
+
+    private static Set<String> disabledChecks(Config config) {
+        return Stream.of("egress", "published-ports")
+                .filter(check -> !config.getBoolean("health." + check))
+                .collect(Collectors.toSet());
     }
 
     public UplinkSettings uplinks() {

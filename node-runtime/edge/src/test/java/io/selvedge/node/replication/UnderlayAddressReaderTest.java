@@ -5,6 +5,8 @@ package io.selvedge.node.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.Cidr;
+import io.selvedge.model.IpAddress;
+import io.selvedge.plan.HostNetwork;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -45,6 +47,25 @@ class UnderlayAddressReaderTest {
                         route("ff000000000000000000000000000000 08", none, "00000001", "eth0"));
         assertThat(UnderlayAddressReader.onLinkOfIpv6(routes, Set.of("cni0")))
                 .containsExactly(Cidr.parse("fd08::/32"), Cidr.parse("fd99::/64"));
+    }
+
+    @Test
+    void usesAddressOfHostRouteWithoutGatewayAsNextHop() {
+        var routes =
+                List.of(
+                        "vxlan.calico\t4353F40A\t00000000\t0005\t0\t0\t0\tFFFFFFFF\t0",
+                        "cali12ab\t4453F40A\t00000000\t0005\t0\t0\t0\tFFFFFFFF\t0",
+                        "*\t4553F40A\t00000000\t0205\t0\t0\t0\tFFFFFFFF\t0",
+                        "ipsec0\t4653F40A\t00000000\t0005\t0\t0\t0\tFFFFFFFF\t0");
+        var none = " 00000000000000000000000000000000";
+        var routesOfIpv6 =
+                List.of(
+                        route("fd440000000000000000000000000007 80", none, "00000001", "vxlan-v6"),
+                        route("fd440000000000000000000000000008 80", none, "80200001", "eth0"));
+        assertThat(UnderlayAddressReader.hostRoutes(routes, routesOfIpv6, Set.of("ipsec0")).values())
+                .containsExactlyInAnyOrder(
+                        new HostNetwork.Router(IpAddress.parse("10.244.83.67"), "vxlan.calico"),
+                        new HostNetwork.Router(IpAddress.parse("fd44::7"), "vxlan-v6"));
     }
 
     private static String route(String to, String via, String flags, String device) {

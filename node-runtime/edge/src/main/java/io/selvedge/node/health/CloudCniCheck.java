@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.health;
+
+import io.selvedge.driver.CommandRunner;
+import io.selvedge.plan.HostNetworkSettings;
+import io.selvedge.plan.IpResource;
+import io.selvedge.plan.Plan;
+import java.io.IOException;
+import java.util.List;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Checks that Calico has assigned the node's tunnel address. Selvedge also assigns the address to
+ * its own device so that tunnels continue to work, which hides the loss from the health probes.
+ */
+record CloudCniCheck(CommandRunner host, LongSupplier network) implements HostCheck {
+
+    @Override
+    public Object inputs(Plan plan) {
+        var gateways = plan.cloud().gateways();
+        return gateways.isEmpty() ? gateways : List.of(gateways, network.getAsLong());
+    }
+
+    @Override
+    public @Nullable String run(Plan plan) throws IOException {
+        var own = HostNetworkSettings.OWN_DEVICE_WITH_CALICO;
+        for (var address : plan.cloud().gateways()) {
+            if (plan.ip().containsKey(new IpResource.Address(address, own).key())
+                    && host.run("", "ip", "-brief", "address", "show", "up", "to", "" + address)
+                            .lines()
+                            .allMatch(line -> line.isBlank() || line.startsWith(own + " "))) {
+                return ("Calico's tunnel address %s is missing from this host, or its device"
+                                + " (vxlan.calico or tunl0) is down, so the pods of other cloud nodes"
+                                + " are unreachable; check that calico-node (Felix) runs on this node")
+                        .formatted(address);
+            }
+        }
+        return null;
+    }
+}

@@ -1,0 +1,194 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.health;
+
+import io.selvedge.driver.CommandRunner;
+import io.selvedge.driver.nft.NftPacketLossAlarm;
+import io.selvedge.model.Cidr;
+import io.selvedge.model.IpAddress;
+import io.selvedge.node.status.StatusRegistry;
+import io.selvedge.plan.IpResource;
+import io.selvedge.plan.Plan;
+import io.selvedge.replication.trust.View;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Checks the whole path from a cloud agent through the connector to the pod network of an edge. One
+ * responding edge proves the path, for each next hop.
+ *
+ * <p>Edges may be switched off, so missing replies alone are not a fault. They are a fault if an edge
+ * responds at its fabric address, which the agent reaches through its own tunnel, or if the connector
+ * reports that its firewall drops the probes.
+ */
+final class EdgePathCheck implements HostCheck {
+
+    private static final long INTERVAL_MILLIS = 15_000;
+
+    /** The number of further edges to probe if the edge that responded last does not respond. */
+    private static final int BATCH_SIZE = 8;
+
+    private final CommandRunner host;
+    private final StatusRegistry status;
+    private final Supplier<Optional<String>> connectorFault;
+    private final LongSupplier firewall;
+
+    /** The pod CIDR of the edge that responded last, by next hop. */
+    private final Map<IpResource.NextHop, Cidr> lastResponders = new HashMap<>();
+
+    /** The position of the next batch. It starts at random, so that agents probe different edges. */
+    private int cursor = ThreadLocalRandom.current().nextInt(1 << 20);
+
+    private long interval = IDLE_INTERVAL_MILLIS;
+
+    /**
+     * Creates the check.
+     *
+     * @param connectorFault returns a connector's current report about dropped traffic
+     */
+    EdgePathCheck(
+            CommandRunner host,
+            StatusRegistry status,
+            Supplier<Optional<String>> connectorFault,
+            LongSupplier firewall) {
+        this.host = host;
+        this.status = status;
+        this.connectorFault = connectorFault;
+        this.firewall = firewall;
+    }
+
+    @Override
+    public Object inputs(Plan plan) {
+        return plan.cloud().connectorAddresses().isEmpty()
+                ? List.of()
+                : List.of(System.identityHashCode(plan), firewall.getAsLong(), connectorFault.get());
+    }
+
+    @Override
+    public long intervalMillis() {
+        return interval;
+    }
+
+    @Override
+    public @Nullable String run(Plan plan) throws IOException {
+        var state = status.viewAndPlan();
+        var own = plan.ownAddress();
+        var prefixes = plan.cloud().connectorsByPrefix();
+        if (state == null || own == null || prefixes.isEmpty()) {
+            return null;
+        }
+        var view = state.view();
+        // With more agents than edges, the agents together still probe each edge only once per
+        // interval, because an edge's uplink may be metered.
+        long agents =
+                view.grants().values().stream()
+                        .filter(each -> !each.payload().isEdge() && !each.payload().isConnector())
+                        .count();
+        interval = INTERVAL_MILLIS * Math.max(1, agents / prefixes.size());
+        var byHop = new LinkedHashMap<IpResource.NextHop, List<Cidr>>();
+        for (var planned : plan.ip().values()) {
+            if (planned.resource() instanceof IpResource.EdgeRoute(var to, var hop)) {
+                var connectors =
+                        prefixes.getOrDefault(to, List.of()).stream()
+                                .filter(each -> each.isV6() == to.isV6())
+                                .toList();
+                if (hop != null) {
+                    byHop.computeIfAbsent(hop, _ -> new ArrayList<>()).add(to);
+                } else if (!connectors.isEmpty()
+                        && plan.cloud().gateways().stream().anyMatch(it -> it.isV6() == to.isV6())) {
+                    return ("pods cannot reach edges, because the cloud's CNI provides no working"
+                                    + " next hop to the connector's address %s; check 'ip route get"
+                                    + " %1$s', and that Flannel or Calico runs on both nodes")
+                            .formatted(connectors.getFirst());
+                }
+            }
+        }
+        lastResponders.keySet().retainAll(byHop.keySet());
+        for (var each : byHop.entrySet()) {
+            var fault = check(each.getKey(), each.getValue(), own, view);
+            if (fault != null) {
+                return fault;
+            }
+        }
+        return null;
+    }
+
+    private @Nullable String check(
+            IpResource.NextHop hop, List<Cidr> edges, IpAddress own, View view) throws IOException {
+        var batch = new LinkedHashSet<Cidr>();
+        var last = lastResponders.get(hop);
+        if (last != null && edges.contains(last)) {
+            var probed = Objects.requireNonNullElse(last.probeAddress(), last.gateway());
+            if (!ping(hop.source(), List.of(probed), 1).isEmpty()) {
+                return null;
+            }
+            batch.add(last);
+        }
+        for (int i = 0; i < BATCH_SIZE; i++) {
+            batch.add(edges.get(Math.floorMod(cursor++, edges.size())));
+        }
+        // An edge whose own forward chain drops the probes still responds at its gateway address.
+        var byPodAddress = new HashMap<IpAddress, Cidr>();
+        var byFabricAddress = new HashMap<IpAddress, Cidr>();
+        for (var pods : batch) {
+            byPodAddress.put(pods.gateway(), pods);
+            Stream.ofNullable(pods.probeAddress()).forEach(each -> byPodAddress.put(each, pods));
+            var node = view.podCidrOwner(pods);
+            var grant = node == null ? null : view.grant(node);
+            if (grant != null) {
+                byFabricAddress.put(grant.payload().fabricAddress(), pods);
+            }
+        }
+        for (var responder : ping(hop.source(), byPodAddress.keySet(), 4)) {
+            lastResponders.put(hop, Objects.requireNonNull(byPodAddress.get(responder)));
+            return null;
+        }
+        var reported = connectorFault.get();
+        if (reported.isPresent()) {
+            return "pods cannot reach edges; " + reported.get();
+        }
+        for (var responder : ping(own, byFabricAddress.keySet(), 1)) {
+            var pods = Objects.requireNonNull(byFabricAddress.get(responder));
+            lastResponders.put(hop, pods);
+            return ("pods cannot reach edges: the pod network %s does not respond via %s on %s,"
+                            + " although its edge is running; check 'ip route get %s' on this node,"
+                            + " and run selvedge doctor on the connector")
+                    .formatted(pods, hop.via(), hop.device(), pods.gateway());
+        }
+        return null;
+    }
+
+    /** Returns the addresses that respond to one of at most {@code attempts} pings. */
+    private List<IpAddress> ping(IpAddress from, Collection<IpAddress> to, int attempts)
+            throws IOException {
+        var command =
+                new ArrayList<>(
+                        List.of(
+                                "fping",
+                                "--alive",
+                                "--retry=" + (attempts - 1),
+                                "--timeout=" + (attempts == 1 ? 1_000 : 500),
+                                "--backoff=1",
+                                "--size=" + NftPacketLossAlarm.AGENT_PROBE_BYTES,
+                                "--src=" + from));
+        to.forEach(address -> command.add(address.toString()));
+        var alive =
+                to.isEmpty()
+                        ? List.<String>of()
+                        : host.attempt(Map.of(), "", command).stdout().lines().toList();
+        return to.stream().filter(address -> alive.contains(address.toString())).sorted().toList();
+    }
+}

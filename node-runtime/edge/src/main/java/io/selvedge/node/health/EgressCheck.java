@@ -1,0 +1,311 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.health;
+
+import io.selvedge.driver.CommandRunner;
+import io.selvedge.driver.nft.LegacyIptables;
+import io.selvedge.driver.nft.NftCheckpoints;
+import io.selvedge.driver.nft.NftCheckpoints.Selector;
+import io.selvedge.driver.nft.NftPacketTracer;
+import io.selvedge.driver.nft.NftPacketTracer.Flow;
+import io.selvedge.model.Cidr;
+import io.selvedge.model.IpAddress;
+import io.selvedge.node.status.MonotonicClock;
+import io.selvedge.plan.IpResource;
+import io.selvedge.plan.Plan;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.LongSupplier;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Checks that this host routes, forwards and masquerades traffic from pods to its LANs and to the
+ * Internet.
+ *
+ * <p>The probe pod sends TCP and UDP packets, which are counted and discarded after the last
+ * netfilter hook. The result therefore does not depend on the network outside the host. Only one
+ * ping to each default gateway is really sent, to test the forwarding of replies. A gateway that
+ * does not reply is not a fault.
+ */
+final class EgressCheck implements HostCheck {
+
+    private static final int TCP_PORT = 443;
+    private static final int UDP_PORT = 123;
+    private static final int MAX_TARGETS = 6;
+
+    // Documentation addresses (RFC 5737, RFC 3849), which follow the default route.
+    private static final IpAddress INTERNET_V4 = IpAddress.parse("203.0.113.77");
+    private static final IpAddress INTERNET_V6 = IpAddress.parse("2001:db8:ffff::77");
+
+    private static final Pattern DEFAULT_ROUTE =
+            Pattern.compile("(?m)^default(?: via ([0-9a-f.:]+) )?");
+
+    private static final Pattern LAN_ROUTE =
+            Pattern.compile("(?m)^([0-9a-f.:]+/\\d+) dev (\\S+) proto kernel(?!.* linkdown)");
+
+    /** Matches the devices of container networks, virtual machines and VPNs, which are not LANs. */
+    private static final Pattern VIRTUAL_DEVICE =
+            Pattern.compile(
+                    "(docker|br-|virbr|vboxnet|vmnet|lxc|lxd|incus|podman|nerdctl|cni|flannel|veth"
+                            + "|tailscale|wg|wt|zt|tun|tap|nebula|dummy|selvedge|ipsec).*");
+
+    /** Sends the given number of packets to each "protocol/address/port" or "ping/address". */
+    private static final String SEND_SCRIPT =
+            """
+            for ((round = 0; round < $0; round++)); do
+              ((round == 0)) || sleep 0.2
+              for to; do
+                case $to in
+                  ping/*) fping --quiet --count=1 --size=0 "${to#*/}" ;;
+                  *) echo >"/dev/$to" ;;
+                esac &
+              done
+            done
+            wait
+            """;
+
+    private final CommandRunner host;
+    private final CommandRunner pod;
+    private final LongSupplier firewall;
+    private final LongSupplier network;
+
+    /** The state for which the packets last passed, so that unrelated route changes send none. */
+    private @Nullable Object lastPassed;
+
+    /**
+     * An address outside the fabric, and the probe pod's address of the same family.
+     *
+     * @param gateway the router through which the address is reached, or null if there is none
+     */
+    private record Target(String name, Cidr pods, IpAddress address, @Nullable IpAddress gateway) {
+
+        Flow outbound() {
+            return new Flow(Objects.requireNonNull(pods.probeAddress()), address);
+        }
+
+        Selector selector(String protocol, int port) {
+            return new Selector(outbound().from().asCidr(), address.asCidr(), protocol, port, true);
+        }
+
+        Selector replies(IpAddress from) {
+            var icmp = from.isV6() ? "ipv6-icmp" : "icmp";
+            return new Selector(from.asCidr(), outbound().from().asCidr(), icmp, 0, false);
+        }
+    }
+
+    EgressCheck(CommandRunner host, CommandRunner pod, LongSupplier firewall, LongSupplier network) {
+        this.host = host;
+        this.pod = pod;
+        this.firewall = firewall;
+        this.network = network;
+    }
+
+    @Override
+    public Object inputs(Plan plan) {
+        return List.of(firewall.getAsLong(), network.getAsLong(), plan.cni().keySet());
+    }
+
+    @Override
+    public @Nullable String run(Plan plan) throws IOException {
+        var probe = PlanFacts.probePod(plan);
+        var rules = PlanFacts.fixedRules(plan);
+        return probe == null || rules == null ? null : run(probe, rules.protectedCidrs());
+    }
+
+    /** Checks all destinations, except those in the fabric's own prefixes. */
+    @Nullable String run(IpResource.ProbePod probe, Set<Cidr> fabric) throws IOException {
+        long revision = firewall.getAsLong();
+        var targets = targets(probe, fabric);
+        var queries = new ArrayList<String>();
+        for (var target : targets) {
+            queries.add("ip route get " + target.address());
+            queries.add(target.outbound().routeGet(probe.bridge()));
+        }
+        var routes = RouteLookup.of(host, queries).iterator();
+        var devices = new LinkedHashMap<Target, String>();
+        for (var target : targets) {
+            var ofHost = routes.next().device();
+            var ofPod = routes.next();
+            if (ofHost == null || ofHost.equals("lo")) {
+                continue; // The host itself cannot send there, as on a disconnected site.
+            }
+            if (ofPod.device() == null) {
+                return ("this host can reach %s, but does not route the packets of pods there;"
+                                + " run 'ip rule' and '%s' to find the routing rule, and remove it")
+                        .formatted(target.name(), ofPod.command());
+            }
+            devices.put(target, ofPod.device());
+        }
+        var fault = findReplyRouteFault(devices);
+        var state = List.of(revision, devices, MonotonicClock.nowMillis() / IDLE_INTERVAL_MILLIS);
+        if (fault == null && !devices.isEmpty() && !state.equals(lastPassed)) {
+            fault = findFirewallFault(devices.keySet());
+        }
+        lastPassed = fault == null ? state : null;
+        return fault;
+    }
+
+    private List<Target> targets(IpResource.ProbePod probe, Set<Cidr> fabric) throws IOException {
+        var families = new TreeMap<Boolean, Cidr>();
+        probe.podCidrs().forEach(cidr -> families.putIfAbsent(cidr.isV6(), cidr));
+        var targets = new ArrayList<Target>();
+        for (var pods : families.values()) {
+            var routes = host.run("", "ip", pods.isV6() ? "-6" : "-4", "route", "show");
+            var defaultRoute = DEFAULT_ROUTE.matcher(routes);
+            if (defaultRoute.find()) {
+                var gateway = Optional.ofNullable(defaultRoute.group(1)).map(IpAddress::parse);
+                targets.add(
+                        new Target(
+                                "the Internet",
+                                pods,
+                                pods.isV6() ? INTERNET_V6 : INTERNET_V4,
+                                gateway.filter(IpAddress::isRoutable).orElse(null)));
+            }
+            for (var lan = LAN_ROUTE.matcher(routes); lan.find(); ) {
+                var cidr = Cidr.parse(lan.group(1));
+                var address = cidr.probeAddress();
+                if (address != null
+                        && address.isRoutable()
+                        && !VIRTUAL_DEVICE.matcher(lan.group(2)).matches()) {
+                    // The neighbouring address is used if the first one is the host's own.
+                    boolean own = routes.contains(" src " + address + " ");
+                    targets.add(
+                            new Target(
+                                    "the LAN " + cidr,
+                                    pods,
+                                    own ? cidr.address(cidr.index(address) - 1) : address,
+                                    null));
+                }
+            }
+        }
+        return targets.stream()
+                .filter(each -> fabric.stream().noneMatch(cidr -> cidr.contains(each.address())))
+                .limit(MAX_TARGETS)
+                .toList();
+    }
+
+    /** Checks that the kernel would forward replies that arrive on each target's device. */
+    private @Nullable String findReplyRouteFault(Map<Target, String> devices) throws IOException {
+        var queries = new ArrayList<String>();
+        devices.forEach(
+                (target, device) -> queries.add(target.outbound().reversed().routeGet(device)));
+        var routes = RouteLookup.of(host, queries).iterator();
+        for (var each : devices.entrySet()) {
+            var route = routes.next();
+            if (route.device() == null) {
+                var sysctl = "net/ipv4/conf/" + each.getValue() + "/";
+                var fix =
+                        isZero(sysctl + "forwarding")
+                                ? "run: sysctl -w %sforwarding=1".formatted(sysctl)
+                                : !isZero(sysctl + "rp_filter")
+                                        ? "run: sysctl -w %srp_filter=0".formatted(sysctl)
+                                        : "run 'ip rule' and '%s' to find the cause"
+                                                .formatted(route.command());
+                return "this host does not forward replies from %s on %s to pods; %s"
+                        .formatted(each.getKey().name(), each.getValue(), fix);
+            }
+        }
+        return null;
+    }
+
+    private boolean isZero(String sysctl) throws IOException {
+        var output = host.attempt(Map.of(), "", List.of("sysctl", "-n", sysctl));
+        return output.stdout().strip().equals("0");
+    }
+
+    private @Nullable String findFirewallFault(Set<Target> targets) throws IOException {
+        var probes = new LinkedHashMap<Selector, Target>();
+        for (var target : targets) {
+            probes.put(target.selector("tcp", TCP_PORT), target);
+            probes.put(target.selector("udp", UDP_PORT), target);
+            if (target.gateway() != null) {
+                probes.put(target.replies(target.gateway()), target);
+            }
+        }
+        var selectors = List.copyOf(probes.keySet());
+        try (var checkpoints = NftCheckpoints.open(host, NftCheckpoints.EGRESS_TABLE, selectors)) {
+            send(selectors, 1);
+            var counts = checkpoints.read();
+            for (var probe : probes.entrySet()) {
+                var selector = probe.getKey();
+                var target = probe.getValue();
+                var count = Objects.requireNonNull(counts.get(selector));
+                if (!selector.discard()) {
+                    if (count.forwarded() > 0 && count.unchanged() == 0) {
+                        return describeDrop("replies from the LAN and the Internet to pods", probe);
+                    }
+                } else if (count.entered() == 0) {
+                    throw new IOException("the probe pod sent no packet to " + target.address());
+                } else if (count.translated() == 0 && count.unchanged() == 0) {
+                    return describeDrop(
+                            "%s packets from pods to %s"
+                                    .formatted(
+                                            selector.protocol().toUpperCase(Locale.ROOT),
+                                            target.name()),
+                            probe);
+                } else if (count.translated() == 0 && count.forwarded() > 0) {
+                    return ("packets from pods to %s are not masqueraded, so no reply can return;"
+                                    + " find the rule that exempts %s from connection tracking or"
+                                    + " NAT with 'nft list ruleset', and remove it")
+                            .formatted(target.name(), target.pods());
+                }
+            }
+        }
+        return null;
+    }
+
+    private String describeDrop(String packets, Map.Entry<Selector, Target> probe)
+            throws IOException {
+        var selector = probe.getKey();
+        var pods = probe.getValue().pods();
+        var flow = new Flow(selector.from().base(), selector.to().base());
+        if (!selector.discard()) {
+            // A reply enters the host with the masqueraded address as its destination.
+            var route = host.run("", "ip", "route", "get", flow.from().toString());
+            flow = new Flow(flow.from(), IpAddress.parse(route.split(" src ", -1)[1].split(" ", -1)[0]));
+        }
+        var drop =
+                new NftPacketTracer(host)
+                        .trace(List.of(flow), () -> send(List.of(selector), 4))
+                        .of(flow)
+                        .dropped();
+        var anywhere = Cidr.of(pods.base(), 0).toString();
+        if (drop != null && !drop.table().equals(NftCheckpoints.EGRESS_TABLE)) {
+            return "%s are dropped on this host by %s; to allow this traffic, run: %s"
+                    .formatted(packets, drop, drop.allowCommand(pods.toString(), anywhere));
+        }
+        if (LegacyIptables.mayDrop(host, pods.isV6())) {
+            return ("%s are dropped on this host by iptables-legacy; to allow this traffic, run:"
+                            + " %s -I FORWARD -s %s -j ACCEPT; %2$s -I FORWARD -d %3$s -j ACCEPT")
+                    .formatted(packets, pods.isV6() ? "ip6tables-legacy" : "iptables-legacy", pods);
+        }
+        return ("%s are dropped on this host; check the forward chains in 'nft list ruleset', 'ip"
+                        + " xfrm policy', and whether the conntrack table is full")
+                .formatted(packets);
+    }
+
+    private void send(List<Selector> selectors, int rounds) {
+        var command =
+                new ArrayList<>(List.of("timeout", "1", "bash", "-c", SEND_SCRIPT, "" + rounds));
+        for (var each : selectors) {
+            command.add(
+                    each.discard()
+                            ? "%s/%s/%d".formatted(each.protocol(), each.to().base(), each.port())
+                            : "ping/" + each.from().base());
+        }
+        try {
+            pod.attempt(Map.of(), "", command);
+        } catch (IOException unsent) {
+            // The counters then show that no packet was sent.
+        }
+    }
+}

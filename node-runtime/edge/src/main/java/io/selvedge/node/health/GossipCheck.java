@@ -1,0 +1,198 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.health;
+
+import io.selvedge.driver.CommandRunner;
+import io.selvedge.driver.nft.LegacyIptables;
+import io.selvedge.driver.nft.NftCheckpoints;
+import io.selvedge.driver.nft.NftCheckpoints.Selector;
+import io.selvedge.driver.nft.NftPacketTracer;
+import io.selvedge.driver.nft.NftPacketTracer.Flow;
+import io.selvedge.model.Cidr;
+import io.selvedge.model.IpAddress;
+import io.selvedge.node.status.StatusRegistry;
+import io.selvedge.paths.PathHealth;
+import io.selvedge.paths.PeerPath;
+import io.selvedge.plan.HostNetworkSettings;
+import io.selvedge.plan.PeerPlan;
+import io.selvedge.plan.Plan;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.LongSupplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Checks that this host lets gossip pass between fabric addresses. Health probes do not show this,
+ * because they use pod addresses and the forward hook. The check observes the node's regular gossip,
+ * after a firewall change and when no gossip has arrived for a while.
+ */
+final class GossipCheck implements HostCheck {
+
+    static final String COMPONENT = "replication";
+
+    /** The time without gossip after which the check runs. An idle node polls at least every 4 s. */
+    private static final long QUIET_MILLIS = 8_000;
+
+    /** The time for which datagrams are counted. */
+    private static final Duration WINDOW = Duration.ofMillis(2_500);
+
+    private static final int MAX_PEERS = 16;
+
+    private final CommandRunner host;
+    private final StatusRegistry status;
+    private final LongSupplier firewall;
+    private final LongSupplier millis;
+    private long received = -1;
+    private long receivedAt;
+    private volatile boolean quiet;
+
+    GossipCheck(
+            CommandRunner host, StatusRegistry status, LongSupplier firewall, LongSupplier millis) {
+        this.host = host;
+        this.status = status;
+        this.firewall = firewall;
+        this.millis = millis;
+    }
+
+    @Override
+    public Object inputs(Plan plan) {
+        long total = status.replication().gossipStats().received();
+        if (total != received
+                || status.tunnels().health().values().stream()
+                        .noneMatch(each -> each.health() == PathHealth.HEALTHY)) {
+            received = total;
+            receivedAt = millis.getAsLong();
+        }
+        quiet = millis.getAsLong() - receivedAt >= QUIET_MILLIS;
+        return List.of(firewall.getAsLong(), quiet);
+    }
+
+    @Override
+    public long intervalMillis() {
+        return quiet ? HostCheckRunner.FAULTY_INTERVAL_MILLIS : IDLE_INTERVAL_MILLIS;
+    }
+
+    @Override
+    public @Nullable String run(Plan plan) throws IOException {
+        var own = plan.ownAddress();
+        var fabric = PlanFacts.fabricCidr(plan);
+        var rules = PlanFacts.fixedRules(plan);
+        var paths = status.paths().peers();
+        var peers =
+                plan.peers().values().stream()
+                        .filter(peer ->
+                                paths.get(peer.name()) instanceof PeerPath path
+                                        && path.state() == PeerPath.State.UP)
+                        .sorted(Comparator.comparing(PeerPlan::kind))
+                        .limit(MAX_PEERS)
+                        .map(PeerPlan::address)
+                        .toList();
+        var fault =
+                own == null || fabric == null || rules == null || peers.isEmpty()
+                        ? null
+                        : run(own, fabric.cidr(), rules.controlPort(), peers);
+        // Without a local cause this is only a warning, because a node works without its peers'
+        // agents.
+        if (fault == null && quiet) {
+            status.warnings()
+                    .raise(
+                            COMPONENT,
+                            "this node receives no records although a tunnel is healthy, and this"
+                                    + " host does not drop them; check that the agent runs on the"
+                                    + " connector, and run selvedge doctor there");
+        } else {
+            status.warnings().clear(COMPONENT);
+        }
+        return fault;
+    }
+
+    /** Checks the gossip with peers to which a tunnel is established. */
+    @Nullable String run(IpAddress own, Cidr fabric, int port, List<IpAddress> peers)
+            throws IOException {
+        var flows = peers.stream().map(peer -> new Flow(own, peer)).toList();
+        var routes = RouteLookup.of(host, flows.stream().map(each -> each.routeGet(null)).toList());
+        for (var route : routes) {
+            var device = route.device();
+            if (device == null ? quiet : !HostNetworkSettings.TUNNEL_DEVICES.contains(device)) {
+                return ("this node cannot exchange records, because %s; find the routing rule with"
+                                + " 'ip rule' and '%s', and give it a priority above %d")
+                        .formatted(
+                                device == null
+                                        ? "the kernel rejects packets to fabric addresses"
+                                        : "table %s routes fabric addresses to %s instead of a tunnel"
+                                                .formatted(route.table(), device),
+                                route.command(),
+                                HostNetworkSettings.LAST_PRIORITY);
+            }
+        }
+        var inbound = new Selector(fabric, own.asCidr(), "udp", port, false);
+        var outbound = new Selector(own.asCidr(), fabric, "udp", port, false);
+        var selectors = List.of(inbound, outbound);
+        Map<Selector, NftCheckpoints.Counts> counts;
+        try (var checkpoints = NftCheckpoints.open(host, NftCheckpoints.GOSSIP_TABLE, selectors)) {
+            LockSupport.parkNanos(WINDOW.toNanos());
+            counts = checkpoints.read();
+        }
+        for (var selector : selectors) {
+            var count = Objects.requireNonNull(counts.get(selector));
+            if (count.unchanged() < count.entered()) {
+                boolean in = selector.equals(inbound);
+                var cause =
+                        findCause(
+                                in ? flows.stream().map(Flow::reversed).toList() : flows,
+                                own,
+                                fabric,
+                                count.unchanged() == 0);
+                if (cause != null) {
+                    return ("this node cannot %s records, because gossip (UDP port %d) %s the fabric"
+                                    + " addresses %s is dropped on this host by %s")
+                            .formatted(
+                                    in ? "receive" : "request or send",
+                                    port,
+                                    in ? "from" : "to",
+                                    fabric,
+                                    cause);
+                }
+            }
+        }
+        return null;
+    }
+
+    /**
+     * Returns the rule that drops the flows, with the fix. Returns null if Selvedge's own rate limits
+     * may be the cause.
+     */
+    private @Nullable String findCause(
+            List<Flow> flows, IpAddress own, Cidr fabric, boolean allDropped) throws IOException {
+        var tracer = new NftPacketTracer(host);
+        var drops = List.<NftPacketTracer.Drop>of();
+        for (int attempt = 0; attempt < 3 && drops.isEmpty(); attempt++) {
+            var trace = tracer.trace(flows, () -> {});
+            drops =
+                    flows.stream()
+                            .flatMap(flow -> Stream.ofNullable(trace.of(flow).dropped()))
+                            .toList();
+        }
+        for (var drop : drops) {
+            if (!drop.isManaged()) {
+                return "%s; to allow it, run: %s"
+                        .formatted(drop, drop.allowCommand(fabric.toString(), own.toString()));
+            }
+        }
+        if (!allDropped || !drops.isEmpty()) {
+            return null;
+        }
+        return LegacyIptables.mayDrop(host, own.isV6())
+                ? ("iptables-legacy; to allow it, run: %1$s -I INPUT -s %2$s -d %3$s -j ACCEPT;"
+                                + " %1$s -I OUTPUT -s %3$s -d %2$s -j ACCEPT")
+                        .formatted(own.isV6() ? "ip6tables-legacy" : "iptables-legacy", fabric, own)
+                : "a firewall or NAT rule; search 'nft list ruleset' for the port and these"
+                        + " addresses, and exempt them";
+    }
+}

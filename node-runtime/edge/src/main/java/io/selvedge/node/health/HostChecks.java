@@ -1,0 +1,130 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.health;
+
+import io.selvedge.driver.CommandRunner;
+import io.selvedge.driver.hostport.HostPortRestorer;
+import io.selvedge.driver.nft.LegacyIptables;
+import io.selvedge.node.status.MonotonicClock;
+import io.selvedge.node.status.StatusRegistry;
+import io.selvedge.plan.Plan;
+import io.selvedge.replication.record.RecordVerifier;
+import io.selvedge.replication.record.Signer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Runs the checks for the traffic that tunnel probes do not cover: egress, hostPorts, gossip, and
+ * the path from a cloud agent to the edges. Each check blocks on its own thread, so a slow check
+ * delays no other check. {@link #tick} must be called from one thread, about once per second.
+ */
+public final class HostChecks implements AutoCloseable {
+
+    /** The delay before the first checks, which lets tunnel setup use the CPU first. */
+    private static final long STARTUP_MILLIS = 10_000;
+
+    private static final long LEGACY_POLL_MILLIS = 15_000;
+
+    private final Dependencies deps;
+    private final FaultNotices notices;
+    private final List<HostCheckRunner> runners = new ArrayList<>();
+    private final long firstRunAt = MonotonicClock.nowMillis() + STARTUP_MILLIS;
+    private final AtomicLong legacyChanges = new AtomicLong();
+    private volatile int legacyHash = "".hashCode();
+    private long legacyPolledAt = DiagnosisQueue.NEVER;
+
+    /**
+     * The dependencies of the checks.
+     *
+     * @param host runs programs on the node
+     * @param pod runs programs in the probe pod
+     * @param foreignRules a counter of the firewall and routing rule changes by other programs
+     * @param network a counter of the changes to devices, addresses, routes and sysctls
+     * @param portConnections a counter of the quota notifications of {@link NftBlockedPorts}
+     * @param disabled the fault names of the checks that must not run
+     */
+    public record Dependencies(
+            CommandRunner host,
+            CommandRunner pod,
+            LongSupplier foreignRules,
+            LongSupplier network,
+            LongSupplier portConnections,
+            HostPortRestorer hostPorts,
+            Signer signer,
+            Set<String> disabled,
+            StatusRegistry statusRegistry) {}
+
+    public HostChecks(Dependencies deps) {
+        this.deps = deps;
+        var status = deps.statusRegistry();
+        LongSupplier firewall = () -> deps.foreignRules().getAsLong() + legacyChanges.get();
+        notices =
+                new FaultNotices(
+                        deps.pod(),
+                        deps.signer(),
+                        new RecordVerifier(),
+                        status,
+                        MonotonicClock::nowMillis);
+        add("egress", new EgressCheck(deps.host(), deps.pod(), firewall, deps.network()));
+        add("host-ports", new HostPortRuleCheck(deps.hostPorts(), firewall));
+        add(
+                "published-ports",
+                new PublishedPortCheck(
+                        deps.host(), firewall, deps.network(), deps.portConnections()));
+        add(
+                GossipCheck.COMPONENT,
+                new GossipCheck(deps.host(), status, firewall, MonotonicClock::nowMillis));
+        add("cloud-cni", new CloudCniCheck(deps.host(), deps.network()));
+        add("edges", new EdgePathCheck(deps.host(), status, notices::relayFault, firewall));
+    }
+
+    private void add(String component, HostCheck check) {
+        if (!deps.disabled().contains(component)) {
+            runners.add(
+                    new HostCheckRunner(
+                            component,
+                            check,
+                            deps.statusRegistry().faults(),
+                            task -> Thread.ofVirtual().name("check-" + component).start(task),
+                            MonotonicClock::nowMillis));
+        }
+    }
+
+    /** Starts the checks that are due for the applied plan. Does not block. */
+    void tick(Plan plan) {
+        long now = MonotonicClock.nowMillis();
+        if (now < firstRunAt) {
+            return;
+        }
+        if (now - legacyPolledAt >= LEGACY_POLL_MILLIS) {
+            legacyPolledAt = now;
+            Thread.ofVirtual().name("check-legacy").start(this::pollLegacyRules);
+        }
+        runners.forEach(runner -> runner.tick(plan));
+        notices.tick(plan);
+    }
+
+    private void pollLegacyRules() {
+        int hash =
+                Stream.of(false, true)
+                        .filter(LegacyIptables::hasTables)
+                        .map(v6 -> LegacyIptables.rules(deps.host(), v6))
+                        .collect(Collectors.joining())
+                        .hashCode();
+        if (hash != legacyHash) {
+            legacyHash = hash;
+            legacyChanges.incrementAndGet();
+        }
+    }
+
+    /** Closes the sockets for fault notices. The next call of {@link #tick} reopens them. */
+    @Override
+    public void close() {
+        notices.close();
+    }
+}

@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.health;
+
+import io.selvedge.driver.hostport.HostPortRestorer;
+import io.selvedge.plan.Plan;
+import java.io.IOException;
+import java.util.List;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/** Restores the rules of hostPorts after firewall changes, and reports the pods for which it fails. */
+record HostPortRuleCheck(HostPortRestorer restorer, LongSupplier firewall) implements HostCheck {
+
+    @Override
+    public Object inputs(Plan plan) {
+        return List.of(firewall.getAsLong(), plan.cni().keySet());
+    }
+
+    @Override
+    public @Nullable String run(Plan plan) throws IOException {
+        return plan.cni().isEmpty() ? null : restorer.restore();
+    }
+}

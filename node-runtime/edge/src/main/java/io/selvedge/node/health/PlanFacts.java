@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.health;
+
+import io.selvedge.plan.FilterResource;
+import io.selvedge.plan.IpResource;
+import io.selvedge.plan.Plan;
+import io.selvedge.plan.PlannedResource;
+import java.util.Collection;
+import org.jspecify.annotations.Nullable;
+
+/** Finds the single resources of a plan that the host checks need. */
+final class PlanFacts {
+
+    private PlanFacts() {}
+
+    /** Returns the probe pod, or null if Selvedge manages no pods on the node. */
+    static IpResource.@Nullable ProbePod probePod(Plan plan) {
+        return first(plan.ip().values(), IpResource.ProbePod.class);
+    }
+
+    static FilterResource.@Nullable FixedRules fixedRules(Plan plan) {
+        return first(plan.filter().values(), FilterResource.FixedRules.class);
+    }
+
+    static FilterResource.@Nullable FabricCidr fabricCidr(Plan plan) {
+        return first(plan.filter().values(), FilterResource.FabricCidr.class);
+    }
+
+    private static <T> @Nullable T first(
+            Collection<? extends PlannedResource<?>> resources, Class<T> type) {
+        for (var planned : resources) {
+            if (type.isInstance(planned.resource())) {
+                return type.cast(planned.resource());
+            }
+        }
+        return null;
+    }
+}

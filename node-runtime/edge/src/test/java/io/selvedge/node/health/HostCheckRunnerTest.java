@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.health;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.selvedge.node.status.ActiveFaults;
+import io.selvedge.plan.Fabrics;
+import io.selvedge.plan.FlannelFabric;
+import io.selvedge.plan.Plan;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+/** Tests when a host check runs and when its result becomes a fault. */
+class HostCheckRunnerTest {
+
+    private final ActiveFaults faults = new ActiveFaults();
+    private final Plan plan = Fabrics.plan(1, FlannelFabric.view(1));
+    private long now = 1_000_000;
+    private int input;
+    private int runs;
+    private @Nullable String result;
+    private boolean failing;
+
+    private final HostCheckRunner runner =
+            new HostCheckRunner(
+                    "part",
+                    new HostCheck() {
+                        @Override
+                        public Object inputs(Plan current) {
+                            return input;
+                        }
+
+                        @Override
+                        public @Nullable String run(Plan current) throws IOException {
+                            runs++;
+                            if (failing) {
+                                throw new IOException("timed out");
+                            }
+                            return result;
+                        }
+                    },
+                    faults,
+                    Runnable::run,
+                    () -> now);
+
+    private void advance(int seconds) {
+        for (int i = 0; i < seconds; i++) {
+            now += 1_000;
+            runner.tick(plan);
+        }
+    }
+
+    @Test
+    void runsRarelyWhileIdleAndIsRateLimitedUnderConstantChange() {
+        advance(290);
+        assertThat(runs).isEqualTo(1);
+        for (int i = 0; i < 600; i++) {
+            input++;
+            advance(1);
+        }
+        assertThat(runs).isBetween(60, 75);
+    }
+
+    @Test
+    void raisesOnlyConfirmedFaultsAndRetainsThemIfRunFails() {
+        result = "blocked";
+        advance(1);
+        result = null;
+        advance(5);
+        assertThat(faults.active()).as("the fault was seen only once").isEmpty();
+
+        result = "blocked";
+        input++;
+        advance(3);
+        assertThat(faults.active()).containsEntry("part", "blocked");
+        failing = true;
+        advance(31);
+        assertThat(faults.active()).containsKey("part");
+        failing = false;
+        result = null;
+        advance(5);
+        assertThat(faults.active()).isEmpty();
+    }
+}
