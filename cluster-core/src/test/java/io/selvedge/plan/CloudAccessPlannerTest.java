@@ -5,6 +5,7 @@ package io.selvedge.plan;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.Cidr;
+import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Scope;
 import io.selvedge.replication.record.DecodedRecord;
@@ -40,6 +41,18 @@ class CloudAccessPlannerTest {
                 .doesNotContainKey(ROUTE);
         assertThat(HostNetwork.UNKNOWN.withEdgeRoutes(plan, Set.of()).ip())
                 .containsKey(UNREACHABLE);
+    }
+
+    /** Edges probe this address, and the connector's routes use it as their source. */
+    @Test
+    void assignsCalicoTunnelAddressToOwnDevice() {
+        var calico =
+                FlannelFabric.view(2, CloudNetwork.Cni.CALICO)
+                        .update(FlannelFabric.regranted(0, Cidr.parse("10.0.0.67/32"), false));
+        var address =
+                new IpResource.Address(
+                        IpAddress.parse("10.0.0.67"), HostNetworkSettings.OWN_DEVICE_WITH_CALICO);
+        assertThat(plan(0, calico).ip()).containsKey(address.key());
     }
 
     @ParameterizedTest

@@ -56,9 +56,13 @@ public final class FlannelFabric {
     }
 
     public static View view(int edges) {
+        return view(edges, Cni.FLANNEL);
+    }
+
+    static View view(int edges, Cni cni) {
         var cloud =
                 new CloudNetwork(
-                        Cni.FLANNEL, Cidr.merged(List.of(pods(0), pods(1))), new TreeMap<>());
+                        cni, Cidr.merged(List.of(pods(0), pods(1))), new TreeMap<>());
         var settings =
                 new Payload.FabricSettings(
                         "beijing",

@@ -83,6 +83,7 @@ class CloudAgentIT {
                     .isZero();
         }
         checkRoutesFollowConnectorHealth();
+        checkDroppedForwardingIsReported();
         assertThat(fabric.clearTextPackets()).isZero();
 
         switchToHostGatewayRoutes();
@@ -93,6 +94,48 @@ class CloudAgentIT {
                 .as("cleartext packets on the cloud LAN")
                 .isPositive();
         assertThat(ClearTextCounters.total(counters)).as("%s", counters).isZero();
+    }
+
+    @Test
+    void reportsMissingOverlayDeviceButNotEdgeThatIsSwitchedOff() {
+        lab.cut(NetworkPartition.of("cloud1", "edge1"));
+        await().during(Duration.ofSeconds(35))
+                .atMost(TIMEOUT)
+                .until(() -> fabric.status("cloud2").isHealthy());
+        lab.healAll();
+        assertThat(lab.awaitHealthy(TIMEOUT)).as("%s", lab.unhealthyNodes()).isTrue();
+
+        boolean calico = EXAMPLE.endsWith("calico");
+        var device = calico ? "vxlan.calico" : "flannel.1";
+        fabric.run("cloud2", "ip", "link", "del", device);
+        awaitFault("cloud2", "edges", "no working next hop");
+        await().atMost(TIMEOUT).until(() -> fabric.status("cloud2").health().equals("down"));
+
+        fabric.run("cloud1", "ip", "link", "del", device);
+        if (calico) {
+            awaitFault("cloud1", "cloud-cni", "tunnel address");
+        }
+        await("the edge still reaches the connector's pods")
+                .during(Duration.ofSeconds(20))
+                .atMost(TIMEOUT)
+                .until(() -> fabric.status("edge1").isHealthy());
+    }
+
+    /** Flannel accepts its whole network in the chain, so only a rule can block its traffic. */
+    private void checkDroppedForwardingIsReported() {
+        boolean calico = EXAMPLE.endsWith("calico");
+        var rule = "iptables -%s FORWARD -i flannel.1 -j DROP";
+        fabric.run("cloud1", "sh", "-c", calico ? "iptables -P FORWARD DROP" : rule.formatted("I"));
+        awaitFault("cloud1", "relay", "chain FORWARD");
+        awaitFault("cloud2", "edges", "chain FORWARD");
+        fabric.run(
+                "cloud1", "sh", "-c", calico ? "iptables -P FORWARD ACCEPT" : rule.formatted("D"));
+    }
+
+    private void awaitFault(String node, String component, String expected) {
+        await().atMost(TIMEOUT)
+                .untilAsserted(() ->
+                        assertThat(fabric.status(node).faults().get(component)).contains(expected));
     }
 
     private void checkConnectivityInAllDirections() {
@@ -202,8 +245,9 @@ table ip proxy {
                                 node,
                                 "sh",
                                 "-c",
-                                "ip route replace $(ip route | grep onlink | cut -d' ' -f1) via "
-                                        + HOSTS.get(other)));
+                                ("for to in $(ip route | grep -E 'flannel|calico' | cut -d' ' -f1);"
+                                                + " do ip route replace $to via %s; done")
+                                        .formatted(HOSTS.get(other))));
         awaitRoute("via 10.99.1.2 dev eth0");
     }
 

@@ -182,6 +182,23 @@ class ForeignFirewallsIT extends HostileHost {
         }
     }
 
+    /** Tailscale installs this rule. It also blocks the cloud's queries to the node. */
+    @Test
+    void reportsRuleThatBlocksFabricAddressesOnNodeAndInCloud() {
+        var drop = "iptables -%s INPUT -s 100.64.0.0/10 ! -i tailscale0 -j DROP";
+        try (var _ = applyForeignChange("edge1", drop.formatted("A"), drop.formatted("D"))) {
+            assertFaultReported("edge1", "cannot receive records");
+            assertThat(
+                            Await.until(
+                                    TIMEOUT,
+                                    () ->
+                                            fabric.query("cloud1", "checks")
+                                                    .contains("edge1 reports: this node cannot")))
+                    .isTrue();
+        }
+        assertThat(Await.until(TIMEOUT, () -> fabric.status("edge1").isHealthy())).isTrue();
+    }
+
     private void assertDownBecauseOf(String node, String peer, String cause) {
         assertThat(
                         Await.until(

@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.health;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.selvedge.driver.CommandRunner;
+import io.selvedge.node.status.StatusRegistry;
+import io.selvedge.plan.Fabrics;
+import io.selvedge.plan.FlannelFabric;
+import io.selvedge.plan.IncrementalPlanner;
+import io.selvedge.plan.Plan;
+import io.selvedge.replication.trust.View;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+/** Tests a cloud agent's verdict for each combination of responding addresses. */
+class EdgePathCheckTest {
+
+    private final View view = FlannelFabric.view(2);
+    private final Plan planned =
+            new IncrementalPlanner(Fabrics.subject(1), FlannelFabric.DEFAULTS).next(view);
+    private final Plan routed = FlannelFabric.HOST.withEdgeRoutes(planned, Set.of());
+    private final String runningEdge = Fabrics.fabricAddress(3).toString();
+
+    /** Runs the check with a fake fping, for which the given addresses respond. */
+    private @Nullable String check(Plan plan, @Nullable String connectorFault, String responding)
+            throws IOException {
+        var status = new StatusRegistry();
+        status.publish(new StatusRegistry.ViewAndPlan(view, plan));
+        var fping = new CommandRunner(List.of("sh", "-c", "printf '%s\\n' $0", responding));
+        return new EdgePathCheck(fping, status, () -> Optional.ofNullable(connectorFault), () -> 0)
+                .run(plan);
+    }
+
+    @Test
+    void acceptsEdgesThatAreSwitchedOff() throws IOException {
+        assertThat(check(routed, null, "")).isNull();
+        assertThat(check(routed, null, "10.0.3.254")).isNull();
+    }
+
+    @Test
+    void acceptsEdgeThatDoesNotForwardToItsPods() throws IOException {
+        assertThat(check(routed, null, runningEdge + " 10.0.3.1")).isNull();
+    }
+
+    @Test
+    void reportsRunningEdgeWhosePodNetworkIsUnreachable() throws IOException {
+        assertThat(check(routed, null, runningEdge)).contains("10.0.3.0/24", "flannel.1");
+    }
+
+    @Test
+    void reportsFaultOfConnectorOnlyIfNoEdgeResponds() throws IOException {
+        assertThat(check(routed, "chain FORWARD", "")).contains("chain FORWARD");
+        assertThat(check(routed, "chain FORWARD", "10.0.2.254")).isNull();
+    }
+
+    @Test
+    void reportsMissingNextHop() throws IOException {
+        assertThat(check(planned, null, "10.0.2.254")).contains("no working next hop", "10.0.0.1");
+    }
+}
