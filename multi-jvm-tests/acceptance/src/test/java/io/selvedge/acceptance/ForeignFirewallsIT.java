@@ -3,6 +3,7 @@
 package io.selvedge.acceptance;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.selvedge.lab.Await;
 import io.selvedge.lab.NetworkPartition;
@@ -188,13 +189,10 @@ class ForeignFirewallsIT extends HostileHost {
         var drop = "iptables -%s INPUT -s 100.64.0.0/10 ! -i tailscale0 -j DROP";
         try (var _ = applyForeignChange("edge1", drop.formatted("A"), drop.formatted("D"))) {
             assertFaultReported("edge1", "cannot receive records");
-            assertThat(
-                            Await.until(
-                                    TIMEOUT,
-                                    () ->
-                                            fabric.query("cloud1", "checks")
-                                                    .contains("edge1 reports: this node cannot")))
-                    .isTrue();
+            await().atMost(TIMEOUT)
+                    .untilAsserted(() ->
+                            assertThat(fabric.query("cloud1", "checks"))
+                                    .contains("edge1 reports: this node cannot receive records"));
         }
         assertThat(Await.until(TIMEOUT, () -> fabric.status("edge1").isHealthy())).isTrue();
     }
