@@ -61,10 +61,10 @@ public enum NftPacketLossAlarm {
             	type filter hook forward priority -400; policy accept;
             	icmp type echo-request iifname TUNNELS oifname TUNNELS goto relayed
             	icmpv6 type echo-request iifname TUNNELS oifname TUNNELS goto relayed
-            	icmp type echo-request ip length 111 oifname TUNNELS goto relayed
-            	icmpv6 type echo-request ip6 length 91 oifname TUNNELS goto relayed
-            	icmp type echo-reply ip length 111 iifname TUNNELS ct state established goto relayed
-            	icmpv6 type echo-reply ip6 length 91 iifname TUNNELS ct state established goto relayed
+            	icmp type echo-request ip length 33 oifname TUNNELS goto relayed
+            	icmpv6 type echo-request ip6 length 13 oifname TUNNELS goto relayed
+            	icmp type echo-reply ip length 33 iifname TUNNELS ct state established goto relayed
+            	icmpv6 type echo-reply ip6 length 13 iifname TUNNELS ct state established goto relayed
             }
             chain leaves {
             	type filter hook postrouting priority 400; policy accept;
@@ -78,7 +78,7 @@ public enum NftPacketLossAlarm {
      * The payload size of a cloud agent's probes to edges, in bytes. It results in the IPv4 and IPv6
      * length fields that {@link #UNRELAYED} matches.
      */
-    public static final int AGENT_PROBE_BYTES = 83;
+    public static final int AGENT_PROBE_BYTES = 5;
 
     private static final Logger LOG = LoggerFactory.getLogger(NftPacketLossAlarm.class);
 

@@ -65,6 +65,24 @@ class NftPacketLossAlarmNetnsIT {
         }
     }
 
+    @Test
+    void firesWhenProbesOfCloudAgentAreDroppedButNotForOtherPings() {
+        try (var kernel = node.inside(() -> new KernelMonitor(node.commands(), Set.of()))) {
+            var alarm = NftPacketLossAlarm.UNRELAYED.arm(node.commands(), alarms::incrementAndGet);
+            kernel.onQuotaDepleted(NftPacketLossAlarm.UNRELAYED.tableName(), alarm::fire);
+            await().until(() ->
+                    node.exec("nft list tables").contains(NftPacketLossAlarm.UNRELAYED.table()));
+            var ping = "fping --count=3 --period=100 --size=%d 198.51.100.2";
+            assertThat(pod.succeeds(ping.formatted(NftPacketLossAlarm.AGENT_PROBE_BYTES))).isTrue();
+            node.exec("iptables -A FORWARD -i ipsec1 -j DROP");
+            assertThat(pod.succeeds(ping.formatted(56))).isFalse();
+            await().during(Duration.ofMillis(500)).until(() -> alarms.get() == 0);
+
+            assertThat(pod.succeeds(ping.formatted(NftPacketLossAlarm.AGENT_PROBE_BYTES))).isFalse();
+            await().atMost(Duration.ofSeconds(5)).until(() -> alarms.get() == 1);
+        }
+    }
+
     private boolean podConnects() {
         return pod.succeeds("timeout 3 bash -c :</dev/tcp/198.51.100.2/9");
     }

@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -36,7 +37,13 @@ import org.jspecify.annotations.Nullable;
  */
 final class EdgePathCheck implements HostCheck {
 
-    private static final long INTERVAL_MILLIS = 15_000;
+    private static final long INTERVAL_MILLIS = 10_000;
+
+    /**
+     * The number of quick runs after edges stop responding. The connector needs these probes to trace
+     * a drop, because it starts tracing only after the first probes were lost.
+     */
+    private static final int QUICK_RUNS = 3;
 
     /** The number of further edges to probe if the edge that responded last does not respond. */
     private static final int BATCH_SIZE = 8;
@@ -53,6 +60,9 @@ final class EdgePathCheck implements HostCheck {
     private int cursor = ThreadLocalRandom.current().nextInt(1 << 20);
 
     private long interval = IDLE_INTERVAL_MILLIS;
+
+    /** The number of consecutive runs in which no edge responded through some next hop. */
+    private int unansweredRuns;
 
     /**
      * Creates the check.
@@ -79,11 +89,13 @@ final class EdgePathCheck implements HostCheck {
 
     @Override
     public long intervalMillis() {
-        return interval;
+        return unansweredRuns > 0 && unansweredRuns <= QUICK_RUNS ? 0 : interval;
     }
 
     @Override
     public @Nullable String run(Plan plan) throws IOException {
+        int unansweredBefore = unansweredRuns;
+        unansweredRuns = 0;
         var state = status.viewAndPlan();
         var own = plan.ownAddress();
         var prefixes = plan.cloud().connectorsByPrefix();
@@ -118,22 +130,26 @@ final class EdgePathCheck implements HostCheck {
         }
         lastResponders.keySet().retainAll(byHop.keySet());
         for (var each : byHop.entrySet()) {
-            var fault = check(each.getKey(), each.getValue(), own, view);
-            if (fault != null) {
-                return fault;
+            var unanswered = probe(each.getKey(), each.getValue());
+            if (!unanswered.isEmpty()) {
+                unansweredRuns = unansweredBefore + 1;
+                var fault = diagnose(each.getKey(), unanswered, own, view);
+                if (fault != null) {
+                    return fault;
+                }
             }
         }
         return null;
     }
 
-    private @Nullable String check(
-            IpResource.NextHop hop, List<Cidr> edges, IpAddress own, View view) throws IOException {
+    /** Probes some edges, and returns them if none responds. Otherwise returns an empty set. */
+    private Set<Cidr> probe(IpResource.NextHop hop, List<Cidr> edges) throws IOException {
         var batch = new LinkedHashSet<Cidr>();
         var last = lastResponders.get(hop);
         if (last != null && edges.contains(last)) {
             var probed = Objects.requireNonNullElse(last.probeAddress(), last.gateway());
             if (!ping(hop.source(), List.of(probed), 1).isEmpty()) {
-                return null;
+                return Set.of();
             }
             batch.add(last);
         }
@@ -142,26 +158,36 @@ final class EdgePathCheck implements HostCheck {
         }
         // An edge whose own forward chain drops the probes still responds at its gateway address.
         var byPodAddress = new HashMap<IpAddress, Cidr>();
-        var byFabricAddress = new HashMap<IpAddress, Cidr>();
         for (var pods : batch) {
             byPodAddress.put(pods.gateway(), pods);
             Stream.ofNullable(pods.probeAddress()).forEach(each -> byPodAddress.put(each, pods));
+        }
+        var responders = ping(hop.source(), byPodAddress.keySet(), 4);
+        if (responders.isEmpty()) {
+            return batch;
+        }
+        lastResponders.put(hop, Objects.requireNonNull(byPodAddress.get(responders.getFirst())));
+        return Set.of();
+    }
+
+    /** Returns the fault for edges that do not respond, or null if they may be switched off. */
+    private @Nullable String diagnose(
+            IpResource.NextHop hop, Set<Cidr> edges, IpAddress own, View view) throws IOException {
+        var reported = connectorFault.get();
+        if (reported.isPresent()) {
+            return "pods cannot reach edges; " + reported.get();
+        }
+        var byFabricAddress = new HashMap<IpAddress, Cidr>();
+        for (var pods : edges) {
             var node = view.podCidrOwner(pods);
             var grant = node == null ? null : view.grant(node);
             if (grant != null) {
                 byFabricAddress.put(grant.payload().fabricAddress(), pods);
             }
         }
-        for (var responder : ping(hop.source(), byPodAddress.keySet(), 4)) {
-            lastResponders.put(hop, Objects.requireNonNull(byPodAddress.get(responder)));
-            return null;
-        }
-        var reported = connectorFault.get();
-        if (reported.isPresent()) {
-            return "pods cannot reach edges; " + reported.get();
-        }
-        for (var responder : ping(own, byFabricAddress.keySet(), 1)) {
-            var pods = Objects.requireNonNull(byFabricAddress.get(responder));
+        var running = ping(own, byFabricAddress.keySet(), 1);
+        if (!running.isEmpty()) {
+            var pods = Objects.requireNonNull(byFabricAddress.get(running.getFirst()));
             lastResponders.put(hop, pods);
             return ("pods cannot reach edges: the pod network %s does not respond via %s on %s,"
                             + " although its edge is running; check 'ip route get %s' on this node,"

@@ -12,6 +12,7 @@ import io.selvedge.plan.IncrementalPlanner;
 import io.selvedge.plan.Plan;
 import io.selvedge.replication.trust.View;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -57,6 +58,21 @@ class EdgePathCheckTest {
     void reportsFaultOfConnectorOnlyIfNoEdgeResponds() throws IOException {
         assertThat(check(routed, "chain FORWARD", "")).contains("chain FORWARD");
         assertThat(check(routed, "chain FORWARD", "10.0.2.254")).isNull();
+    }
+
+    @Test
+    void repeatsProbesQuicklyOnlyForAWhile() throws IOException {
+        var status = new StatusRegistry();
+        status.publish(new StatusRegistry.ViewAndPlan(view, routed));
+        var check =
+                new EdgePathCheck(
+                        new CommandRunner(List.of("true")), status, Optional::empty, () -> 0);
+        var intervals = new ArrayList<Long>();
+        for (int i = 0; i < 4; i++) {
+            assertThat(check.run(routed)).isNull();
+            intervals.add(check.intervalMillis());
+        }
+        assertThat(intervals).containsExactly(0L, 0L, 0L, 10_000L);
     }
 
     @Test
