@@ -3,6 +3,7 @@
 package io.selvedge.acceptance;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.selvedge.lab.Await;
 import io.selvedge.lab.NetworkPartition;
@@ -180,6 +181,20 @@ class ForeignFirewallsIT extends HostileHost {
                     .isTrue();
             assertThat(tunnel("edge4", "edge1").health()).isEqualTo("healthy");
         }
+    }
+
+    /** Tailscale installs this rule. It also blocks the cloud's queries to the node. */
+    @Test
+    void reportsRuleThatBlocksFabricAddressesOnNodeAndInCloud() {
+        var drop = "iptables -%s INPUT -s 100.64.0.0/10 ! -i tailscale0 -j DROP";
+        try (var _ = applyForeignChange("edge1", drop.formatted("A"), drop.formatted("D"))) {
+            assertFaultReported("edge1", "cannot receive records");
+            await().atMost(TIMEOUT)
+                    .untilAsserted(() ->
+                            assertThat(fabric.query("cloud1", "checks"))
+                                    .contains("edge1 reports: this node cannot receive records"));
+        }
+        assertThat(Await.until(TIMEOUT, () -> fabric.status("edge1").isHealthy())).isTrue();
     }
 
     private void assertDownBecauseOf(String node, String peer, String cause) {

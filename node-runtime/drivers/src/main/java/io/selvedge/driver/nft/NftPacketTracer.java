@@ -34,6 +34,9 @@ public final class NftPacketTracer {
      */
     public static final String TABLE = "inet selvedge-trace";
 
+    /** Serializes traces, because they all use the same table. */
+    private static final Object TABLE_LOCK = new Object();
+
     private static final String FORWARD_CHAIN = "forwarded";
     private static final String POSTROUTING_CHAIN = "left";
     private static final String INPUT_CHAIN = "taken";
@@ -227,7 +230,7 @@ public final class NftPacketTracer {
      * table.
      */
     public Results trace(Collection<Flow> flows, Runnable sender) throws IOException {
-        synchronized (NftPacketTracer.class) {
+        synchronized (TABLE_LOCK) {
             return traceExclusively(flows, sender);
         }
     }
