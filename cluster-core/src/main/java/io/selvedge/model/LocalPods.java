@@ -38,10 +38,12 @@ public record LocalPods(SortedSet<Entry> entries, boolean unheard) implements Pa
      *
      * @param service the service, as {@code namespace/name}
      * @param claim the reported state of the pod
-     * @param basis the version of the service record that the node had when it reported this state;
-     *     data from the Kubernetes API takes precedence only once it has a newer version
+     * @param basis the version of the service record that the node had when it first reported this
+     *     state
      * @param since the time at which this state was first reported, in seconds of the node's wall
      *     clock
+     * @param listed whether a ready state applies only while the service lists a pod with this name
+     *     on the reporting node
      */
     public record Entry(
             String service,
@@ -49,7 +51,8 @@ public record LocalPods(SortedSet<Entry> entries, boolean unheard) implements Pa
             IpAddress address,
             Claim claim,
             RecordVersion basis,
-            long since)
+            long since,
+            boolean listed)
             implements Comparable<Entry> {
         /** Orders entries by service, pod and address, ignoring the reported state. */
         public static final Comparator<Entry> BY_POD =
@@ -60,7 +63,19 @@ public record LocalPods(SortedSet<Entry> entries, boolean unheard) implements Pa
         private static final Comparator<Entry> ORDER =
                 BY_POD.thenComparing(Entry::claim)
                         .thenComparing(Entry::basis)
-                        .thenComparingLong(Entry::since);
+                        .thenComparingLong(Entry::since)
+                        .thenComparing(Entry::listed);
+
+        /** Creates an entry that applies whether or not the service lists the pod. */
+        public Entry(
+                String service,
+                String pod,
+                IpAddress address,
+                Claim claim,
+                RecordVersion basis,
+                long since) {
+            this(service, pod, address, claim, basis, since, false);
+        }
 
         @Override
         public int compareTo(Entry other) {

@@ -234,6 +234,10 @@ public record ServiceSpec(
             return new Pod(other, name, address, more);
         }
 
+        public Pod withTraits(PodAttributes traits) {
+            return new Pod(node, name, address, traits);
+        }
+
         /**
          * Returns this pod's target port for a service port, or 0 if the pod does not serve that
          * port.
@@ -257,6 +261,20 @@ public record ServiceSpec(
         }
     }
 
+    /** A fact about an endpoint that its {@link Condition} does not express. */
+    public enum EndpointFlag {
+        /** The pod is not ready and is being deleted. */
+        TERMINATING,
+        /**
+         * The pod is listed as not ready only because the Ready condition of its Node is Unknown.
+         */
+        NODE_UNKNOWN,
+        /** The Node is no longer Unknown, but its kubelet may not have reported the pod yet. */
+        NODE_RETURNED,
+        /** The address belongs to a device on the node's LAN, and not to the node or its pods. */
+        LAN_DEVICE
+    }
+
     /**
      * The attributes of a pod from its EndpointSlice. Strings are empty if unset.
      *
@@ -270,7 +288,8 @@ public record ServiceSpec(
             String hostname,
             List<String> forNodes,
             List<String> forZones,
-            SortedMap<String, Integer> targets) {
+            SortedMap<String, Integer> targets,
+            SortedSet<EndpointFlag> flags) {
         public static final PodAttributes DEFAULT =
                 new PodAttributes(
                         Condition.READY,
@@ -287,18 +306,75 @@ public record ServiceSpec(
                     targets.isEmpty()
                             ? Collections.emptySortedMap()
                             : Collections.unmodifiableSortedMap(new TreeMap<>(targets));
+            flags =
+                    flags.isEmpty()
+                            ? Collections.emptySortedSet()
+                            : Collections.unmodifiableSortedSet(new TreeSet<>(flags));
+        }
+
+        /** Creates attributes without flags. */
+        public PodAttributes(
+                Condition condition,
+                String zone,
+                String hostname,
+                List<String> forNodes,
+                List<String> forZones,
+                SortedMap<String, Integer> targets) {
+            this(
+                    condition,
+                    zone,
+                    hostname,
+                    forNodes,
+                    forZones,
+                    targets,
+                    Collections.emptySortedSet());
+        }
+
+        public boolean has(EndpointFlag flag) {
+            return flags.contains(flag);
+        }
+
+        /** Returns whether the pod is being deleted, whether or not it still serves. */
+        public boolean terminating() {
+            return condition == Condition.DRAINING || has(EndpointFlag.TERMINATING);
+        }
+
+        /** Returns whether the pod is listed as not ready only because of its Node's outage. */
+        public boolean unreadyByOutage() {
+            return has(EndpointFlag.NODE_UNKNOWN) || has(EndpointFlag.NODE_RETURNED);
+        }
+
+        public PodAttributes withFlag(EndpointFlag flag) {
+            var all = new TreeSet<>(flags);
+            all.add(flag);
+            return new PodAttributes(condition, zone, hostname, forNodes, forZones, targets, all);
         }
 
         public PodAttributes withCondition(Condition other) {
-            return new PodAttributes(other, zone, hostname, forNodes, forZones, targets);
+            return new PodAttributes(other, zone, hostname, forNodes, forZones, targets, flags);
         }
 
         public PodAttributes withHints(List<String> nodes, List<String> zones) {
-            return new PodAttributes(condition, zone, hostname, nodes, zones, targets);
+            return new PodAttributes(condition, zone, hostname, nodes, zones, targets, flags);
         }
 
         public PodAttributes withTargets(SortedMap<String, Integer> newTargets) {
-            return new PodAttributes(condition, zone, hostname, forNodes, forZones, newTargets);
+            return new PodAttributes(
+                    condition, zone, hostname, forNodes, forZones, newTargets, flags);
+        }
+
+        /** Returns the text form, which omits empty flags to match existing journals. */
+        @Override
+        public String toString() {
+            return "PodAttributes[condition=%s, zone=%s, hostname=%s, forNodes=%s, forZones=%s, targets=%s%s]"
+                    .formatted(
+                            condition,
+                            zone,
+                            hostname,
+                            forNodes,
+                            forZones,
+                            targets,
+                            field("flags", flags.isEmpty() ? null : flags));
         }
     }
 }

@@ -10,6 +10,7 @@ import io.selvedge.model.RecordVersion;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.ServiceSpec.Condition;
 import io.selvedge.model.ServiceSpec.Distribution;
+import io.selvedge.model.ServiceSpec.EndpointFlag;
 import io.selvedge.model.ServiceSpec.Options;
 import io.selvedge.model.ServiceSpec.Pod;
 import io.selvedge.model.ServiceSpec.PodAttributes;
@@ -26,6 +27,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /** Encodes and decodes the record payloads for services, local pods and peer latencies. */
@@ -35,6 +37,13 @@ final class ServiceCodec {
     /** The pod conditions, indexed by their numbers on the wire. */
     private static final List<Condition> CONDITIONS =
             List.of(Condition.READY, Condition.DRAINING, Condition.UNREADY);
+
+    private static final List<EndpointFlag> FLAGS =
+            List.of(
+                    EndpointFlag.TERMINATING,
+                    EndpointFlag.NODE_UNKNOWN,
+                    EndpointFlag.NODE_RETURNED,
+                    EndpointFlag.LAN_DEVICE);
 
     private static final List<Claim> CLAIMS =
             List.of(Claim.RUNNING, Claim.READY, Claim.UNREADY, Claim.GONE);
@@ -141,6 +150,7 @@ final class ServiceCodec {
                         .setHostname(traits.hostname())
                         .addAllForNodes(traits.forNodes())
                         .addAllForZones(traits.forZones());
+        traits.flags().forEach(flag -> proto.addFlags(FLAGS.indexOf(flag)));
         traits.targets()
                 .forEach((name, port) ->
                         proto.addTargets(
@@ -159,6 +169,8 @@ final class ServiceCodec {
                             0,
                             PORT_MAX));
         }
+        var flags = new TreeSet<>(FLAGS);
+        flags.removeIf(flag -> !proto.getFlagsList().contains(FLAGS.indexOf(flag)));
         return new Pod(
                 proto.getNode().isEmpty()
                         ? null
@@ -179,7 +191,8 @@ final class ServiceCodec {
                                 "service.pods.for_zones",
                                 proto.getForZonesList(),
                                 WireFields::text),
-                        targets));
+                        targets,
+                        flags));
     }
 
     static LocalPodsProto pods(LocalPods pods) {
@@ -193,7 +206,8 @@ final class ServiceCodec {
                             .setClaim(CLAIMS.indexOf(entry.claim()))
                             .setBasisEpoch(entry.basis().epoch())
                             .setBasisSequence(entry.basis().sequence())
-                            .setSince(entry.since()));
+                            .setSince(entry.since())
+                            .setListed(entry.listed()));
         }
         return proto.build();
     }
@@ -213,7 +227,8 @@ final class ServiceCodec {
                 new RecordVersion(
                         WireFields.count("pods.basis_epoch", proto.getBasisEpoch()),
                         WireFields.count("pods.basis_sequence", proto.getBasisSequence())),
-                Math.min(WireFields.count("pods.since", proto.getSince()), 1L << 40));
+                Math.min(WireFields.count("pods.since", proto.getSince()), 1L << 40),
+                proto.getListed());
     }
 
     static LinksProto latencies(PeerLatencies latencies) {

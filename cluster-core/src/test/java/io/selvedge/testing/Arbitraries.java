@@ -241,7 +241,10 @@ public final class Arbitraries {
                                 texts(),
                                 few,
                                 few,
-                                targets)
+                                targets,
+                                net.jqwik.api.Arbitraries.of(ServiceSpec.EndpointFlag.class)
+                                        .set()
+                                        .map(TreeSet::new))
                         .as(ServiceSpec.PodAttributes::new);
         var pod =
                 Combinators.combine(
@@ -285,7 +288,8 @@ public final class Arbitraries {
                                 addresses(),
                                 net.jqwik.api.Arbitraries.of(LocalPods.Claim.class),
                                 ports().map(number -> new RecordVersion(1, number)),
-                                ports())
+                                ports(),
+                                net.jqwik.api.Arbitraries.of(false, true))
                         .as(LocalPods.Entry::new);
         return Combinators.combine(sets(entry), net.jqwik.api.Arbitraries.of(false, true))
                 .as(LocalPods::new);

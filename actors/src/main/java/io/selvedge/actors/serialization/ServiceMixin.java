@@ -5,8 +5,10 @@ package io.selvedge.actors.serialization;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonSetter;
 import com.fasterxml.jackson.annotation.Nulls;
+import io.selvedge.model.ServiceSpec.EndpointFlag;
 import java.util.List;
 import java.util.SortedMap;
+import java.util.SortedSet;
 
 /** A Jackson mix-in that omits the optional fields of a service from events unless they are set. */
 @JsonInclude(JsonInclude.Include.NON_NULL)
@@ -31,5 +33,8 @@ interface ServiceMixin {
 
         @JsonSetter(nulls = Nulls.AS_EMPTY)
         SortedMap<String, Integer> targets();
+
+        @JsonSetter(nulls = Nulls.AS_EMPTY)
+        SortedSet<EndpointFlag> flags();
     }
 }

@@ -71,7 +71,7 @@ public record DnsRankedEndpoint(
         if (condition != Condition.READY && !spec.options().unreadyServe()) {
             return condition == Condition.DRAINING ? Verdict.DRAINING : Verdict.UNREADY;
         }
-        var route = locality.route(candidate.pod().node(), candidate.address());
+        var route = locality.route(candidate);
         return route.reach() == EndpointLocality.Reachability.NONE
                 ? Verdict.NOT_ALLOWED
                 : switch (route.link().state()) {

@@ -5,6 +5,8 @@ package io.selvedge.plan.service;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.LocalPods;
 import io.selvedge.model.ServiceSpec;
+import io.selvedge.model.ServiceSpec.Condition;
+import io.selvedge.model.ServiceSpec.EndpointFlag;
 import io.selvedge.model.Subject;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,9 +20,14 @@ import org.jspecify.annotations.Nullable;
  *
  * @param pod the pod, with its effective address and readiness
  * @param claim the correction from the pod's node; null if the node's report changes nothing
+ * @param lastResort whether the pod's readiness is unconfirmed, so that the pod is used only if no
+ *     other endpoint is ready
  */
 public record EndpointCandidate(
-        ServiceSpec.Pod pod, IpAddress address, LocalPods.@Nullable Entry claim) {
+        ServiceSpec.Pod pod,
+        IpAddress address,
+        LocalPods.@Nullable Entry claim,
+        boolean lastResort) {
     public boolean isGone() {
         return claim != null && claim.claim() == LocalPods.Claim.GONE;
     }
@@ -39,17 +46,25 @@ public record EndpointCandidate(
                     pod.node() == null
                             ? List.<LocalPods.Entry>of()
                             : claims.getOrDefault(pod.node(), List.of());
-            var own = reported.stream().filter(entry -> matches(pod, entry)).toList();
+            var own = reported.stream().filter(entry -> matches(pod, entry, locality)).toList();
             if (own.isEmpty() && pod.address() != null) {
-                all.add(new EndpointCandidate(pod, pod.address(), null));
+                all.add(listed(pod, pod.address(), locality));
             }
-            own.forEach(entry -> all.add(corrected(pod, entry)));
+            own.forEach(entry -> all.add(corrected(pod, entry, locality)));
         }
         claims.forEach((node, reported) -> {
             for (var entry : reported) {
-                if (entry.claim() == LocalPods.Claim.READY
-                        && spec.pods().stream()
-                                .noneMatch(pod -> node.equals(pod.node()) && matches(pod, entry))
+                if (entry.claim() != LocalPods.Claim.READY) {
+                    continue;
+                }
+                var sameName =
+                        spec.pods().stream()
+                                .filter(pod ->
+                                        node.equals(pod.node()) && pod.name().equals(entry.pod()))
+                                .toList();
+                boolean leftOut = entry.listed() && sameName.isEmpty();
+                if (!leftOut
+                        && sameName.stream().noneMatch(pod -> matches(pod, entry, locality))
                         && mayAdd(spec, node, locality)) {
                     all.add(added(spec, node, entry, locality));
                 }
@@ -58,28 +73,62 @@ public record EndpointCandidate(
         return all;
     }
 
-    private static boolean matches(ServiceSpec.Pod pod, LocalPods.Entry entry) {
+    /**
+     * Returns whether an entry describes a listed pod. A node may report only addresses in its pod
+     * CIDRs, so it reports a failed host-network pod under its gateway address.
+     */
+    private static boolean matches(
+            ServiceSpec.Pod pod, LocalPods.Entry entry, EndpointLocality locality) {
         return pod.name().equals(entry.pod())
-                && (pod.address() == null || pod.address().equals(entry.address()));
+                && (pod.address() == null
+                        || pod.address().equals(entry.address())
+                        || (entry.claim() == LocalPods.Claim.UNREADY
+                                && locality.isGatewayOf(pod.node(), entry.address())));
     }
 
-    private static EndpointCandidate corrected(ServiceSpec.Pod pod, LocalPods.Entry entry) {
+    /**
+     * Returns a listed endpoint to which its node has no correction. A pod that Kubernetes marked
+     * as not ready only because its Node is Unknown remains in use while the node can be reached.
+     */
+    private static EndpointCandidate listed(
+            ServiceSpec.Pod pod, IpAddress address, EndpointLocality locality) {
+        var traits = pod.traits();
+        if (!traits.unreadyByOutage() || !locality.mayBeRunning(pod.node(), address)) {
+            return new EndpointCandidate(pod, address, null, false);
+        }
+        return new EndpointCandidate(
+                pod.withTraits(traits.withCondition(servingCondition(traits))),
+                address,
+                null,
+                traits.has(EndpointFlag.NODE_RETURNED) || !locality.isProbed(pod.node()));
+    }
+
+    /** Returns the condition of a pod that serves. A node cannot undo the deletion of a pod. */
+    private static Condition servingCondition(ServiceSpec.PodAttributes traits) {
+        return traits.terminating() ? Condition.DRAINING : Condition.READY;
+    }
+
+    private static EndpointCandidate corrected(
+            ServiceSpec.Pod pod, LocalPods.Entry entry, EndpointLocality locality) {
+        var address = Objects.requireNonNullElse(pod.address(), entry.address());
+        var listed =
+                listed(
+                        new ServiceSpec.Pod(pod.node(), pod.name(), address, pod.more()),
+                        address,
+                        locality);
+        var traits = listed.pod().traits();
         var condition =
                 switch (entry.claim()) {
-                    case RUNNING -> pod.traits().condition();
-                    case READY -> ServiceSpec.Condition.READY;
-                    case UNREADY, GONE -> ServiceSpec.Condition.UNREADY;
+                    case RUNNING -> traits.condition();
+                    case READY -> servingCondition(traits);
+                    case UNREADY, GONE -> Condition.UNREADY;
                 };
-        boolean differs =
-                condition != pod.traits().condition() || entry.claim() == LocalPods.Claim.GONE;
+        boolean differs = condition != traits.condition() || entry.claim() == LocalPods.Claim.GONE;
         return new EndpointCandidate(
-                new ServiceSpec.Pod(
-                        pod.node(),
-                        pod.name(),
-                        entry.address(),
-                        pod.traits().withCondition(condition)),
-                entry.address(),
-                differs ? entry : null);
+                listed.pod().withTraits(traits.withCondition(condition)),
+                address,
+                differs ? entry : null,
+                listed.lastResort() && entry.claim() == LocalPods.Claim.RUNNING);
     }
 
     /**
@@ -119,7 +168,7 @@ public record EndpointCandidate(
                         && spec.pods().stream().anyMatch(pod -> !pod.traits().forZones().isEmpty());
         var traits =
                 new ServiceSpec.PodAttributes(
-                        ServiceSpec.Condition.READY,
+                        entry.listed() ? servingCondition(template) : Condition.READY,
                         grant.zone(),
                         template.hostname(),
                         forNodes ? List.of(grant.name()) : List.of(),
@@ -128,6 +177,7 @@ public record EndpointCandidate(
         return new EndpointCandidate(
                 new ServiceSpec.Pod(node, entry.pod(), entry.address(), traits),
                 entry.address(),
-                entry);
+                entry,
+                false);
     }
 }

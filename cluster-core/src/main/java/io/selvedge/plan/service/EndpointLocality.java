@@ -5,6 +5,7 @@ package io.selvedge.plan.service;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.NodeGrant;
+import io.selvedge.model.ServiceSpec.EndpointFlag;
 import io.selvedge.model.ServiceSpec.TopologyLevel;
 import io.selvedge.model.Subject;
 import io.selvedge.plan.ConnectorRanker;
@@ -164,6 +165,50 @@ public final class EndpointLocality {
 
     boolean isOwnPod(IpAddress address) {
         return anyContains(baseConfig.pods(), address);
+    }
+
+    /** Returns whether the address is the gateway of one of the node's pod CIDRs. */
+    boolean isGatewayOf(@Nullable Subject node, IpAddress address) {
+        var grant = grant(node);
+        return grant != null
+                && address.equals(Cidr.gatewayFor(address, grant.podCidrs()).orElse(null));
+    }
+
+    /** Returns whether this node knows first-hand if the given node can be reached. */
+    boolean isProbed(@Nullable Subject node) {
+        return node != null && (node.equals(self()) || plan.peers().containsKey(node));
+    }
+
+    /**
+     * Returns whether a node that Kubernetes has lost contact with may still run a pod at this
+     * address. A probed node must respond. Any other node must be an edge that the packet filter
+     * allows, because a cloud node without contact to Kubernetes has usually failed.
+     */
+    boolean mayBeRunning(@Nullable Subject node, IpAddress address) {
+        if (self().equals(node)) {
+            return true;
+        }
+        var grant = grant(node);
+        return grant != null
+                && link(node).state() != PeerLink.State.DOWN
+                && (isProbed(node)
+                        || (grant.isEdge() && route(node, address).reach() == Reachability.TUNNEL));
+    }
+
+    /**
+     * Returns the route to an endpoint. Tunnels do not lead to devices on a node's LAN, so only the
+     * nodes of the same site reach such a device, through the LAN.
+     */
+    Route route(EndpointCandidate endpoint) {
+        var node = endpoint.pod().node();
+        var address = endpoint.address();
+        if (!endpoint.pod().traits().has(EndpointFlag.LAN_DEVICE) || node == null) {
+            return route(node, address);
+        }
+        var direct = route(self().equals(node) ? node : null, address);
+        return direct.reach() != Reachability.UNDERLAY || shares(TopologyLevel.SITE, node, "")
+                ? direct
+                : new Route(Reachability.NONE, address, PeerLink.STABLE);
     }
 
     Route route(@Nullable Subject node, IpAddress address) {

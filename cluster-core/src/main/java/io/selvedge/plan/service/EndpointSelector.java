@@ -44,6 +44,7 @@ public final class EndpointSelector {
         NOT_LOCAL,
         DOWN,
         DRAINING,
+        UNCONFIRMED,
         UNENCRYPTED,
         FLAPPING,
         FAR,
@@ -52,7 +53,7 @@ public final class EndpointSelector {
         /** Returns whether existing flows to an excluded endpoint may continue. */
         boolean keepsExistingFlows() {
             return switch (this) {
-                case DRAINING, UNENCRYPTED, FLAPPING, FAR, NOT_NEAREST -> true;
+                case DRAINING, UNCONFIRMED, UNENCRYPTED, FLAPPING, FAR, NOT_NEAREST -> true;
                 case CHOSEN, STALE, UNREADY, NOT_ALLOWED, NOT_LOCAL, DOWN -> false;
             };
         }
@@ -99,7 +100,7 @@ public final class EndpointSelector {
         this.spec = spec;
         this.locality = locality;
         for (var candidate : candidates) {
-            var route = locality.route(candidate.pod().node(), candidate.address());
+            var route = locality.route(candidate);
             remaining.add(
                     new Evaluation(
                             candidate, route.reach(), route.to(), route.link(), Verdict.CHOSEN));
@@ -116,6 +117,7 @@ public final class EndpointSelector {
         require(each -> each.link().state() != PeerLink.State.DOWN, Verdict.DOWN);
         prefer(each -> each.link().state() != PeerLink.State.INTERRUPTED, Verdict.DOWN);
         prefer(EndpointSelector::isReady, Verdict.DRAINING);
+        prefer(each -> !each.candidate().lastResort(), Verdict.UNCONFIRMED);
         prefer(each -> each.reach() != Reachability.UNDERLAY, Verdict.UNENCRYPTED);
         prefer(each -> each.link().state() == PeerLink.State.STABLE, Verdict.FLAPPING);
         if (local) {

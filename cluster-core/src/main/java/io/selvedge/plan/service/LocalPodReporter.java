@@ -7,29 +7,34 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.LocalPods;
 import io.selvedge.model.LocalPods.Claim;
 import io.selvedge.model.LocalPods.Entry;
-import io.selvedge.model.RecordVersion;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.ServiceSpec.Condition;
+import io.selvedge.model.ServiceSpec.EndpointFlag;
 import io.selvedge.model.Subject;
 import io.selvedge.plan.service.RunningPod.Readiness;
 import io.selvedge.replication.service.TrustedServices;
+import io.selvedge.replication.service.TrustedServices.TrustedService;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Computes the record in which a node reports its own pods, so that Services keep working when the
- * Kubernetes API is out of date. A pod that is gone or not ready is reported immediately. If the
- * kubelet provides no readiness information, a running pod is reported as ready only if the API
- * should have listed it by now but has not. The pod remains reported until the API lists it, so the
- * endpoint does not disappear in between.
+ * Kubernetes API is out of date. A pod that is gone or not ready is reported immediately, and a
+ * listed pod is followed to a new address by its name.
+ *
+ * <p>A pod that the API does not list is added only if the API cannot know the pod, because the pod
+ * first appeared while the node was out of contact. Labels alone prove nothing, because a container
+ * runtime reports the labels with which a sandbox was created.
  *
  * <p>Not thread-safe. Times are milliseconds on a monotonic clock.
  */
@@ -41,28 +46,47 @@ public final class LocalPodReporter {
     static final long API_LISTING_TIMEOUT_MILLIS = 10_000;
 
     /**
-     * The time without contact to the cloud after which the node reports itself as disconnected. It
-     * is half the time after which Kubernetes marks all pods of an unresponsive node as not ready.
+     * The time without contact to the cloud after which the node reports itself as disconnected, so
+     * that the agent knows its state after a restart.
      */
     static final long DISCONNECTED_AFTER_MILLIS = 20_000;
 
     /** The time that a reconnected kubelet gets to report its pods to the API server. */
-    static final long RECONNECT_GRACE_MILLIS = 60_000;
+    static final long RECONNECT_GRACE_MILLIS = EndpointOutageTracker.KUBELET_SYNC_MILLIS;
 
     /** The maximum size of all entries in bytes, which leaves room for the record's header. */
     private static final int BYTES_MAX = 15_000;
 
     private static final int ENTRY_BYTES = 56;
 
+    /** The number of remembered pods above which stopped pods are forgotten even in an outage. */
+    private static final int REMEMBERED_PODS_MAX = 4_096;
+
+    /** The time of appearance of a pod that the API knows or may know. */
+    private static final long KNOWN_TO_API = Long.MIN_VALUE;
+
     private final Subject self;
     private final Set<String> relevantServices = new TreeSet<>();
+
+    /** The time at which each pod first appeared, by {@code namespace/name}. */
+    private final Map<String, Long> appearedAt = new HashMap<>();
+
+    /** The pods that the node adds to Services which have never listed them on this node. */
+    private final Set<Membership> additions = new HashSet<>();
+
     private Map<Entry, Long> seenAt = Map.of();
     private TrustedServices services = TrustedServices.NONE;
     private Set<PodIdentity> knownPods = Set.of();
     private LocalPods reported;
+    private boolean watching;
     private boolean cutOff;
-    private long contactSince;
+    private long cutOffChangedAt;
+    private boolean outOfContact;
+    private long contactChangedAt;
     private long due = Long.MAX_VALUE;
+
+    /** A pod in a Service, both given as {@code namespace/name}. */
+    private record Membership(String service, String pod) {}
 
     /** The identity and labels of a pod, which determine the Services that it belongs to. */
     private record PodIdentity(String id, Map<String, String> labels) {}
@@ -75,7 +99,24 @@ public final class LocalPodReporter {
     public LocalPodReporter(Subject self, LocalPods reported, long now) {
         this.self = self;
         this.reported = reported;
-        this.contactSince = now;
+        this.cutOffChangedAt = now;
+        this.contactChangedAt = now;
+        for (var entry : reported.entries()) {
+            var pod = namespace(entry.service()) + "/" + entry.pod();
+            appearedAt.put(pod, KNOWN_TO_API);
+            if (entry.claim() == Claim.READY && !entry.listed()) {
+                additions.add(new Membership(entry.service(), pod));
+            }
+        }
+    }
+
+    /**
+     * Records that the node's pods cannot be listed at present. The pods in the next list may have
+     * started at any time, so they are not treated as new.
+     */
+    public void pause() {
+        watching = false;
+        due = Long.MAX_VALUE;
     }
 
     /**
@@ -101,25 +142,69 @@ public final class LocalPodReporter {
             boolean isolated,
             long millis,
             long seconds) {
+        findRelevantServices(now, running);
+        var relevant = relevantServices.stream().map(now::get).filter(Objects::nonNull).toList();
         if (isolated != cutOff) {
             cutOff = isolated;
-            contactSince = millis;
+            cutOffChangedAt = millis;
         }
-        long switchAt =
-                contactSince + (cutOff ? DISCONNECTED_AFTER_MILLIS : RECONNECT_GRACE_MILLIS);
-        boolean disconnected = millis < switchAt ? reported.unheard() : cutOff;
-        due = millis < switchAt && disconnected != cutOff ? switchAt : Long.MAX_VALUE;
-        findRelevantServices(now, running);
-        var round = new Evaluation(running, pods, disconnected, millis, seconds);
-        relevantServices.removeIf(service -> !round.evaluate(now.get(service)));
+        if (outOfContact != (cutOff || relevant.stream().anyMatch(this::showsNodeUnknown))) {
+            outOfContact = !outOfContact;
+            contactChangedAt = millis;
+        }
+        due = Long.MAX_VALUE;
+        boolean apiIsCurrent =
+                !outOfContact && hasPassed(contactChangedAt + RECONNECT_GRACE_MILLIS, millis);
+        boolean disconnected =
+                cutOff
+                        ? reported.unheard()
+                                || hasPassed(cutOffChangedAt + DISCONNECTED_AFTER_MILLIS, millis)
+                        : reported.unheard() && !apiIsCurrent;
+        rememberPods(running, apiIsCurrent, millis);
+        var round = new Evaluation(running, pods, apiIsCurrent, millis, seconds);
+        relevantServices.clear();
+        for (var service : relevant) {
+            if (round.evaluate(service)) {
+                relevantServices.add(service.spec().id());
+            }
+        }
         seenAt = round.seen;
         var entries = fitting(round.entries, round.confirmed);
         reported = new LocalPods(entries, disconnected && !entries.isEmpty());
         return reported;
     }
 
+    /** Returns whether a deadline has passed. If not, the next report is due by that deadline. */
+    private boolean hasPassed(long deadline, long millis) {
+        if (millis < deadline) {
+            due = Math.min(due, deadline);
+        }
+        return millis >= deadline;
+    }
+
+    private boolean showsNodeUnknown(TrustedService service) {
+        return service.spec().pods().stream()
+                .anyMatch(pod ->
+                        self.equals(pod.node()) && pod.traits().has(EndpointFlag.NODE_UNKNOWN));
+    }
+
+    /**
+     * Records when each pod first appeared. Stopped pods are remembered while the API may be out of
+     * date, so that a pod is not mistaken for a new pod when it restarts.
+     */
+    private void rememberPods(List<RunningPod> running, boolean apiIsCurrent, long millis) {
+        var ids = running.stream().map(RunningPod::id).collect(Collectors.toSet());
+        if (apiIsCurrent || appearedAt.size() > REMEMBERED_PODS_MAX) {
+            appearedAt.keySet().retainAll(ids);
+            additions.removeIf(addition -> !ids.contains(addition.pod()));
+        }
+        ids.forEach(id -> appearedAt.putIfAbsent(id, watching ? millis : KNOWN_TO_API));
+        watching = true;
+    }
+
     /** Adds every Service that may involve this node. The next round removes those that do not. */
     private void findRelevantServices(TrustedServices now, List<RunningPod> running) {
+        reported.entries().forEach(entry -> relevantServices.add(entry.service()));
         var changed = now.changedSince(services);
         var namespaces = running.stream().map(RunningPod::namespace).collect(Collectors.toSet());
         var here = changed.size() > 1 ? now.candidatesOn(List.of(self)) : changed;
@@ -151,8 +236,8 @@ public final class LocalPodReporter {
 
     /**
      * Returns the pod entries that fit into one record. If there are too many, entries that only
-     * report a pod as running are dropped first, followed by entries for pods that the Kubernetes
-     * API already lists as ready.
+     * report a pod as running are dropped first, followed by entries with which the Kubernetes
+     * API already agrees.
      */
     private static SortedSet<Entry> fitting(SortedSet<Entry> all, Set<Entry> confirmed) {
         var fitting = new TreeSet<Entry>();
@@ -179,19 +264,25 @@ public final class LocalPodReporter {
         private final Map<Entry, Long> seen = new TreeMap<>(Entry.BY_POD);
         private final List<RunningPod> running;
         private final Collection<Cidr> pods;
-        private final boolean disconnected;
+        private final boolean apiIsCurrent;
         private final long millis;
         private final long seconds;
 
+        /**
+         * Creates an evaluation.
+         *
+         * @param apiIsCurrent whether the node has been in contact for so long that the API must
+         *     know all of its pods
+         */
         Evaluation(
                 List<RunningPod> running,
                 Collection<Cidr> pods,
-                boolean disconnected,
+                boolean apiIsCurrent,
                 long millis,
                 long seconds) {
             this.running = running;
             this.pods = pods;
-            this.disconnected = disconnected;
+            this.apiIsCurrent = apiIsCurrent;
             this.millis = millis;
             this.seconds = seconds;
             reported.entries().forEach(entry -> previousEntries.put(entry, entry));
@@ -201,134 +292,199 @@ public final class LocalPodReporter {
          * Adds the entries for a Service, and returns false if the Service does not involve this
          * node.
          */
-        boolean evaluate(TrustedServices.@Nullable TrustedService service) {
-            if (service == null) {
-                return false;
-            }
+        boolean evaluate(TrustedService service) {
+            var spec = service.spec();
             var listed =
-                    service.spec().pods().stream()
+                    spec.pods().stream()
                             .filter(pod -> self.equals(pod.node()) && !pod.name().isEmpty())
                             .toList();
-            var members = running.stream().filter(pod -> pod.belongsTo(service.spec())).toList();
-            for (var pod : members) {
-                pod.addresses().stream()
-                        .filter(this::isOwn)
-                        .forEach(address -> evaluateRunningPod(service, listed, pod, address));
+            for (var pod : listed) {
+                var id = spec.namespace() + "/" + pod.name();
+                appearedAt.put(id, KNOWN_TO_API);
+                additions.remove(new Membership(spec.id(), id));
             }
+            var members = running.stream().filter(pod -> pod.belongsTo(spec)).toList();
+            members.forEach(pod -> evaluateRunningPod(service, listed, pod));
             for (var pod : listed) {
                 var address = pod.address();
-                if (address != null
-                        && isOwn(address)
-                        && pod.traits().condition() != Condition.UNREADY) {
-                    var gone = entry(service, pod.name(), address);
-                    if (!entries.contains(gone)) {
-                        addEntry(gone, Claim.GONE, service.version());
-                    }
+                if (address != null && isOwn(address) && mayServe(pod)) {
+                    addEntry(entry(service, pod.name(), address), Claim.GONE, false);
                 }
+            }
+            if (!apiIsCurrent) {
+                keepStoppedPods(service);
             }
             return !listed.isEmpty() || !members.isEmpty();
         }
 
-        private void evaluateRunningPod(
-                TrustedServices.TrustedService service,
-                List<ServiceSpec.Pod> listed,
-                RunningPod pod,
-                IpAddress address) {
-            var fresh = entry(service, pod.name(), address);
-            var previous = previousEntries.get(fresh);
-            var before = previous == null || previous.claim() == Claim.GONE ? fresh : previous;
-            var basis =
-                    cutOff && before.claim() == Claim.READY ? service.version() : before.basis();
-            var sameName = listed.stream().filter(each -> each.name().equals(pod.name())).toList();
-            var api =
-                    sameName.stream()
-                            .filter(each ->
-                                    each.address() == null || address.equals(each.address()))
-                            .map(each -> each.traits().condition())
-                            .findFirst()
-                            .orElse(null);
-            if (api == Condition.READY) {
-                confirmed.add(fresh);
+        /**
+         * Reports the pods of the previous report as gone if they no longer run. A peer with an
+         * older version of the Service still needs the correction, and the next process on this
+         * node learns that the pods are not new.
+         */
+        private void keepStoppedPods(TrustedService service) {
+            for (var previous : reported.entries()) {
+                if (previous.service().equals(service.spec().id())
+                        && (previous.claim() == Claim.GONE || !isRunning(service, previous.pod()))
+                        && (previous.claim() != Claim.READY || previous.listed())) {
+                    var gone = entry(service, previous.pod(), previous.address());
+                    if (addEntry(gone, Claim.GONE, false)) {
+                        confirmed.add(gone);
+                    }
+                }
             }
-            boolean serviceUnchanged = basis.equals(service.version());
-            boolean claimedReady =
-                    before.claim() == Claim.READY && (serviceUnchanged || disconnected);
-            var readiness =
-                    service.spec().options().unreadyServe() ? Readiness.READY : pod.readiness();
-            if (readiness == Readiness.UNREADY) {
-                addEntry(
-                        before,
-                        api == null || api == Condition.UNREADY ? Claim.RUNNING : Claim.UNREADY,
-                        basis);
-                return;
-            }
-            boolean ready =
-                    switch (api) {
-                        case READY ->
-                                disconnected && (cutOff || (claimedReady && serviceUnchanged));
-                        case DRAINING -> claimedReady && disconnected;
-                        case UNREADY ->
-                                readiness == Readiness.READY || (claimedReady && disconnected);
-                        case null ->
-                                claimedReady
-                                        || ((serviceUnchanged || hasMoved(sameName, address))
-                                                && (readiness == Readiness.READY
-                                                        || cutOff
-                                                        || hasWaited(fresh)));
-                    };
-            addEntry(
-                    before,
-                    ready ? Claim.READY : Claim.RUNNING,
-                    ready && !claimedReady ? service.version() : basis);
         }
 
-        private boolean hasMoved(List<ServiceSpec.Pod> sameName, IpAddress address) {
-            return sameName.stream()
-                    .anyMatch(each ->
-                            each.address() != null && each.address().isV6() == address.isV6());
+        private boolean isRunning(TrustedService service, String name) {
+            var id = service.spec().namespace() + "/" + name;
+            return running.stream().anyMatch(pod -> pod.id().equals(id));
+        }
+
+        private void evaluateRunningPod(
+                TrustedService service, List<ServiceSpec.Pod> listed, RunningPod pod) {
+            var sameName = listed.stream().filter(each -> each.name().equals(pod.name())).toList();
+            var readiness =
+                    service.spec().options().unreadyServe() ? Readiness.READY : pod.readiness();
+            var own = pod.addresses().stream().filter(this::isOwn).toList();
+            boolean added = sameName.isEmpty() && isAddition(service.spec(), pod);
+            for (var address : own) {
+                var entry = entry(service, pod.name(), address);
+                var claim =
+                        added
+                                ? claimForNewAddress(entry, readiness)
+                                : claimForListedPod(entry, sameName, readiness);
+                addEntry(entry, claim, claim == Claim.READY && !added);
+            }
+            if (readiness == Readiness.UNREADY && !pods.isEmpty()) {
+                for (var each : sameName) {
+                    if (own.isEmpty() && mayServe(each) && isHostNetwork(each)) {
+                        var first = pods.iterator().next().base();
+                        var gateway = Cidr.gatewayFor(first, pods).orElseThrow();
+                        addEntry(entry(service, pod.name(), gateway), Claim.UNREADY, false);
+                    }
+                }
+            }
+        }
+
+        /**
+         * Returns whether the node adds a pod that the Service does not list on this node. The pod
+         * must be new on this node. In addition, either the Service lists the pod's name on another
+         * node, or the pod appeared while this node was out of contact.
+         */
+        private boolean isAddition(ServiceSpec spec, RunningPod pod) {
+            var membership = new Membership(spec.id(), pod.id());
+            var elsewhere =
+                    spec.pods().stream().filter(each -> each.name().equals(pod.name())).toList();
+            boolean moved =
+                    elsewhere.stream().anyMatch(each -> each.node() != null && mayServe(each));
+            boolean isNew =
+                    millis
+                            < appearedAt.getOrDefault(pod.id(), KNOWN_TO_API)
+                                    + API_LISTING_TIMEOUT_MILLIS;
+            if (!moved && (apiIsCurrent || !elsewhere.isEmpty())) {
+                additions.remove(membership);
+            } else if (isNew && (moved || outOfContact)) {
+                additions.add(membership);
+            }
+            return additions.contains(membership);
+        }
+
+        /**
+         * Returns the claim for one address of a pod.
+         *
+         * @param sameName the endpoints that the Service lists for the pod on this node; empty if
+         *     the API has left the pod out
+         */
+        private Claim claimForListedPod(
+                Entry entry, List<ServiceSpec.Pod> sameName, Readiness readiness) {
+            var address = entry.address();
+            var sameFamily =
+                    sameName.stream()
+                            .filter(each ->
+                                    each.address() == null
+                                            || each.address().isV6() == address.isV6())
+                            .toList();
+            var api =
+                    sameFamily.stream()
+                            .filter(each ->
+                                    each.address() == null || address.equals(each.address()))
+                            .findFirst()
+                            .orElse(null);
+            boolean kubeletIsAhead =
+                    readiness == Readiness.READY
+                            && sameFamily.stream().anyMatch(each -> !each.traits().terminating());
+            if (api == null) {
+                return kubeletIsAhead || sameFamily.stream().anyMatch(Evaluation::mayServe)
+                        ? claimForNewAddress(entry, readiness)
+                        : Claim.RUNNING;
+            }
+            if (readiness == Readiness.UNREADY) {
+                return mayServe(api) ? Claim.UNREADY : Claim.RUNNING;
+            }
+            if (api.traits().condition() == Condition.READY
+                    || api.traits().has(EndpointFlag.NODE_UNKNOWN)) {
+                confirmed.add(entry);
+                // A peer may receive this report before the Service that lists the new address.
+                return !apiIsCurrent && wasReady(entry) ? Claim.READY : Claim.RUNNING;
+            }
+            return kubeletIsAhead || (api.traits().unreadyByOutage() && wasReady(entry))
+                    ? Claim.READY
+                    : Claim.RUNNING;
+        }
+
+        /** Returns the claim for an address that the API is expected to list but does not. */
+        private Claim claimForNewAddress(Entry entry, Readiness readiness) {
+            return readiness != Readiness.UNREADY
+                            && (readiness == Readiness.READY
+                                    || outOfContact
+                                    || wasReady(entry)
+                                    || hasWaited(entry))
+                    ? Claim.READY
+                    : Claim.RUNNING;
+        }
+
+        /** Returns whether nodes use a listed pod unless this node corrects it. */
+        private static boolean mayServe(ServiceSpec.Pod pod) {
+            return pod.traits().condition() != Condition.UNREADY || pod.traits().unreadyByOutage();
+        }
+
+        private boolean wasReady(Entry entry) {
+            var previous = previousEntries.get(entry);
+            return previous != null && previous.claim() == Claim.READY;
         }
 
         private boolean hasWaited(Entry entry) {
             long first = seenAt.getOrDefault(entry, millis);
             seen.put(entry, first);
-            if (millis < first + API_LISTING_TIMEOUT_MILLIS) {
-                due = Math.min(due, first + API_LISTING_TIMEOUT_MILLIS);
-            }
-            return millis >= first + API_LISTING_TIMEOUT_MILLIS;
+            return hasPassed(first + API_LISTING_TIMEOUT_MILLIS, millis);
         }
 
-        private void addEntry(Entry template, Claim claim, RecordVersion basis) {
-            var previous = previousEntries.get(template);
-            if (previous == null || previous.claim() != claim) {
-                entries.add(
-                        new Entry(
-                                template.service(),
-                                template.pod(),
-                                template.address(),
-                                claim,
-                                basis,
-                                seconds));
-            } else {
-                entries.add(
-                        claim == Claim.GONE
-                                ? previous
-                                : new Entry(
-                                        template.service(),
-                                        template.pod(),
-                                        template.address(),
-                                        claim,
-                                        basis,
-                                        previous.since()));
-            }
+        /** Adds an entry and returns true, unless the pod address already has an entry. */
+        private boolean addEntry(Entry fresh, Claim claim, boolean listed) {
+            var previous = previousEntries.get(fresh);
+            var first = previous != null && previous.claim() == claim ? previous : fresh;
+            return entries.add(
+                    new Entry(
+                            fresh.service(),
+                            fresh.pod(),
+                            fresh.address(),
+                            claim,
+                            first.basis(),
+                            first.since(),
+                            listed));
         }
 
-        private Entry entry(TrustedServices.TrustedService service, String pod, IpAddress address) {
+        private Entry entry(TrustedService service, String pod, IpAddress address) {
             return new Entry(
                     service.spec().id(), pod, address, Claim.RUNNING, service.version(), seconds);
         }
 
         private boolean isOwn(IpAddress address) {
             return pods.stream().anyMatch(own -> own.contains(address));
+        }
+
+        private boolean isHostNetwork(ServiceSpec.Pod pod) {
+            return pod.address() != null && !isOwn(pod.address());
         }
     }
 }

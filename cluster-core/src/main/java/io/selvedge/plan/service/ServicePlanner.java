@@ -156,6 +156,7 @@ public final class ServicePlanner {
         for (var each : candidates) {
             if (locality.self().equals(each.pod().node())
                     && !locality.isOwnPod(each.address())
+                    && !each.pod().traits().has(ServiceSpec.EndpointFlag.LAN_DEVICE)
                     && locality.route(locality.self(), each.address()).reach()
                             == EndpointLocality.Reachability.LOCAL) {
                 var gateway =

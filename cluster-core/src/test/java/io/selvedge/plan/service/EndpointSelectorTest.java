@@ -2,6 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan.service;
 
+import static io.selvedge.model.ServiceSpec.EndpointFlag.LAN_DEVICE;
+import static io.selvedge.model.ServiceSpec.EndpointFlag.NODE_RETURNED;
+import static io.selvedge.model.ServiceSpec.EndpointFlag.NODE_UNKNOWN;
+import static io.selvedge.model.ServiceSpec.EndpointFlag.TERMINATING;
 import static io.selvedge.plan.service.ServiceFixture.entry;
 import static io.selvedge.plan.service.ServiceFixture.pod;
 import static io.selvedge.plan.service.ServiceFixture.till;
@@ -9,6 +13,7 @@ import static io.selvedge.replication.gossip.TestRecords.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.LocalPods;
 import io.selvedge.model.LocalPods.Claim;
 import io.selvedge.model.PeerLatencies;
 import io.selvedge.model.ServiceSpec;
@@ -287,6 +292,76 @@ class EndpointSelectorTest {
                 .startsWith("ALL: 18.7 ")
                 .contains("17.9")
                 .doesNotContain("2.9");
+    }
+
+    @Test
+    void usesPodOfUnknownNodeOnlyWhileNodeCanBeReached() {
+        var service = till(unready(1, NODE_UNKNOWN), unready(2, NODE_UNKNOWN), pod(16));
+        assertThat(verdicts(service)).isEqualTo("ALL: 1.7 16.7 2.7; ");
+        assertThat(fixture.planner(service).dnsEndpoints(false))
+                .hasSize(3)
+                .allMatch(DnsRankedEndpoint::isPublished);
+
+        fixture.link(0, State.DOWN, 0);
+        fixture.link(2, State.DOWN, 0);
+        assertThat(verdicts(service)).isEqualTo("ALL: 1.7 16.7; 2.7 UNREADY");
+        fixture.claims(1, entry("till-1", "10.244.1.7", Claim.UNREADY));
+        assertThat(verdicts(service)).isEqualTo("ALL: 16.7; 1.7 UNREADY, 2.7 UNREADY");
+        assertThat(fixture.planner(service).dnsEndpoints(false))
+                .filteredOn(DnsRankedEndpoint::isPublished)
+                .hasSize(1);
+    }
+
+    @Test
+    void usesEvictedOrUnconfirmedPodOnlyAsLastResort() {
+        var evicted = pod(1, unready(1, NODE_UNKNOWN).traits().withFlag(TERMINATING));
+        fixture.claims(1, entry("till-1", "10.244.1.7", Claim.READY));
+        assertThat(verdicts(till(evicted, unready(2, NODE_RETURNED), pod(16))))
+                .isEqualTo("ALL: 16.7; 1.7 DRAINING, 2.7 UNCONFIRMED");
+        fixture.claims(1);
+        assertThat(verdicts(till(unready(2, NODE_RETURNED)))).isEqualTo("ALL: 2.7; ");
+        assertThat(verdicts(till(evicted))).isEqualTo("ALL: 1.7; ");
+    }
+
+    @Test
+    void followsHostNetworkPodOfUnknownNode() {
+        var traits = unready(2, NODE_UNKNOWN).traits();
+        var service = till(new Pod(node(2), "host", IpAddress.parse("192.168.0.2"), traits));
+        assertThat(verdicts(service)).isEqualTo("ALL: 2.1; ");
+        fixture.claims(2, entry("host", "10.244.2.1", Claim.UNREADY));
+        assertThat(verdicts(service)).isEqualTo("ALL: ; 2.1 UNREADY");
+    }
+
+    @Test
+    void ignoresOutdatedClaimOnceApiHasLeftPodOut() {
+        var moved = entry("till-2", "10.244.2.8", Claim.READY);
+        fixture.claims(
+                2,
+                new LocalPods.Entry(
+                        moved.service(),
+                        moved.pod(),
+                        moved.address(),
+                        moved.claim(),
+                        moved.basis(),
+                        0,
+                        true));
+        assertThat(verdicts(till(pod(1), pod(2)))).contains("2.8");
+        assertThat(verdicts(till(pod(1)))).isEqualTo("ALL: 1.7; ");
+    }
+
+    @Test
+    void reachesLanDeviceOnlyFromItsSite() {
+        var traits = PodAttributes.DEFAULT.withFlag(LAN_DEVICE);
+        var device = new Pod(node(1), "", IpAddress.parse("192.168.0.71"), traits);
+        assertThat(verdicts(till(device))).isEqualTo("ALL: 192.168.0.71; ");
+        assertThat(fixture.planner(till(device)).hostPorts()).isEmpty();
+        assertThat(verdicts(till(device.withNode(node(2))))).isEqualTo("ALL: 192.168.0.71; ");
+        assertThat(verdicts(till(device.withNode(node(16)))))
+                .isEqualTo("ALL: ; 192.168.0.71 NOT_ALLOWED");
+    }
+
+    private static Pod unready(int node, ServiceSpec.EndpointFlag flag) {
+        return pod(node, PodAttributes.DEFAULT.withCondition(Condition.UNREADY).withFlag(flag));
     }
 
     private static Pod hinted(int node, String forNode, String forZone) {

@@ -27,6 +27,9 @@ import org.junit.jupiter.api.Test;
 class LocalPodReporterTest {
     private static final ServiceSpec.Pod UNREADY =
             pod(1, ServiceSpec.PodAttributes.DEFAULT.withCondition(Condition.UNREADY));
+    private static final ServiceSpec.Pod UNKNOWN =
+            UNREADY.withTraits(UNREADY.traits().withFlag(ServiceSpec.EndpointFlag.NODE_UNKNOWN));
+    private static final IpAddress ADDRESS_8 = IpAddress.parse("10.244.1.8");
     private static final List<Cidr> PODS = List.of(Cidr.parse("10.244.1.0/24"));
 
     private final ServiceFixture fixture = new ServiceFixture();
@@ -80,39 +83,102 @@ class LocalPodReporterTest {
     }
 
     @Test
-    void keepsClaimAfterReconnectUntilApiAgrees() {
+    void correctsPodsForAsLongAsNodeIsUnknown() {
         fixture.putService(till(pod(1)));
-        disconnected = true;
         after(0);
-        assertThat(after(LocalPodReporter.DISCONNECTED_AFTER_MILLIS))
-                .as("before the API marks the node as down")
-                .isEqualTo("till-1 7 READY");
-        fixture.putService(till(UNREADY));
-        assertThat(after(60_000)).isEqualTo("till-1 7 READY");
-        reporter = new LocalPodReporter(TestRecords.node(1), reported, now);
-        assertThat(after(1_000)).as("after a restart").isEqualTo("till-1 7 READY");
+        var before = reported;
+        fixture.putService(till(UNKNOWN));
+        after(3_600_000);
+        assertThat(reported).as("the outage itself needs no new record").isEqualTo(before);
 
-        disconnected = false;
-        fixture.putService(till(UNREADY, pod(2)));
-        assertThat(after(5_000)).as("the kubelet has not reported yet").isEqualTo("till-1 7 READY");
-        fixture.putService(till(pod(1), pod(2)));
-        assertThat(after(5_000)).isEqualTo("till-1 7 RUNNING");
-        fixture.putService(till(UNREADY, pod(2)));
-        assertThat(after(1_000))
-                .as("the API is trusted again after it has agreed once")
-                .isEqualTo("till-1 7 RUNNING");
+        running = List.of(running("till-1", 7, Readiness.UNREADY));
+        assertThat(after(1)).isEqualTo("till-1 7 UNREADY");
+        running = List.of(running("till-1", 8, Readiness.UNKNOWN));
+        assertThat(after(1)).isEqualTo("till-1 7 GONE, till-1 8 READY");
+        restart();
+        assertThat(after(3_600_000)).isEqualTo("till-1 7 GONE, till-1 8 READY");
     }
 
     @Test
-    void withdrawsClaimAfterGracePeriodIfApiDisagrees() {
-        fixture.putService(till(pod(1)));
-        disconnected = true;
+    void keepsCorrectionForSlowPeersAfterApiAgrees() {
+        fixture.putService(till(UNKNOWN));
+        running = List.of(running("till-1", 8, Readiness.UNKNOWN));
         after(0);
-        after(LocalPodReporter.DISCONNECTED_AFTER_MILLIS);
-        disconnected = false;
-        fixture.putService(till(UNREADY));
-        assertThat(after(1_000)).isEqualTo("till-1 7 READY");
-        assertThat(after(reporter.due() - now)).isEqualTo("till-1 7 RUNNING");
+        var moved = new ServiceSpec.Pod(UNKNOWN.node(), "till-1", ADDRESS_8, null);
+        fixture.putService(till(moved));
+        assertThat(after(1_000)).isEqualTo("till-1 7 GONE, till-1 8 READY");
+        assertThat(after(reporter.due() - now)).isEqualTo("till-1 8 RUNNING");
+        assertThat(reporter.due()).isEqualTo(Long.MAX_VALUE);
+    }
+
+    @Test
+    void neverAddsRelabelledPodToServiceThatIsCreatedLater() {
+        running = List.of();
+        after(0);
+        running = List.of(running("demoted", 9, Readiness.UNKNOWN));
+        after(1_000);
+        after(60_000);
+        fixture.putService(till(pod(2)));
+        assertThat(after(0) + after(60_000)).doesNotContain("READY");
+        disconnected = true;
+        assertThat(after(0) + after(60_000)).doesNotContain("READY");
+        reporter = new LocalPodReporter(TestRecords.node(1), LocalPods.NONE, now);
+        assertThat(after(0) + after(60_000)).as("without a record").isEqualTo("demoted 9 RUNNING".repeat(2));
+    }
+
+    @Test
+    void neverAddsPodThatWasRelabelledDuringOutageAfterReboots() {
+        fixture.putService(till(UNKNOWN));
+        after(0);
+        fixture.putService(till(pod(2)));
+        disconnected = true;
+        running = List.of();
+        restart();
+        after(1_000);
+        restart();
+        after(120_000);
+        running = List.of(running("till-1", 8, Readiness.UNKNOWN));
+        assertThat(after(1_000) + after(60_000)).contains("8 RUNNING").doesNotContain("READY");
+    }
+
+    @Test
+    void neverAddsPodThatWasRecreatedOnAnotherNode() {
+        fixture.putService(till(UNKNOWN));
+        after(0);
+        fixture.putService(till(new ServiceSpec.Pod(pod(2).node(), "till-1", pod(2).address(), null)));
+        disconnected = true;
+        assertThat(after(0) + after(60_000)).doesNotContain("READY");
+    }
+
+    @Test
+    void addsPodThatAppearsDuringOutageUntilApiHasCaughtUp() {
+        fixture.putService(till(UNKNOWN));
+        after(0);
+        running = List.of(running.getFirst(), running("new", 9, Readiness.UNKNOWN));
+        assertThat(after(1)).contains("new 9 READY");
+        restart();
+        assertThat(after(3_600_000)).contains("new 9 READY");
+        fixture.putService(till(pod(1)));
+        assertThat(after(1)).contains("new 9 READY");
+        assertThat(after(LocalPodReporter.RECONNECT_GRACE_MILLIS)).contains("new 9 RUNNING");
+    }
+
+    @Test
+    void doesNotOverrideHandWrittenEndpointWithoutNodeName() {
+        running = List.of();
+        fixture.putService(till(UNREADY.withNode(null)));
+        after(0);
+        disconnected = true;
+        running = List.of(running("till-1", 7, Readiness.UNKNOWN));
+        assertThat(after(1) + after(60_000)).doesNotContain("READY");
+    }
+
+    @Test
+    void reportsFailedHostNetworkPodUnderGatewayAddress() {
+        var host = IpAddress.parse("192.168.0.1");
+        fixture.putService(till(new ServiceSpec.Pod(UNKNOWN.node(), "till-1", host, UNKNOWN.more())));
+        running = List.of(new RunningPod("shop", "till-1", List.of(), Map.of(), Readiness.UNREADY));
+        assertThat(after(0)).isEqualTo("till-1 1 UNREADY");
     }
 
     @Test
@@ -120,13 +186,15 @@ class LocalPodReporterTest {
         fixture.putService(till(UNREADY));
         disconnected = true;
         assertThat(after(0) + after(60_000)).doesNotContain("READY");
+        running = List.of(running("till-1", 8, Readiness.UNKNOWN));
+        assertThat(after(0) + after(60_000)).as("at a new address").doesNotContain("READY");
     }
 
     @Test
     void prefersLocalReadinessOverApi() {
         fixture.putService(till(UNREADY));
         running = List.of(running("till-1", 7, Readiness.READY));
-        assertThat(after(0)).isEqualTo("till-1 7 READY");
+        assertThat(after(LocalPodReporter.RECONNECT_GRACE_MILLIS)).isEqualTo("till-1 7 READY");
         fixture.putService(till(pod(1)));
         assertThat(after(1)).isEqualTo("till-1 7 RUNNING");
         running = List.of(running("till-1", 7, Readiness.UNREADY));
@@ -136,6 +204,8 @@ class LocalPodReporterTest {
     @Test
     void matchesUnlabelledPodByName() {
         fixture.putService(till(pod(2)));
+        running = List.of();
+        after(0);
         disconnected = true;
         running =
                 Stream.of("till-2", "outsider")
@@ -169,6 +239,10 @@ class LocalPodReporterTest {
                 List.of(IpAddress.parse("10.244.1." + host)),
                 Map.of("app", "till"),
                 readiness);
+    }
+
+    private void restart() {
+        reporter = new LocalPodReporter(TestRecords.node(1), reported, now);
     }
 
     private String after(long millis) {

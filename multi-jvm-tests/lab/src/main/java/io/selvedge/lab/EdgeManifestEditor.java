@@ -104,7 +104,8 @@ record EdgeManifestEditor(DirectorySnapshot.Complete files, Intent intent) {
                                         location,
                                         cidrs,
                                         List.of(),
-                                        DeclaredObject.CniMetadata.NONE))));
+                                        DeclaredObject.CniMetadata.NONE,
+                                        false))));
         return new ManifestChange(put, change.removed());
     }
 
@@ -112,7 +113,7 @@ record EdgeManifestEditor(DirectorySnapshot.Complete files, Intent intent) {
     ManifestChange removeNode(String node) {
         return edited(declared ->
                 switch (declared) {
-                    case OfNode(var declaredNode, _, _, _, _)
+                    case OfNode(var declaredNode, _, _, _, _, _)
                             when declaredNode.name().equals(node) ->
                             null;
                     case OfCommunity community -> withoutMember(community, member(node));

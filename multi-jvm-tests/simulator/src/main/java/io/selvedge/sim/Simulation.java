@@ -176,11 +176,11 @@ public final class Simulation {
                                 liveness::checkPodsReachable);
         await(
                 "service backends match the running pods",
-                SERVICE_TIMEOUT_MILLIS,
+                SERVICE_TIMEOUT_MILLIS + world.workloads().catchUpMillis(),
                 new ServiceChecks(world)::checkBackends);
         await(
                 "DNS answers match the running pods",
-                SERVICE_TIMEOUT_MILLIS,
+                SERVICE_TIMEOUT_MILLIS + world.workloads().catchUpMillis(),
                 dnsChecks::checkAnswers);
         awaitSteadyState();
         return new SimulationResult.Passed(

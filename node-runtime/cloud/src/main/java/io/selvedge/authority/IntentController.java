@@ -25,7 +25,11 @@ import io.selvedge.intent.manifest.EffectiveIntentBuilder;
 import io.selvedge.intent.manifest.HostResolver;
 import io.selvedge.kube.status.KubeStatusWriter;
 import io.selvedge.model.Intent;
+import io.selvedge.model.RecordType;
+import io.selvedge.model.ServiceSpec;
 import io.selvedge.node.RecordLookup;
+import io.selvedge.plan.service.EndpointOutageTracker;
+import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.SignedRecord;
 import java.io.IOException;
 import java.security.SecureRandom;
@@ -33,6 +37,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.ExecutionException;
@@ -83,6 +88,10 @@ final class IntentController implements AutoCloseable {
     private final Semaphore wakeUps = new Semaphore(0);
 
     private final ChangeIdGenerator changeIds = new ChangeIdGenerator();
+    private final EndpointOutageTracker outages = new EndpointOutageTracker();
+    private boolean outagesResumed;
+    private long outagesDue = Long.MAX_VALUE;
+    private Set<String> unknownNodes = Set.of();
     private final String sourceName;
     private final EffectiveIntentBuilder effectiveIntent;
     private final Consumer<Progress> listener;
@@ -275,7 +284,7 @@ final class IntentController implements AutoCloseable {
                         initialized = true;
                     }
                     updateStatus.run();
-                    wait = RESYNC_INTERVAL;
+                    wait = nextRunDelay();
                     lastError = "";
                 } catch (IntentReconciler.NoReplyException
                         | TimeoutException
@@ -331,7 +340,7 @@ final class IntentController implements AutoCloseable {
         unfulfilled =
                 reconciler.reconcile(
                         new IntentReconciler.DesiredState(
-                                registered.withoutRevoked(desired),
+                                registered.withoutRevoked(withOutages(desired)),
                                 registered.byNode(),
                                 registered.revoked(),
                                 reservedCidrs.withRoutes(UsedHostPrefixes.read())));
@@ -341,6 +350,37 @@ final class IntentController implements AutoCloseable {
             status.updateRejections(unfulfilled);
         }
         reportProgress(problems, unfulfilled);
+    }
+
+    /**
+     * Returns the intent with flags on the pods that are not ready only because of their Node. The
+     * first call continues from the published records, so that a restart changes no flag.
+     */
+    private Intent withOutages(Intent desired)
+            throws InterruptedException, ExecutionException, TimeoutException {
+        if (!outagesResumed) {
+            for (var record : lossCheck.storedRecords()) {
+                if (record.slot().type().equals(RecordType.SERVICE_SPEC)
+                        && record.decode().map(DecodedRecord::payload).orElse(null)
+                                instanceof ServiceSpec part) {
+                    outages.resume(part);
+                }
+            }
+            outagesResumed = true;
+        }
+        var services = outages.next(desired.services(), unknownNodes, uptimeMillis());
+        outagesDue = outages.due();
+        return new Intent(desired.fabric(), desired.nodes(), desired.communities(), services);
+    }
+
+    private Duration nextRunDelay() {
+        long millis = outagesDue - uptimeMillis();
+        outagesDue = Long.MAX_VALUE;
+        return Duration.ofMillis(Math.clamp(millis, 0, RESYNC_INTERVAL.toMillis()));
+    }
+
+    private long uptimeMillis() {
+        return TimeUnit.NANOSECONDS.toMillis(uptimeNanos());
     }
 
     /**
@@ -376,6 +416,7 @@ final class IntentController implements AutoCloseable {
 
     private void accept(IntentResult.Loaded loaded) {
         intent = loaded.intent();
+        unknownNodes = loaded.good().unknownNodes();
         reservedCidrs = new ReservedCidrs(loaded.good());
         if (!loaded.good().objects().equals(acceptedObjects)) {
             acceptedObjects = loaded.good().objects();

@@ -124,7 +124,8 @@ final class JournalLossCheck {
         lastRunNanos = now;
     }
 
-    private List<SignedRecord> storedRecords()
+    /** Returns the authority's records as the local node agent stores them. */
+    List<SignedRecord> storedRecords()
             throws InterruptedException, ExecutionException, TimeoutException {
         return storedRecords
                 .of(authority)

@@ -62,13 +62,16 @@ public sealed interface DeclaredObject {
      *
      * @param node the node, with only those public addresses that are IP literals
      * @param publicHosts the DNS host names of additional public addresses
+     * @param readinessUnknown whether the Node's Ready condition is Unknown; not part of {@link
+     *     #content}, because it is not a change by a user
      */
     record OfNode(
             NodeIntent node,
             SourceLocation location,
             List<ValueWithLocation<Cidr>> podCidrs,
             List<ValueWithLocation<String>> publicHosts,
-            CniMetadata cniMetadata)
+            CniMetadata cniMetadata,
+            boolean readinessUnknown)
             implements DeclaredObject {
 
         /**

@@ -295,6 +295,8 @@ public final class IntentAssembler {
                                         .map(node -> node.node().zone())
                                         .orElse(""),
                         cache.services);
+        var devices =
+                new LanDeviceDetector(ValueWithLocation.values(fabric.clusterCidrs()), this::node);
         var services = new TreeMap<String, ServiceIntent>();
         var outside = new ArrayList<OfService>();
         for (var service : objects.all(OfService.class)) {
@@ -306,7 +308,7 @@ public final class IntentAssembler {
             var intent = pods.intent(service, inside);
             boolean isHeadless = service.clusterIps().isEmpty();
             if (isHeadless || !inside.isEmpty()) {
-                services.put(service.spec().id(), intent);
+                services.put(service.spec().id(), devices.flag(intent));
             }
         }
         if (!outside.isEmpty()) {

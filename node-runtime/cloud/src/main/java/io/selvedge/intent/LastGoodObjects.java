@@ -4,7 +4,9 @@ package io.selvedge.intent;
 
 import io.selvedge.model.IpAddress;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -35,6 +37,18 @@ public record LastGoodObjects(
     /** Returns a copy with the same objects and the given addresses of DNS host names. */
     public LastGoodObjects with(SortedMap<String, List<IpAddress>> addresses) {
         return new LastGoodObjects(objects, addresses);
+    }
+
+    /** Returns the names of the Nodes whose Ready condition is Unknown. */
+    public Set<String> unknownNodes() {
+        var names = new HashSet<String>();
+        for (var object : objects.values()) {
+            if (object.declaration() instanceof DeclaredObject.OfNode node
+                    && node.readinessUnknown()) {
+                names.add(node.node().name());
+            }
+        }
+        return names;
     }
 
     /**

@@ -116,7 +116,7 @@ public final class DnsChecks {
         for (int service : world.workloads().services()) {
             var running =
                     desiredNodes.stream()
-                            .map(node -> world.workloads().address(node.number(), service))
+                            .map(node -> world.workloads().servingAddress(node.number(), service))
                             .filter(Objects::nonNull)
                             .sorted()
                             .toList();

@@ -16,6 +16,7 @@ import io.selvedge.sim.world.SimWorkloads;
 import io.selvedge.sim.world.SimulatedFabric;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -28,7 +29,8 @@ public record ServiceChecks(SimulatedFabric world) {
     /**
      * Checks the backends that a node has selected for each service. The node must never select a
      * pod that it knows has stopped. If it knows a running, reachable pod, it must select at least
-     * one backend, and no backend on a node that is down.
+     * one backend, and no backend on a node that is down. This also applies if Kubernetes lists the
+     * pod as not ready because the pod's kubelet has no connection to the API server.
      */
     void check(SimNode node, NodeEffect.UpdateServices update) {
         for (int service : world.workloads().services()) {
@@ -51,6 +53,7 @@ public record ServiceChecks(SimulatedFabric world) {
                                             + " knows the live endpoints %s")
                                     .formatted(node.number(), service, alive));
             for (var address : chosen) {
+                checkApiIsRespected(node, update, known.spec(), service, address);
                 var owner = hostOf(address).subject();
                 boolean gone =
                         claims(update, owner, service, address)
@@ -66,13 +69,46 @@ public record ServiceChecks(SimulatedFabric world) {
         }
     }
 
+    /** Checks that local knowledge does not bring back a pod that the API server has excluded. */
+    private void checkApiIsRespected(
+            SimNode node,
+            NodeEffect.UpdateServices update,
+            ServiceSpec known,
+            int service,
+            IpAddress address) {
+        var host = hostOf(address);
+        var listed = known.pods().stream().filter(pod -> isOn(host, pod)).toList();
+        Supplier<String> explanation =
+                () ->
+                        "node %d routes service %d to %s, which it knows as %s"
+                                .formatted(node.number(), service, address, listed);
+        SafetyInvariants.check(
+                !listed.isEmpty() || !world.workloads().isRelabelled(host.number(), service),
+                "no pod that the API has left out is selected",
+                explanation);
+        SafetyInvariants.check(
+                !world.workloads().failedBeforeOutage(host.number(), service)
+                        || listed.stream()
+                                .anyMatch(pod ->
+                                        pod.traits().condition() == ServiceSpec.Condition.READY)
+                        || claims(update, host.subject(), service, address)
+                                .anyMatch(LocalPods.Claim.READY::equals),
+                "an outage does not make an unready pod ready",
+                explanation);
+    }
+
+    private boolean isOn(SimNode host, ServiceSpec.Pod pod) {
+        return hostOf(Objects.requireNonNull(pod.address())).equals(host);
+    }
+
     boolean isAlive(
             ServiceSpec.Pod pod, int service, SimNode node, NodeEffect.UpdateServices update) {
         var address = Objects.requireNonNull(pod.address());
         var owner = hostOf(address).subject();
         var pair = new FilterResource.AllowedPair(podCidr(node), podCidr(hostOf(address)));
         return owner.equals(pod.node())
-                && pod.traits().condition() == ServiceSpec.Condition.READY
+                && (pod.traits().condition() == ServiceSpec.Condition.READY
+                        || !world.workloads().hasEverFailed(hostOf(address).number(), service))
                 && claims(update, owner, service, address).noneMatch(LocalPods.Claim.GONE::equals)
                 && update.plan().filter().containsKey(pair.key())
                 && (owner.equals(node.subject())
@@ -105,7 +141,8 @@ public record ServiceChecks(SimulatedFabric world) {
                 var running =
                         desiredNodes.stream()
                                 .filter(owner ->
-                                        world.workloads().address(owner.number(), service) != null
+                                        world.workloads().servingAddress(owner.number(), service)
+                                                        != null
                                                 && mayCommunicate(node, owner))
                                 .toList();
                 var expected =

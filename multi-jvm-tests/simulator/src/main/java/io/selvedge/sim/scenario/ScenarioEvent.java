@@ -84,6 +84,22 @@ public sealed interface ScenarioEvent {
     /** Stops a node's pod of a service. */
     record PodStopped(long at, int node, int service) implements NodeEvent {}
 
+    /**
+     * Changes the labels of a pod so that its service no longer selects it. The container runtime
+     * continues to report the original labels. Only pods that have existed from the start are
+     * affected.
+     */
+    record PodRelabelled(long at, int node, int service) implements NodeEvent {}
+
+    /** Makes the readiness probe of a pod fail, which only the kubelet can observe. */
+    record PodProbeFailed(long at, int node, int service) implements NodeEvent {}
+
+    /**
+     * Disconnects a node's kubelet from the Kubernetes API server for the given number of
+     * milliseconds, without affecting the tunnels. The outage may outlast all other faults.
+     */
+    record ApiLost(long at, int node, long millis) implements NodeEvent {}
+
     /** Removes a node from the desired state, which revokes its key. */
     record NodeRemoved(long at, int node) implements NodeEvent {}
 

@@ -91,6 +91,7 @@ public final class ScenarioGenerator {
         addServicePods();
         addStandbyConnectors();
         addEvents(3, at -> new ScenarioEvent.ChildSasRekeyed(at, node(), coinFlip()));
+        addKubernetesFaults();
         return new Scenario(
                 seed, sites, members, communities, links, events, faultMillis, recoveryLoss);
     }
@@ -347,6 +348,39 @@ public final class ScenarioGenerator {
                             random.nextInt(3) == 0
                                     ? new ScenarioEvent.PodStopped(at, node(), random.nextInt(3))
                                     : new ScenarioEvent.PodStarted(at, node(), random.nextInt(3)));
+        }
+    }
+
+    /**
+     * Adds faults to scenarios with service pods: relabelled pods, failing readiness probes, and
+     * API outages. An API outage is either independent of the network, or follows a partition
+     * because the kubelet reconnects up to 150 s late.
+     */
+    private void addKubernetesFaults() {
+        if (events.stream().noneMatch(ScenarioEvent.PodStarted.class::isInstance)) {
+            return;
+        }
+        for (var event : List.copyOf(events)) {
+            if (event instanceof ScenarioEvent.PodStarted(var at, var node, var service)
+                    && at == 0) {
+                long later = random.nextLong(faultMillis);
+                switch (random.nextInt(6)) {
+                    case 0 -> events.add(new ScenarioEvent.PodRelabelled(later, node, service));
+                    case 1 -> events.add(new ScenarioEvent.PodProbeFailed(later, node, service));
+                    default -> {}
+                }
+                if (coinFlip()) {
+                    events.add(
+                            new ScenarioEvent.ApiLost(
+                                    random.nextLong(faultMillis / 2),
+                                    node,
+                                    random.nextLong(90_000)));
+                }
+            } else if (event instanceof ScenarioEvent.NodeReconnected(var at, var node)
+                    && at < faultMillis
+                    && coinFlip()) {
+                events.add(new ScenarioEvent.ApiLost(at, node, random.nextLong(150_000)));
+            }
         }
     }
 

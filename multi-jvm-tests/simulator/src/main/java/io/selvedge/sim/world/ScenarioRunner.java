@@ -113,6 +113,12 @@ public final class ScenarioRunner {
                     world.workloads().start(node, service);
             case ScenarioEvent.PodStopped(_, var node, var service) ->
                     world.workloads().stop(node, service);
+            case ScenarioEvent.PodRelabelled(_, var node, var service) ->
+                    world.workloads().relabel(node, service);
+            case ScenarioEvent.PodProbeFailed(_, var node, var service) ->
+                    world.workloads().failProbe(node, service);
+            case ScenarioEvent.ApiLost(_, var node, var millis) ->
+                    world.workloads().loseApi(node, millis);
             case NodeRemoved(_, var node) -> {
                 world.simAuthority().remove(node);
                 world.intentChanged();

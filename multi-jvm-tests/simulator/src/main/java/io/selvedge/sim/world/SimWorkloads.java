@@ -6,12 +6,16 @@ import io.selvedge.driver.PodSource;
 import io.selvedge.model.Intent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.ServiceSpec;
+import io.selvedge.plan.service.EndpointOutageTracker;
 import io.selvedge.plan.service.RunningPod;
 import io.selvedge.plan.service.ServiceFrontend;
+import io.selvedge.replication.record.DecodedRecord;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -19,29 +23,96 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Simulates the running pods and the Kubernetes API server's knowledge of them. The API server gets
- * updates only from nodes that can reach the cloud, and marks the pods of other nodes as not ready
- * after a grace period. Service 0 prefers the nearest pods, service 1 balances evenly, and service
- * 2 uses node hints.
+ * Simulates the running pods and the Kubernetes API server's knowledge of them. A kubelet's
+ * connection to the API server fails with the node's link to the cloud, and also on its own. After
+ * a grace period, the Node becomes Unknown and its pods not ready. The authority sees these two
+ * changes, and their reversal, in varying order. Service 0 prefers the nearest pods, service 1
+ * balances evenly, and service 2 uses node hints.
  */
 public final class SimWorkloads {
     private static final String NAMESPACE = "sim";
-    private static final long REPORT_MILLIS = 2_000;
+    private static final long REPORT_MILLIS = 1_000;
     private static final long GRACE_MILLIS = 40_000;
+
+    /** The longest time between the reports of a Node and of its pods after an outage. */
+    private static final long RETURN_SKEW_MILLIS = 25_000;
+
+    /** The time that the authority needs to publish a failed readiness probe as final. */
+    private static final long PROBE_SETTLING_MILLIS = 15_000;
 
     private final SimulatedFabric world;
     private final SortedMap<Integer, Kubelet> kubelets = new TreeMap<>();
     private final SortedSet<Integer> services = new TreeSet<>();
+    private @Nullable EndpointOutageTracker outages;
 
-    /**
-     * The pod addresses of one node by service, both as they actually are and as last reported to
-     * the API server.
-     */
+    /** The pods of one node by service, as they actually are and as the API server knows them. */
     private static final class Kubelet {
         private final SortedMap<Integer, IpAddress> running = new TreeMap<>();
+        private final Set<Integer> original = new TreeSet<>();
+        private final Set<Integer> relabelled = new TreeSet<>();
+        private final Set<Integer> failing = new TreeSet<>();
+        private final Set<Integer> everFailed = new TreeSet<>();
+
+        /** The times at which failing probes were reported before the node's first outage. */
+        private final Map<Integer, Long> failedEarlyAt = new TreeMap<>();
+
         private SortedMap<Integer, IpAddress> reported = new TreeMap<>();
+        private SortedMap<Integer, IpAddress> beforeOutage = new TreeMap<>();
+        private Set<Integer> reportedFailing = Set.of();
+        private long apiLostUntil;
         private long lastReportAt;
+        private long lastFailureAt;
+        private boolean nodeUnknown;
+        private boolean nodeWasMarked;
+        private boolean podsMarked;
+        private int finishedOutages;
         private int addressesAssigned;
+
+        Kubelet(long now) {
+            lastReportAt = now;
+        }
+
+        /** A returning kubelet reports changed pods at once, and unchanged pods later. */
+        boolean isListedAsUnready(int service) {
+            return reportedFailing.contains(service)
+                    || (podsMarked
+                            && Objects.equals(reported.get(service), beforeOutage.get(service)));
+        }
+
+        /** Updates the API server's knowledge. The variant selects the order of the changes. */
+        void sync(boolean connected, long now, long variant) {
+            if (!connected) {
+                lastFailureAt = now;
+                long overdue = now - lastReportAt - GRACE_MILLIS;
+                nodeUnknown |= overdue >= (variant % 2 == 0 ? REPORT_MILLIS : 0);
+                podsMarked |= overdue >= (variant % 2 == 0 ? 0 : REPORT_MILLIS);
+                nodeWasMarked |= nodeUnknown;
+                beforeOutage = reported;
+                return;
+            }
+            lastReportAt = now;
+            // Kubernetes marks pods only after it has marked the Node, even if a watch lags.
+            if (podsMarked && !nodeUnknown && !nodeWasMarked) {
+                nodeUnknown = true;
+                nodeWasMarked = true;
+                return;
+            }
+            boolean inOutage = nodeUnknown || podsMarked;
+            boolean early = now - lastFailureAt < RETURN_SKEW_MILLIS;
+            nodeUnknown &= early && variant % 3 == 1;
+            podsMarked &= early && variant % 3 == 2;
+            for (int service : failing) {
+                if (!inOutage && finishedOutages == 0 && !reportedFailing.contains(service)) {
+                    failedEarlyAt.put(service, now);
+                }
+            }
+            reported = new TreeMap<>(running);
+            reportedFailing = Set.copyOf(failing);
+            if (inOutage && !nodeUnknown && !podsMarked) {
+                finishedOutages++;
+                nodeWasMarked = false;
+            }
+        }
     }
 
     SimWorkloads(SimulatedFabric world) {
@@ -66,8 +137,64 @@ public final class SimWorkloads {
 
     /** Returns the address of a node's pod for a service, or null if the node has no such pod. */
     public @Nullable IpAddress address(int node, int service) {
-        var kubelet = kubelets.get(node);
-        return kubelet == null ? null : kubelet.running.get(service);
+        return kubelet(node).running.get(service);
+    }
+
+    /** Returns the address of a node's pod if it should receive connections, or else null. */
+    public @Nullable IpAddress servingAddress(int node, int service) {
+        var kubelet = kubelet(node);
+        return kubelet.relabelled.contains(service) || kubelet.failing.contains(service)
+                ? null
+                : address(node, service);
+    }
+
+    public boolean isRelabelled(int node, int service) {
+        return kubelet(node).relabelled.contains(service);
+    }
+
+    /** Returns whether a readiness probe of the node's pods for this service has ever failed. */
+    public boolean hasEverFailed(int node, int service) {
+        return kubelet(node).everFailed.contains(service);
+    }
+
+    /** Returns whether the authority saw the pod's probe fail before the node's first outage. */
+    public boolean failedBeforeOutage(int node, int service) {
+        return kubelet(node).failedEarlyAt.containsKey(service);
+    }
+
+    /** Returns the time until Kubernetes and the authority have caught up with all kubelets. */
+    public long catchUpMillis() {
+        long now = world.timeline().now();
+        return kubelets.values().stream()
+                .filter(each -> each.apiLostUntil > now || each.podsMarked || each.finishedOutages > 0)
+                .mapToLong(each ->
+                        Math.max(0, each.apiLostUntil - now)
+                                + RETURN_SKEW_MILLIS
+                                + EndpointOutageTracker.KUBELET_SYNC_MILLIS)
+                .max()
+                .orElse(0);
+    }
+
+    private Kubelet kubelet(int node) {
+        return kubelets.computeIfAbsent(node, _ -> new Kubelet(world.timeline().now()));
+    }
+
+    void loseApi(int node, long millis) {
+        var kubelet = kubelet(node);
+        kubelet.apiLostUntil = Math.max(kubelet.apiLostUntil, world.timeline().now() + millis);
+    }
+
+    void relabel(int node, int service) {
+        if (kubelet(node).original.contains(service)) {
+            kubelet(node).relabelled.add(service);
+        }
+    }
+
+    void failProbe(int node, int service) {
+        if (address(node, service) != null) {
+            kubelet(node).failing.add(service);
+            kubelet(node).everFailed.add(service);
+        }
     }
 
     void start(int node, int service) {
@@ -75,7 +202,10 @@ public final class SimWorkloads {
             world.timeline().after(0, this::report);
         }
         services.add(service);
-        var kubelet = kubelets.computeIfAbsent(node, _ -> new Kubelet());
+        var kubelet = kubelet(node);
+        if (world.timeline().now() == 0) {
+            kubelet.original.add(service);
+        }
         kubelet.running.put(
                 service,
                 IpAddress.parse(
@@ -84,8 +214,12 @@ public final class SimWorkloads {
     }
 
     void stop(int node, int service) {
-        var kubelet = kubelets.get(node);
-        if (kubelet != null && kubelet.running.remove(service) != null) {
+        var kubelet = kubelet(node);
+        if (kubelet.running.remove(service) != null) {
+            kubelet.original.remove(service);
+            kubelet.relabelled.remove(service);
+            kubelet.failing.remove(service);
+            kubelet.failedEarlyAt.remove(service);
             world.nodes().get(node).podsChanged();
         }
     }
@@ -116,36 +250,63 @@ public final class SimWorkloads {
 
     private void report() {
         long now = world.timeline().now();
+        var unknownNodes = new TreeSet<String>();
         kubelets.forEach((node, kubelet) -> {
-            if (world.nodes().get(node).host().isOn()
-                    && !world.underlay().isCut(node, 0)
-                    && !world.underlay().isCut(0, node)) {
-                kubelet.reported = new TreeMap<>(kubelet.running);
-                kubelet.lastReportAt = now;
+            kubelet.sync(
+                    world.nodes().get(node).host().isOn()
+                            && !world.underlay().isCut(node, 0)
+                            && !world.underlay().isCut(0, node)
+                            && now >= kubelet.apiLostUntil,
+                    now,
+                    Math.floorMod(world.scenario().seed() + node + kubelet.finishedOutages, 6));
+            if (kubelet.nodeUnknown) {
+                unknownNodes.add(SimAuthority.name(node));
             }
         });
-        var desired = new TreeMap<String, Intent.ServiceIntent>();
-        services.forEach(service -> desired.put(name(service), intent(service, now)));
-        if (world.simAuthority().setServices(desired)) {
-            world.intentChanged();
+        if (world.nodes().getFirst().isRunning()) {
+            var listed = new TreeMap<String, Intent.ServiceIntent>();
+            services.forEach(service -> listed.put(name(service), intent(service)));
+            outages = outages == null ? resumedTracker() : outages;
+            if (world.simAuthority().setServices(outages.next(listed, unknownNodes, now))) {
+                world.intentChanged();
+            }
+        } else {
+            outages = null;
+            for (var kubelet : kubelets.values()) {
+                kubelet.failedEarlyAt.values().removeIf(at -> now - at < PROBE_SETTLING_MILLIS);
+            }
         }
         world.timeline().after(REPORT_MILLIS, this::report);
     }
 
-    private Intent.ServiceIntent intent(int service, long now) {
+    /** Returns the tracker of an authority that has just started. */
+    private EndpointOutageTracker resumedTracker() {
+        var tracker = new EndpointOutageTracker();
+        for (var record : world.simAuthority().published()) {
+            if (record.decode().map(DecodedRecord::payload).orElse(null)
+                    instanceof ServiceSpec part) {
+                tracker.resume(part);
+            }
+        }
+        return tracker;
+    }
+
+    private Intent.ServiceIntent intent(int service) {
         var pods = new TreeMap<String, SortedSet<ServiceSpec.Pod>>();
         kubelets.forEach((node, kubelet) -> {
             var address = kubelet.reported.get(service);
             var traits =
                     ServiceSpec.PodAttributes.DEFAULT
                             .withCondition(
-                                    now - kubelet.lastReportAt < GRACE_MILLIS
-                                            ? ServiceSpec.Condition.READY
-                                            : ServiceSpec.Condition.UNREADY)
+                                    kubelet.isListedAsUnready(service)
+                                            ? ServiceSpec.Condition.UNREADY
+                                            : ServiceSpec.Condition.READY)
                             .withHints(
                                     service == 2 ? List.of(SimAuthority.name(node)) : List.of(),
                                     List.of());
-            if (address != null && world.simAuthority().isDesired(node)) {
+            if (address != null
+                    && !kubelet.relabelled.contains(service)
+                    && world.simAuthority().isDesired(node)) {
                 pods.put(
                         SimAuthority.name(node),
                         new TreeSet<>(

@@ -193,10 +193,11 @@ final class ApiSession implements AutoCloseable {
             metadata.put("namespace", object.getMetadata().getNamespace());
         }
         var manifest = new LinkedHashMap<>(object.getAdditionalProperties());
-        // The status is the largest part of a Node, and only its addresses are used.
-        if (manifest.remove("status") instanceof Map<?, ?> status
-                && status.get("addresses") instanceof List<?> addresses) {
-            manifest.put("status", Map.of("addresses", addresses));
+        // The status is the largest part of a Node, and only two of its fields are used.
+        if (manifest.remove("status") instanceof Map<?, ?> status && kind == IntentKind.NODE) {
+            var used = new LinkedHashMap<>(status);
+            used.keySet().retainAll(List.of("addresses", "conditions"));
+            manifest.put("status", used);
         }
         manifest.put("apiVersion", kind.apiVersion());
         manifest.put("kind", kind.kindName());

@@ -264,11 +264,19 @@ final class ObjectCache {
      */
     private void put(CachedObject object, @Nullable Anomaly anomaly) {
         var before = objects.get(object.name());
-        if (before == null || !object.declared().equals(before.declared())) {
+        if (before == null || !hasSameContent(object.declared(), before.declared())) {
             objects.put(object.name(), new Entry(object.version(), object.declared(), anomaly));
         } else if (before.anomaly() == null) {
             objects.put(object.name(), new Entry(object.version(), object.declared(), null));
         }
+    }
+
+    private static boolean hasSameContent(
+            DeclaredObjects.Snapshot now, DeclaredObjects.@Nullable Snapshot before) {
+        return before != null
+                && (now.equals(before)
+                        || (now.rejections().equals(before.rejections())
+                                && contents(now).equals(contents(before))));
     }
 
     private void remove(Collection<String> deleted, Instant now) {

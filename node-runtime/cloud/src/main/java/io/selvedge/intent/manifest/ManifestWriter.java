@@ -135,8 +135,17 @@ public final class ManifestWriter {
                                                 "address",
                                                 each.toString())))
                         .toList();
+        var status = new TreeMap<String, Object>();
         if (!internal.isEmpty()) {
-            object.put("status", Map.of("addresses", internal));
+            status.put("addresses", internal);
+        }
+        if (declared.readinessUnknown()) {
+            status.put(
+                    "conditions",
+                    List.of(new TreeMap<>(Map.of("type", "Ready", "status", "Unknown"))));
+        }
+        if (!status.isEmpty()) {
+            object.put("status", status);
         }
         return object;
     }

@@ -117,7 +117,23 @@ public final class NodeManifestParser {
                                 : List.of(),
                         firstOfEachFamily(tunnels));
         return new DeclaredObject.OfNode(
-                node, nameField.location(), podCidrs, publicAddresses.hosts(), marks);
+                node,
+                nameField.location(),
+                podCidrs,
+                publicAddresses.hosts(),
+                marks,
+                isReadinessUnknown(document.find("status")));
+    }
+
+    private static boolean isReadinessUnknown(@Nullable YamlField status) throws ManifestException {
+        for (var item : status == null ? List.<YamlField>of() : status.items("conditions")) {
+            if (item.text("type").equals("Ready")) {
+                // In a hand-written manifest, an unquoted True or False is a YAML boolean.
+                var value = item.find("status");
+                return value != null && value.isText() && value.text().equals("Unknown");
+            }
+        }
+        return false;
     }
 
     /**

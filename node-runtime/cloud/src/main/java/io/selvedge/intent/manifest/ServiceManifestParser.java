@@ -209,7 +209,7 @@ final class ServiceManifestParser {
     /**
      * Parses an EndpointSlice, including the pods that it lists as not ready. Kubernetes marks pods
      * as not ready when their node loses contact with the API server, although they may still work.
-     * Each node therefore reports the readiness of its own pods.
+     * Such pods remain in use while their node can be reached.
      */
     static DeclaredObject endpoints(YamlField document) throws ManifestException {
         var metadata = document.get("metadata", "metadata: { namespace: shop, name: till-1 }");
@@ -222,7 +222,7 @@ final class ServiceManifestParser {
                 name.location(),
                 namespace + "/" + service,
                 targets(document),
-                pods(document));
+                pods(document, namespace));
     }
 
     private static SortedMap<String, Integer> targets(YamlField document) throws ManifestException {
@@ -236,16 +236,22 @@ final class ServiceManifestParser {
         return targets;
     }
 
-    private static SortedMap<String, SortedSet<Pod>> pods(YamlField document)
+    private static SortedMap<String, SortedSet<Pod>> pods(YamlField document, String namespace)
             throws ManifestException {
         var pods = new TreeMap<String, SortedSet<Pod>>();
-        for (var endpoint :
-                document.text("addressType").equals("FQDN")
-                        ? List.<YamlField>of()
-                        : document.items("endpoints")) {
+        for (var endpoint : document.items("endpoints")) {
+            if (document.text("addressType").equals("FQDN")) {
+                // An endpoint without a name and an address lets nodes explain the missing backend.
+                pods.put("", new TreeSet<>(List.of(new Pod(null, "", null, null))));
+                break;
+            }
             var target = endpoint.find("targetRef");
+            // Nodes look for a named pod in the Service's namespace, so a pod of another namespace
+            // is known only by its address.
             var name =
-                    target != null && target.text("kind").equals("Pod")
+                    target != null
+                                    && target.text("kind").equals("Pod")
+                                    && List.of("", namespace).contains(target.text("namespace"))
                             ? ManifestValueParser.name(target.get("name", "name: till-0"))
                             : "";
             var node = endpoint.text("nodeName");
@@ -285,13 +291,20 @@ final class ServiceManifestParser {
                                 ? Condition.DRAINING
                                 : Condition.UNREADY;
         var hints = endpoint.find("hints");
+        var flags = new TreeSet<ServiceSpec.EndpointFlag>();
+        if (conditions != null
+                && condition == Condition.UNREADY
+                && conditions.flag("terminating", false)) {
+            flags.add(ServiceSpec.EndpointFlag.TERMINATING);
+        }
         return new ServiceSpec.PodAttributes(
                 condition,
                 endpoint.text("zone"),
                 endpoint.text("hostname"),
                 names(hints, "forNodes"),
                 names(hints, "forZones"),
-                new TreeMap<>());
+                new TreeMap<>(),
+                flags);
     }
 
     private static List<String> names(@Nullable YamlField hints, String kind)

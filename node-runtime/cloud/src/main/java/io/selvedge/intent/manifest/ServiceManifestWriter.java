@@ -127,14 +127,12 @@ final class ServiceManifestWriter {
                     Stream.ofNullable(pod.address()).map(IpAddress::toString).toList());
         }
         if (traits.condition() != Condition.READY) {
-            fields.put(
-                    "conditions",
-                    new TreeMap<>(
-                            Map.of(
-                                    "ready",
-                                    false,
-                                    "terminating",
-                                    traits.condition() == Condition.DRAINING)));
+            var conditions =
+                    new TreeMap<>(Map.of("ready", false, "terminating", traits.terminating()));
+            if (traits.has(ServiceSpec.EndpointFlag.TERMINATING)) {
+                conditions.put("serving", false);
+            }
+            fields.put("conditions", conditions);
         }
         put(fields, "zone", traits.zone());
         put(fields, "hostname", traits.hostname());

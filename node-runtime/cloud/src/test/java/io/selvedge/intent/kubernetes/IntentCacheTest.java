@@ -8,11 +8,13 @@ import io.selvedge.intent.DeclaredObject;
 import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.IntentKind;
 import io.selvedge.intent.manifest.ManifestReader;
+import io.selvedge.intent.manifest.ManifestWriter;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumSet;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
@@ -174,6 +176,10 @@ class IntentCacheTest {
         // The kubelet updates its Node, which raises the resource version.
         cache.apply(IntentKind.NODE, new WatchUpdate.Changed(node(2, 124)), now);
         cache.apply(IntentKind.NODE, new WatchUpdate.FullList(125, backup), now);
+        assertThat(frozenNodes()).containsExactly("node2", "node4");
+
+        // Kubernetes loses contact with the kubelet, which is no confirmation either.
+        cache.apply(IntentKind.NODE, new WatchUpdate.Changed(unknown(node(2, 126))), now);
         assertThat(frozenNodes()).containsExactly("node2", "node4");
 
         cache.apply(IntentKind.NODE, new WatchUpdate.Changed(node(2, 130, "10.244.99.0/24")), now);
@@ -421,6 +427,14 @@ class IntentCacheTest {
                         Map.of("name", name),
                         "spec",
                         Map.of("podCIDRs", List.of(podCidr))));
+    }
+
+    private static CachedObject unknown(CachedObject node) {
+        var manifest = new HashMap<>(ManifestWriter.write(node.declared().declarations().getFirst()));
+        manifest.put(
+                "status",
+                Map.of("conditions", List.of(Map.of("type", "Ready", "status", "Unknown"))));
+        return cachedObject(node.name(), node.version(), "", manifest);
     }
 
     private static CachedObject fabric(long version, String confirmed) {

@@ -257,6 +257,78 @@ class ServiceIntentTest {
         return service.podsByNode().values().stream().flatMap(Set::stream).toList();
     }
 
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            textBlock =
+                    """
+                    addresses: [192.168.50.71], nodeName: lan | [LAN_DEVICE]
+                    addresses: [192.168.50.71], nodeName: lan, targetRef: { kind: Pod, name: a } | a[LAN_DEVICE]
+                    addresses: [192.168.50.71] | []
+                    addresses: [192.168.50.11], nodeName: lan, targetRef: { kind: Node, name: lan } | []
+                    addresses: [10.244.9.7], nodeName: lan, targetRef: { kind: Pod, namespace: shop, name: a } | a[]
+                    addresses: [10.244.9.7], nodeName: lan, targetRef: { kind: Pod, namespace: bank, name: a } | []
+                    addresses: [10.244.9.7], conditions: { ready: false, serving: false, terminating: true } | [TERMINATING]
+                    """)
+    void classifiesHandWrittenEndpoint(String endpoint, String expected) {
+        var loaded =
+                loaded(
+                        node("True"),
+                        SERVICE.replace("selector: { app: till }", ""),
+                        slice("till-1", 8080, "{ " + endpoint + " }"));
+
+        assertThat(loaded.errors()).isEmpty();
+        assertThat(pods(Objects.requireNonNull(loaded.intent().services().get("shop/till"))))
+                .map(pod -> pod.name() + pod.traits().flags())
+                .containsExactly(expected);
+        assertThat(reloaded(loaded).intent()).isEqualTo(loaded.intent());
+    }
+
+    @Test
+    void marksServiceWithFqdnEndpoints() {
+        var slice = slice("till-1", 8080, "{ addresses: [db.example.org] }");
+        var loaded = loaded(SERVICE, slice.replace("IPv4", "FQDN"));
+
+        assertThat(pods(Objects.requireNonNull(loaded.intent().services().get("shop/till"))))
+                .containsExactly(new ServiceSpec.Pod(null, "", null, null));
+        assertThat(reloaded(loaded).intent()).isEqualTo(loaded.intent());
+    }
+
+    @Test
+    void readsAndStoresUnknownReadinessWithoutChangingIntent() {
+        var ready = loaded(node("True"));
+        var unknown = loaded(node("Unknown"));
+
+        assertThat(ready.good().unknownNodes()).isEmpty();
+        assertThat(reloaded(unknown).good().unknownNodes()).containsExactly("lan");
+        assertThat(unknown.intent()).isEqualTo(ready.intent());
+    }
+
+    private static String node(String ready) {
+        return """
+        apiVersion: v1
+        kind: Node
+        metadata: { name: lan, labels: { node-role.kubernetes.io/edge: "" } }
+        spec: { podCIDRs: [10.244.9.0/24] }
+        status:
+          addresses: [{ type: InternalIP, address: 192.168.50.11 }]
+          conditions: [{ type: DiskPressure, status: Unknown }, { type: Ready, status: %s }]
+        """
+                .formatted(ready);
+    }
+
+    /** Writes the accepted objects as manifests and assembles them again. */
+    private static IntentResult.Loaded reloaded(IntentResult.Loaded loaded) {
+        var text =
+                ManifestWriter.text(
+                        loaded.good().objects().values().stream()
+                                .map(LastGoodObjects.AcceptedObject::declaration)
+                                .toList());
+        return (IntentResult.Loaded)
+                IntentAssembler.assemble(
+                        "intent", ManifestReader.read("all.yaml", text), LastGoodObjects.EMPTY);
+    }
+
     @Test
     void rejectsDuplicateClusterIp() {
         var loaded =

@@ -144,6 +144,12 @@ final class ServiceDiagnostics {
                             each.entry().kind() != ServiceFrontend.Kind.NODE_PORT_FROM_TUNNEL)
                     .forEach(each -> ports.add(diagnostics.port(each)));
             trusted.spec().ports().forEach(port -> notes.addAll(notes(planner, port)));
+            if (trusted.spec().pods().stream()
+                    .anyMatch(pod -> pod.name().isEmpty() && pod.address() == null)) {
+                notes.add(
+                        "endpoints without an IP address (addressType: FQDN) are not used, as with"
+                                + " kube-proxy: list IP addresses, or use an ExternalName Service");
+            }
             if (ports.isEmpty()) {
                 notes.add(
                         trusted.spec().clusterIps().isEmpty()
@@ -270,7 +276,9 @@ final class ServiceDiagnostics {
                                 case TUNNEL ->
                                         "through a tunnel, round trip up to %d ms"
                                                 .formatted(millis);
-                                case UNDERLAY, NONE -> "outside the fabric, unencrypted";
+                                case UNDERLAY, NONE ->
+                                        "outside the fabric, unencrypted; sent along this host's"
+                                                + " own routes and not probed";
                             }
                             + (judged.candidate().pod().traits().condition()
                                             == ServiceSpec.Condition.DRAINING
@@ -278,7 +286,11 @@ final class ServiceDiagnostics {
                                     : claimed
                                             ? "; ready according to its node, but not yet"
                                                     + " according to the Kubernetes API"
-                                            : "");
+                                            : judged.candidate().pod().traits().unreadyByOutage()
+                                                    ? "; the Kubernetes API lists the pod as not"
+                                                            + " ready only because it lost contact"
+                                                            + " with the node"
+                                                    : "");
             case FAR ->
                     ("the round trip takes up to %d ms, more than twice as long as"
                                     + " to other endpoints")
@@ -297,8 +309,23 @@ final class ServiceDiagnostics {
             case UNREADY ->
                     candidate.claim() != null
                             ? "not ready according to its node"
-                            : "not ready according to the Kubernetes API";
-            case NOT_ALLOWED -> "its node shares no Community with this node";
+                            : candidate.pod().traits().unreadyByOutage()
+                                    ? "Kubernetes lost contact with its node, and this node cannot"
+                                            + " confirm that its node is running"
+                                    : "not ready according to the Kubernetes API";
+            case NOT_ALLOWED ->
+                    candidate.pod().traits().has(ServiceSpec.EndpointFlag.LAN_DEVICE)
+                            ? "a device on its node's LAN (not the Node's InternalIP), which only"
+                                    + " that site can reach: run a proxy pod on the node, or remove"
+                                    + " nodeName if this host has its own route to the address"
+                            : "its node shares no Community with this node"
+                                    + (candidate.pod().name().isEmpty()
+                                            ? ", or the address is a ClusterIP, a fabric address or"
+                                                    + " an unassigned pod address"
+                                            : "");
+            case UNCONFIRMED ->
+                    "the pod's readiness is unconfirmed since Kubernetes lost contact with its"
+                            + " node, and ready endpoints are available";
             case NOT_LOCAL -> "on another node, and the traffic policy is Local";
             case DOWN -> "its node is unreachable: run 'selvedge why-not' for details";
             case DRAINING -> "the pod is terminating";

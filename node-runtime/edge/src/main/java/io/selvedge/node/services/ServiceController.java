@@ -297,13 +297,14 @@ public final class ServiceController {
         }
         var self = now.plan().self();
         var inView = now.view().pods(self);
-        if (pods == null) {
-            podReporter = null;
-        } else if (podReporter == null) {
+        if (podReporter == null) {
             podReporter = new LocalPodReporter(self, inView, millis);
         }
+        if (pods == null) {
+            podReporter.pause();
+        }
         var own =
-                podReporter == null || pods == null
+                pods == null
                         ? LocalPods.NONE
                         : podReporter.next(
                                 now.services(),
@@ -313,7 +314,7 @@ public final class ServiceController {
                                 millis,
                                 deps.wallClock().instant().getEpochSecond());
         publish(own, inView);
-        return podReporter == null ? Long.MAX_VALUE : podReporter.due();
+        return podReporter.due();
     }
 
     /**
