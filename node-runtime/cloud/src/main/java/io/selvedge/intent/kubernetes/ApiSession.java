@@ -193,11 +193,9 @@ final class ApiSession implements AutoCloseable {
             metadata.put("namespace", object.getMetadata().getNamespace());
         }
         var manifest = new LinkedHashMap<>(object.getAdditionalProperties());
-        // The status is the largest part of a Node, and only two of its fields are used.
+        // The status is the largest part of a Node, and only its addresses and readiness are used.
         if (manifest.remove("status") instanceof Map<?, ?> status && kind == IntentKind.NODE) {
-            var used = new LinkedHashMap<>(status);
-            used.keySet().retainAll(List.of("addresses", "conditions"));
-            manifest.put("status", used);
+            manifest.put("status", usedNodeStatus(status));
         }
         manifest.put("apiVersion", kind.apiVersion());
         manifest.put("kind", kind.kindName());
@@ -209,6 +207,22 @@ final class ApiSession implements AutoCloseable {
                 version(object),
                 declared,
                 annotations.getOrDefault(IntentCache.CONFIRM_ANNOTATION, ""));
+    }
+
+    private static Map<String, Object> usedNodeStatus(Map<?, ?> status) {
+        var used = new TreeMap<String, Object>();
+        if (status.get("addresses") instanceof List<?> addresses) {
+            used.put("addresses", addresses);
+        }
+        var unknown = Map.of("type", "Ready", "status", "Unknown");
+        if (status.get("conditions") instanceof List<?> conditions
+                && conditions.stream()
+                        .anyMatch(each ->
+                                each instanceof Map<?, ?> condition
+                                        && condition.entrySet().containsAll(unknown.entrySet()))) {
+            used.put("conditions", List.of(unknown));
+        }
+        return used;
     }
 
     private static String name(IntentKind kind, GenericKubernetesResource object) {
