@@ -276,5 +276,8 @@ public final class FloodLimits {
      */
     public static final int MAX_DNS_CLIENT_PENDING = 128;
 
+    /** The maximum number of UDP responses per second from a DNS fallback server to one node. */
+    public static final int MAX_DNS_FALLBACK_RATE = 2_000;
+
     private FloodLimits() {}
 }

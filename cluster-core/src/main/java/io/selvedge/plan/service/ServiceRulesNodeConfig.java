@@ -40,7 +40,7 @@ public record ServiceRulesNodeConfig(
      * ports for the {@code global} zone, LAN discovery and enrollment.
      */
     private static final List<Integer> ALWAYS_RESERVED =
-            List.of(500, 3478, 4500, 4501, 4502, 53, 1053, 7947, 7949);
+            List.of(500, 3478, 4500, 4501, 4502, 53, 1053, DnsFallbackPlan.PORT, 7947, 7949);
 
     public ServiceRulesNodeConfig {
         ranges = Collections.unmodifiableSortedSet(Cidr.merged(ranges));

@@ -32,4 +32,9 @@ public record ResolveSettings(
     public ResolveSettings {
         forwards = Map.copyOf(forwards);
     }
+
+    /** Returns a copy with another {@link #podRate}. */
+    public ResolveSettings withPodRate(int rate) {
+        return new ResolveSettings(zones, forwards, serveStale, lastKnownGood, rate, externalRate);
+    }
 }

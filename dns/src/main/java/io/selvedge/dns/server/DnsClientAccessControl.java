@@ -17,6 +17,7 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,6 +34,7 @@ final class DnsClientAccessControl {
     private final Map<Bytes, Client> localClients = new HashMap<>();
     private final List<Client> connected = new ArrayList<>();
     private List<Cidr> admitted = List.of();
+    private @Nullable Function<IpAddress, @Nullable IpAddress> nodes;
 
     DnsClientAccessControl(DnsResponder responder, DnsCounters counts) {
         this.responder = responder;
@@ -45,6 +47,12 @@ final class DnsClientAccessControl {
             admitted = prefixes;
             localClients.clear();
         }
+    }
+
+    /** Replaces the admitted prefixes as described in {@link DnsServer#admitNodes}. */
+    void admitNodes(Function<IpAddress, @Nullable IpAddress> nodeOfAddress) {
+        nodes = nodeOfAddress;
+        localClients.clear();
     }
 
     /**
@@ -61,7 +69,8 @@ final class DnsClientAccessControl {
         if (external) {
             return client;
         }
-        if (admitted.stream().noneMatch(prefix -> prefix.contains(client.address()))) {
+        client = admittedAs(client);
+        if (client == null) {
             counts.add(DnsCounters.DropReason.EXTERNAL);
             return null;
         }
@@ -70,6 +79,14 @@ final class DnsClientAccessControl {
         }
         localClients.put(sender, client);
         return client;
+    }
+
+    private @Nullable Client admittedAs(Client client) {
+        if (nodes != null) {
+            var node = nodes.apply(client.address());
+            return node == null ? null : new Client(node, true);
+        }
+        return admitted.stream().anyMatch(each -> each.contains(client.address())) ? client : null;
     }
 
     /**

@@ -23,7 +23,9 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
+import java.util.function.Function;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The DNS server of a node. It runs on its own thread and starts listening with the first call to
@@ -114,6 +116,24 @@ public final class DnsServer implements AutoCloseable {
                         resync();
                     }
                 });
+    }
+
+    /**
+     * Admits the clients of other nodes instead of this node's pods and host. All clients of one
+     * node share their limits.
+     *
+     * @param nodes maps a source address to an address that identifies its node, or to null if the
+     *     client is not admitted
+     */
+    public void admitNodes(Function<IpAddress, @Nullable IpAddress> nodes) {
+        sockets.loop().execute(() -> admission.admitNodes(nodes));
+    }
+
+    /** Runs a task on the server's thread, now and then periodically. The task must not block. */
+    public void repeat(Duration interval, Runnable task) {
+        var _ =
+                sockets.loop()
+                        .scheduleWithFixedDelay(task, 0, interval.toMillis(), TimeUnit.MILLISECONDS);
     }
 
     public DnsCounters counts() {

@@ -14,6 +14,7 @@ import io.selvedge.dns.resolve.DnsJava;
 import io.selvedge.dns.resolve.DnsResponseSource;
 import io.selvedge.dns.resolve.ResolveSettings;
 import io.selvedge.dns.zone.DnsFixtures;
+import io.selvedge.model.IpAddress;
 import io.selvedge.plan.service.ServiceFixture;
 import io.selvedge.ratelimit.FloodLimits;
 import java.io.BufferedOutputStream;
@@ -240,6 +241,23 @@ class DnsServerTest {
         send(socket, DnsJava.query(TILL, DnsType.A).toWire());
         assertThat(DnsJava.summary(receive(socket))).contains("10.96.0.5");
         assertThat(conditions.take().bindErrors()).isEmpty();
+    }
+
+    @Test
+    void answersOnlyAdmittedNodesAsFallbackServer() throws Exception {
+        start(Map.of(), Duration.ofMinutes(1));
+        var server = (DnsServer) opened.getFirst();
+        var pod = IpAddress.parse("127.0.0.9");
+        var node = IpAddress.parse("100.64.0.9");
+        server.admitNodes(source -> source.equals(pod) ? node : null);
+        server.log(0).get();
+
+        send(udp("127.0.0.1"), DnsJava.query(TILL, DnsType.A).toWire());
+        var admitted = udp("127.0.0.9");
+        send(admitted, DnsJava.query(TILL, DnsType.A).toWire());
+
+        assertThat(DnsJava.summary(receive(admitted))).contains("10.96.0.5");
+        assertThat(server.counts().of(DnsCounters.DropReason.EXTERNAL)).isEqualTo(1);
     }
 
     private DnsServer.Status start(Map<DomainName, List<InetSocketAddress>> forwards, Duration idle)

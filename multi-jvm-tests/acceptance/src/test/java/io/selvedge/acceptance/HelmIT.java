@@ -197,7 +197,9 @@ class HelmIT {
                                 .anyMatch(NodeStatusReply.Tunnel::isDirect));
         var tunnels = tunnels();
         try (var toEdge = ping("edge1", "edge2");
-                var toCloud = ping("edge2", "cloud1")) {
+                var toCloud = ping("edge2", "cloud1");
+                var dnsOnEdge1 = new DnsGapMeter(lab().netns("edge1-a"));
+                var dnsOnEdge2 = new DnsGapMeter(lab().netns("edge2-a"))) {
             assertThat(
                             sh(
                                     UPGRADE
@@ -230,6 +232,9 @@ class HelmIT {
                             .formatted(
                                     Duration.between(start, Instant.now()).toSeconds(), reports));
             assertThat(reports).allSatisfy(report -> assertThat(report.lostAt()).isEmpty());
+            var lookups = List.of(dnsOnEdge1.stop(), dnsOnEdge2.stop());
+            progress.print("FIGURE pods of edge1 and edge2 during both rollouts: " + lookups);
+            assertThat(lookups).allMatch(each -> each.lookups() > 0 && each.failed() == 0);
         }
         assertThat(tunnels()).isEqualTo(tunnels);
         assertThat(

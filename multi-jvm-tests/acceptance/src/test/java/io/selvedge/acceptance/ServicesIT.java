@@ -46,6 +46,10 @@ class ServicesIT {
     private static final String DESK_IP = "10.96.0.11";
     private static final String APART_IP = "10.96.0.12";
 
+    /** Longer than both attempts of a resolver, so that retries alone cannot hide the outage. */
+    private static final Duration AGENT_DOWNTIME = Duration.ofSeconds(12);
+
+    private static final String DNS_GAP = "did not serve DNS for up to";
     private static final String TILLS_NAME = "tills.default.svc.global";
     private static final String DESKS_NAME = "desks.default.svc.cluster.local";
 
@@ -201,6 +205,61 @@ class ServicesIT {
         await().untilAsserted(() ->
                 assertThat(fabric.operations().get("edge1 services"))
                         .contains(DriverOperationCounter.DRIFT_PREFIX));
+    }
+
+    @Test
+    @Order(2)
+    void answersDnsWhileAgentIsReplacedAndReportsGapAfterCrash()
+            throws IOException, InterruptedException {
+        var agent = fabric.lab().process("edge1");
+
+        measureDnsDuring("SIGTERM", () -> replaceAgent("-TERM"));
+        assertThat(fabric.query("edge1", "metrics")).contains("selvedge_dns_gap_seconds 0");
+
+        measureDnsDuring("SIGKILL", () -> replaceAgent("-KILL"));
+        assertThat(fabric.query("edge1", "metrics"))
+                .containsPattern("selvedge_dns_gap_seconds [1-9]\\d");
+        assertThat(fabric.log("edge1")).contains(DNS_GAP);
+        fabric.awaitAkkaCluster();
+        await().atMost(TIMEOUT)
+                .untilAsserted(() -> {
+                    assertThat(selvedge(0, "doctor")).contains("- edge1: dns-gap: ", DNS_GAP);
+                    assertThat(selvedge(0, "history", "edge1")).contains(DNS_GAP);
+                });
+
+        var pid = Long.toString(agent.pid().orElseThrow());
+        measureDnsDuring(
+                "SIGSTOP",
+                () -> {
+                    fabric.run("edge1", "kill", "-STOP", pid);
+                    awaitDowntime();
+                    fabric.run("edge1", "kill", "-CONT", pid);
+                });
+        fabric.awaitAkkaCluster();
+    }
+
+    private static void replaceAgent(String signal) {
+        var agent = fabric.lab().process("edge1");
+        fabric.run("edge1", "kill", signal, Long.toString(agent.pid().orElseThrow()));
+        await().atMost(TIMEOUT).until(() -> agent.pid().isEmpty());
+        awaitDowntime();
+        agent.start();
+    }
+
+    private static void awaitDowntime() {
+        await().pollDelay(AGENT_DOWNTIME).atMost(TIMEOUT).until(() -> true);
+    }
+
+    private static void measureDnsDuring(String name, Runnable outage) {
+        var pod = fabric.lab().netns("edge1-a");
+        try (var meter = new DnsGapMeter(pod, "desk.default.svc.cluster.local", DESK_IP)) {
+            outage.run();
+            fabric.awaitStable();
+            var result = meter.stop();
+            fabric.logMeasurement("agent down after %s: %s".formatted(name, result));
+            assertThat(result.lookups()).isPositive();
+            assertThat(result.failed()).as(result.toString()).isZero();
+        }
     }
 
     @Test

@@ -16,6 +16,7 @@ import io.selvedge.driver.ip.ProbeNamespace;
 import io.selvedge.driver.nft.BootFilterDriver;
 import io.selvedge.driver.nft.DropCounters;
 import io.selvedge.driver.nft.NftDriver;
+import io.selvedge.driver.nft.service.DnsFallbackTable;
 import io.selvedge.membership.EdgeSerializerConfig;
 import io.selvedge.membership.MailboxMonitor;
 import io.selvedge.node.core.NodeCore;
@@ -23,6 +24,7 @@ import io.selvedge.node.core.NodeInput;
 import io.selvedge.node.diagnostics.FlightRecordWriter;
 import io.selvedge.node.diagnostics.NodeStatusBuilder;
 import io.selvedge.node.dns.DnsController;
+import io.selvedge.node.dns.DnsFallbackController;
 import io.selvedge.node.install.DataFormatVersionCheck;
 import io.selvedge.node.install.SysctlBackup;
 import io.selvedge.node.metrics.MetricsServer;
@@ -176,7 +178,14 @@ public final class Node implements LivenessCheck, AutoCloseable {
         }
         var probes = new ProbeCounts();
         var kernel = new KernelMonitor(new CommandRunner(List.of()), settings.managedDevices());
-        var dns = new DnsController(settings.dns(), settings.dataDir(), statusRegistry);
+        var dnsFallback =
+                new DnsFallbackController(
+                        settings.dns(),
+                        new DnsFallbackTable(host),
+                        statusRegistry,
+                        gap -> reporting.fault(DnsController.COMPONENT, gap, true));
+        kernel.onTableChange(DnsFallbackTable.NAME, _ -> dnsFallback.onTableChange());
+        var dns = new DnsController(settings.dns(), settings.dataDir(), statusRegistry, dnsFallback);
         var daemons = IkeDaemons.of(settings, identity, why -> reporting.repaired("ipsec", why));
         daemons.watch(kernel);
         var uplinks =

@@ -33,6 +33,8 @@ final class AgentAnnotationTranslator {
                     new Setting("selvedge.node.lan.announce", "true|false"),
                     "enable-dns",
                     new Setting("selvedge.node.dns.enabled", "true|false"),
+                    "dns-fallback",
+                    new Setting("selvedge.node.dns.fallback", "connector|site|drop|off"),
                     "enable-proxy",
                     new Setting("selvedge.node.services.enabled", "true|false"),
                     "dns-cluster-domain",

@@ -37,8 +37,8 @@ public final class DnsController implements AutoCloseable {
     public static final String COMPONENT = "dns";
 
     private final DnsSettings settings;
-    private final Path directory;
     private final StatusRegistry statusRegistry;
+    private final DnsFallbackController fallback;
     private @Nullable ServiceDnsSnapshot facts;
     private @Nullable DnsServer server;
     private boolean starting;
@@ -48,10 +48,16 @@ public final class DnsController implements AutoCloseable {
      * Creates a controller whose server has not started yet.
      *
      * @param directory a directory in which Netty may temporarily unpack its native library
+     * @param fallback is updated and closed by this controller
      */
-    public DnsController(DnsSettings settings, Path directory, StatusRegistry statusRegistry) {
+    public DnsController(
+            DnsSettings settings,
+            Path directory,
+            StatusRegistry statusRegistry,
+            DnsFallbackController fallback) {
+        System.setProperty("io.netty.native.workdir", directory.toString());
+        this.fallback = fallback;
         this.settings = settings;
-        this.directory = directory;
         this.statusRegistry = statusRegistry;
         statusRegistry.publish(
                 settings.enabled() ? new DnsServerState.Starting() : new DnsServerState.Off());
@@ -66,6 +72,7 @@ public final class DnsController implements AutoCloseable {
             return;
         }
         facts = now;
+        fallback.update(now);
         if (server != null) {
             server.serve(now, listeners(now.plan(), now.view()));
         } else if (!starting) {
@@ -79,7 +86,6 @@ public final class DnsController implements AutoCloseable {
     }
 
     private void start(ServiceDnsSnapshot first) {
-        System.setProperty("io.netty.native.workdir", directory.toString());
         try {
             onStarted(new DnsServer(settings.server(), first, this::onCondition));
         } catch (RuntimeException failed) {
@@ -95,6 +101,7 @@ public final class DnsController implements AutoCloseable {
         var now = Objects.requireNonNull(facts);
         server = started;
         started.serve(now, listeners(now.plan(), now.view()));
+        fallback.watch(started);
     }
 
     private synchronized void onStartFailure(RuntimeException failed) {
@@ -173,17 +180,22 @@ public final class DnsController implements AutoCloseable {
     }
 
     private static void updateFault(ActiveFaults to, Stream<String> messages) {
+        updateFault(to, COMPONENT, messages);
+    }
+
+    static void updateFault(ActiveFaults to, String component, Stream<String> messages) {
         var all = messages.sorted().collect(Collectors.joining("; "));
         if (all.isEmpty()) {
-            to.clear(COMPONENT);
+            to.clear(component);
         } else {
-            to.raise(COMPONENT, all);
+            to.raise(component, all);
         }
     }
 
     @Override
     public synchronized void close() {
         closed = true;
+        fallback.close();
         if (server != null) {
             server.close();
         }

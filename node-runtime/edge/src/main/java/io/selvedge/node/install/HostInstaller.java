@@ -19,6 +19,7 @@ import io.selvedge.driver.nft.NftDriver;
 import io.selvedge.driver.nft.NftPacketLossAlarm;
 import io.selvedge.driver.nft.NftPacketTracer;
 import io.selvedge.driver.nft.TunnelPolicer;
+import io.selvedge.driver.nft.service.DnsFallbackTable;
 import io.selvedge.driver.nft.service.NftServiceTable;
 import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.settings.NodeSettings;
@@ -121,6 +122,7 @@ public final class HostInstaller {
                 List.of(
                         "inet selvedge",
                         NftServiceTable.TABLE,
+                        DnsFallbackTable.TABLE,
                         NftPacketTracer.TABLE,
                         NftPacketLossAlarm.UNANSWERED.table(),
                         NftPacketLossAlarm.UNRELAYED.table(),

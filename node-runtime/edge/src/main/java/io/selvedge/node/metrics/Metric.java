@@ -76,6 +76,10 @@ enum Metric {
             Type.COUNTER,
             "Number of DNS queries that were dropped or not fully answered, by reason",
             "reason"),
+    DNS_GAP_SECONDS(
+            Type.GAUGE,
+            "Time for which the node did not serve DNS after its previous agent crashed; 0 after a"
+                    + " clean stop"),
     DNS_UPSTREAM(
             Type.GAUGE,
             "State of an upstream DNS server: 1 for the current state, 0 for the" + " other states",

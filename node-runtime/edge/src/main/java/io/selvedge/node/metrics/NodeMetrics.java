@@ -210,6 +210,7 @@ public record NodeMetrics(
         for (var why : DnsCounters.DropReason.values()) {
             text.add(counts.of(why), why.toString());
         }
+        text.family(Metric.DNS_GAP_SECONDS).add(statusRegistry.dnsGapSeconds());
         text.family(Metric.DNS_UPSTREAM);
         if (dnsServer != null) {
             dnsServer

@@ -8,7 +8,10 @@ import io.selvedge.dns.resolve.ResolveSettings;
 import io.selvedge.dns.server.DnsServer;
 import io.selvedge.dns.server.ResolvConfReader;
 import io.selvedge.dns.zone.ZoneSettings;
+import io.selvedge.model.EnumNames;
 import io.selvedge.model.IpAddress;
+import io.selvedge.plan.service.DnsFallbackPlan;
+import io.selvedge.ratelimit.FloodLimits;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -28,7 +31,8 @@ public record DnsSettings(
         boolean enabled,
         DnsServer.Settings server,
         List<IpAddress> externalAddresses,
-        int externalPort) {
+        int externalPort,
+        DnsFallbackPlan.Mode fallback) {
     /**
      * The idle timeout for TCP connections. RFC 7766, section 6.2.3, recommends a timeout on the
      * order of seconds.
@@ -80,7 +84,27 @@ public record DnsSettings(
                                 dns.getStringList("global.addresses").stream()
                                         .map(DnsSettings::address)
                                         .toList()),
-                requireInRange("global.port", dns.getInt("global.port"), 65_535));
+                requireInRange("global.port", dns.getInt("global.port"), 65_535),
+                read("fallback", () -> fallback(dns.getString("fallback"))));
+    }
+
+    private static DnsFallbackPlan.Mode fallback(String text) {
+        for (var mode : DnsFallbackPlan.Mode.values()) {
+            if (EnumNames.lower(mode).equals(text)) {
+                return mode;
+            }
+        }
+        throw new IllegalArgumentException(
+                "'%s' is not supported: use connector, site, drop or off".formatted(text));
+    }
+
+    /** Returns the settings of the server that answers other nodes while their agents restart. */
+    public DnsServer.Settings fallbackServer() {
+        return new DnsServer.Settings(
+                server.resolve().withPodRate(FloodLimits.MAX_DNS_FALLBACK_RATE),
+                server.resolvConf(),
+                server.batching(),
+                server.idle());
     }
 
     /**

@@ -161,6 +161,7 @@ public final class StatusRegistry {
     private volatile Reports reports = new Reports(null, null);
     private volatile Throttled throttled = new Throttled(Set.of());
     private volatile DnsServerState dnsState = new DnsServerState.Off();
+    private volatile long dnsGapSeconds;
     private volatile List<UplinkState> uplinks = List.of();
     private volatile Replication replication = EMPTY;
     private volatile ServiceState serviceState = new ServiceState(TrustedServices.NONE, null, "");
@@ -235,6 +236,18 @@ public final class StatusRegistry {
 
     public void publish(DnsServerState snapshot) {
         dnsState = snapshot;
+    }
+
+    /**
+     * Returns the time for which DNS was not served between a crash and the start of this agent, or
+     * 0 if the previous agent stopped cleanly.
+     */
+    public long dnsGapSeconds() {
+        return dnsGapSeconds;
+    }
+
+    public void setDnsGapSeconds(long seconds) {
+        dnsGapSeconds = seconds;
     }
 
     /** Returns the heartbeats of the node agent's components. */

@@ -67,6 +67,7 @@ ttl = 2h                                                        | dns.ttl must b
 forwards = [{ zone = corp, to = [] }]                           | dns.forwards: the zone corp. must be listed only once
 forwards = [{ zone = corp, to = [dns.corp] }]                   | dns.forwards: 'dns.corp' is not an IP address
 forwards = [{ zone = svc.cluster.local, to = ["10.0.0.1"] }]    | dns.forwards: the zone svc.cluster.local. cannot be forwarded
+fallback = peer                                                 | dns.fallback: 'peer' is not supported
 global.port = 70000                                             | dns.global.port must be from 0 to 65535
 """)
     void reportsInvalidSetting(String setting, String expectedMessage) {

@@ -1,0 +1,161 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.plan.service;
+
+import io.selvedge.model.Cidr;
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.Payload.NodeGrant;
+import io.selvedge.model.Subject;
+import io.selvedge.plan.ConnectorRanker;
+import io.selvedge.plan.IpResource;
+import io.selvedge.plan.PeerPlan;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The desired handling of a node's DNS queries while its own DNS server is not running, and the
+ * node's role as the fallback server of other nodes.
+ *
+ * @param bridge the bridge of the node's pods; empty if the pods use another CNI plugin
+ * @param addresses the DNS addresses whose queries are dropped instead of rejected
+ * @param redirects the fallback servers of those DNS addresses that have one
+ * @param listeners the addresses on which this node answers other nodes, at {@link #PORT}
+ */
+public record DnsFallbackPlan(
+        String bridge,
+        List<IpAddress> addresses,
+        List<Redirect> redirects,
+        List<IpAddress> listeners) {
+    /** The UDP and TCP port of a fallback server. Queries to this port are never redirected. */
+    public static final int PORT = 1054;
+
+    /** The plan that changes no query. */
+    public static final DnsFallbackPlan NONE =
+            new DnsFallbackPlan("", List.of(), List.of(), List.of());
+
+    /** The values of the setting {@code dns.fallback}. */
+    public enum Mode {
+        /** Queries are redirected to a connector. */
+        CONNECTOR,
+        /** Queries are redirected to a Community peer in the same site, or else to a connector. */
+        SITE,
+        /** Queries are dropped, so that clients retry them. */
+        DROP,
+        /** The kernel rejects queries. */
+        OFF
+    }
+
+    /**
+     * The fallback server for one DNS address.
+     *
+     * @param gateway this node's pod gateway address, the source address of the host's queries
+     */
+    public record Redirect(IpAddress address, IpAddress server, IpAddress gateway) {}
+
+    public DnsFallbackPlan {
+        addresses = List.copyOf(addresses);
+        redirects = List.copyOf(redirects);
+        listeners = List.copyOf(listeners);
+    }
+
+    /**
+     * Computes the plan of a node.
+     *
+     * @param configured the configured DNS addresses, including any that the node does not have
+     */
+    public static DnsFallbackPlan of(
+            ServiceDnsSnapshot facts, Mode mode, List<IpAddress> configured) {
+        var own = grant(facts, facts.plan().self());
+        if (own == null || mode == Mode.OFF) {
+            return NONE;
+        }
+        boolean serves = own.isConnector() || (mode == Mode.SITE && own.isEdge());
+        var listeners = serves ? gateways(own) : List.<IpAddress>of();
+        if (facts.plan().cni().isEmpty()) {
+            return new DnsFallbackPlan("", List.of(), List.of(), listeners);
+        }
+        var addresses =
+                facts.plan().ip().values().stream()
+                        .flatMap(each ->
+                                each.resource() instanceof IpResource.Address assigned
+                                        ? Stream.of(assigned.address())
+                                        : Stream.empty())
+                        .filter(configured::contains)
+                        .toList();
+        var servers = mode == Mode.DROP ? List.<IpAddress>of() : servers(facts, own, mode);
+        var redirects = new ArrayList<Redirect>();
+        for (var address : addresses) {
+            var server = servers.stream().filter(each -> each.isV6() == address.isV6()).findFirst();
+            var gateway = Cidr.gatewayFor(address, own.podCidrs());
+            if (server.isPresent() && gateway.isPresent()) {
+                redirects.add(new Redirect(address, server.get(), gateway.get()));
+            }
+        }
+        var bridge = facts.plan().cni().firstEntry().getValue().resource().bridge();
+        return new DnsFallbackPlan(bridge, addresses, redirects, listeners);
+    }
+
+    /** Returns the addresses of the reachable fallback servers, in order of preference. */
+    private static List<IpAddress> servers(ServiceDnsSnapshot facts, NodeGrant own, Mode mode) {
+        var sitePeers =
+                mode == Mode.SITE
+                        ? facts.plan().peers().values().stream()
+                                .filter(peer -> isSitePeer(facts, own, peer))
+                                .map(PeerPlan::peer)
+                        : Stream.<Subject>empty();
+        var connectors = ConnectorRanker.forReaching(facts.plan().self(), facts.view()).stream();
+        return Stream.concat(sitePeers, connectors)
+                .filter(node -> podPeer(facts, node) != null)
+                .filter(node ->
+                        facts.links().getOrDefault(node, PeerLink.STABLE).state()
+                                != PeerLink.State.DOWN)
+                .flatMap(node -> Stream.ofNullable(grant(facts, node)))
+                .flatMap(grant -> gateways(grant).stream())
+                .toList();
+    }
+
+    /**
+     * Returns the fabric address of the node whose pod or host has the given address, or null if
+     * that node may not use this node as its fallback server.
+     */
+    public static @Nullable IpAddress clientNode(ServiceDnsSnapshot facts, IpAddress source) {
+        var own = grant(facts, facts.plan().self());
+        var owner = facts.view().podCidrOwner(source.asCidr());
+        var peer = owner == null ? null : podPeer(facts, owner);
+        return own != null && peer != null && (own.isConnector() || isSitePeer(facts, own, peer))
+                ? peer.address()
+                : null;
+    }
+
+    /** Returns the peer plan of a node, or null unless pods of both nodes may communicate. */
+    private static @Nullable PeerPlan podPeer(ServiceDnsSnapshot facts, Subject node) {
+        var peer = facts.plan().peers().get(node);
+        return peer == null || peer.pods().isEmpty() ? null : peer;
+    }
+
+    private static boolean isSitePeer(ServiceDnsSnapshot facts, NodeGrant own, PeerPlan peer) {
+        var other = grant(facts, peer.peer());
+        return peer.kind() == PeerPlan.Kind.COMMUNITY
+                && other != null
+                && other.isEdge()
+                && Objects.equals(own.site(), other.site());
+    }
+
+    /** Returns the gateway address of a node's first pod CIDR in each IP family. */
+    private static List<IpAddress> gateways(NodeGrant node) {
+        return Stream.of(false, true)
+                .map(v6 -> node.podCidrs().stream().filter(cidr -> cidr.isV6() == v6).findFirst())
+                .flatMap(Optional::stream)
+                .map(Cidr::gateway)
+                .toList();
+    }
+
+    private static @Nullable NodeGrant grant(ServiceDnsSnapshot facts, Subject node) {
+        var grant = facts.view().grant(node);
+        return grant == null ? null : grant.payload();
+    }
+}

@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.plan.service;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.selvedge.model.IpAddress;
+import io.selvedge.plan.HostNetworkSettings;
+import io.selvedge.plan.Planner;
+import io.selvedge.plan.service.DnsFallbackPlan.Mode;
+import io.selvedge.plan.service.DnsFallbackPlan.Redirect;
+import io.selvedge.replication.gossip.TestRecords;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** Tests the selection of fallback servers and clients, with the nodes of {@link ServiceFixture}. */
+class DnsFallbackPlanTest {
+    private static final List<IpAddress> DNS = List.of(IpAddress.parse("169.254.25.10"));
+
+    private final ServiceFixture fabric = new ServiceFixture();
+
+    @Test
+    void trustsOnlyConnectorsByDefault() {
+        assertThat(plan(1, Mode.CONNECTOR).redirects())
+                .containsExactly(new Redirect(DNS.getFirst(), gateway(0), gateway(1)));
+        assertThat(plan(1, Mode.CONNECTOR).listeners()).isEmpty();
+        assertThat(plan(0, Mode.CONNECTOR).listeners()).containsExactly(gateway(0));
+        assertThat(plan(0, Mode.SITE).redirects()).as("a connector uses no edge").isEmpty();
+
+        fabric.link(0, PeerLink.State.DOWN, 0);
+
+        assertThat(plan(1, Mode.CONNECTOR).redirects()).isEmpty();
+        assertThat(plan(1, Mode.CONNECTOR).addresses()).isEqualTo(DNS);
+    }
+
+    @Test
+    void prefersReachableCommunityPeerOfSameSiteOnRequest() {
+        assertThat(plan(1, Mode.SITE).redirects())
+                .extracting(Redirect::server)
+                .containsExactly(gateway(2));
+        assertThat(plan(1, Mode.SITE).listeners()).containsExactly(gateway(1));
+
+        fabric.link(2, PeerLink.State.DOWN, 0);
+
+        assertThat(plan(1, Mode.SITE).redirects())
+                .extracting(Redirect::server)
+                .containsExactly(gateway(0));
+    }
+
+    @Test
+    void redirectsNothingIfDisabled() {
+        assertThat(plan(1, Mode.DROP))
+                .isEqualTo(new DnsFallbackPlan("cni0", DNS, List.of(), List.of()));
+        assertThat(plan(0, Mode.OFF)).isEqualTo(DnsFallbackPlan.NONE);
+    }
+
+    @Test
+    void admitsOnlyNodesThatMayUseThisServer() {
+        assertThat(DnsFallbackPlan.clientNode(facts(0), IpAddress.parse("10.244.3.7")))
+                .isEqualTo(TestRecords.grant(3).fabricAddress());
+        assertThat(DnsFallbackPlan.clientNode(facts(0), IpAddress.parse("192.0.2.1"))).isNull();
+        assertThat(ServiceFixture.NODES)
+                .filteredOn(node -> DnsFallbackPlan.clientNode(facts(1), gateway(node)) != null)
+                .containsExactly(2);
+    }
+
+    private DnsFallbackPlan plan(int node, Mode mode) {
+        return DnsFallbackPlan.of(facts(node), mode, DNS);
+    }
+
+    private ServiceDnsSnapshot facts(int node) {
+        var host =
+                new HostNetworkSettings(
+                        "ipsec0", "ipsec1", "selvedge0", "cni0", 7946, 7948, 2551, 0, true, false, DNS);
+        var plan = Planner.plan(TestRecords.node(node), fabric.view, host);
+        return new ServiceDnsSnapshot(fabric.services, fabric.view, plan, fabric.links);
+    }
+
+    private static IpAddress gateway(int node) {
+        return TestRecords.grant(node).podCidrs().getFirst().gateway();
+    }
+}

@@ -1,0 +1,268 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.driver.nft.service;
+
+import io.selvedge.driver.CommandRunner;
+import io.selvedge.model.IpAddress;
+import io.selvedge.plan.service.DnsFallbackPlan;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.StandardProtocolFamily;
+import java.nio.ByteBuffer;
+import java.nio.channels.DatagramChannel;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Manages the nftables table that redirects DNS queries to another node while the local DNS server
+ * is stopped or hung (ADR 8). The table outlives the agent, and the kernel decides for each query.
+ *
+ * <p>The server's state is stored in four sets, each of which is a flag with a timeout. Loopback
+ * datagrams change the flags, so a heartbeat needs no nftables transaction and no disk write.
+ *
+ * <ul>
+ *   <li>{@code alive}: the server sent a heartbeat a moment ago.
+ *   <li>{@code watched}: heartbeats are expected. The flag is cleared when the socket is closed,
+ *       because the next agent may be an older release that sends no heartbeats.
+ *   <li>{@code closed}: the socket is closed. The host's queries depend on this flag, because the
+ *       kernel cannot look up the receiving socket in the output hook.
+ *   <li>{@code serving}: the server has not stopped cleanly since the last heartbeat.
+ * </ul>
+ *
+ * <p>The static methods are thread-safe, and instances are not.
+ */
+public final class DnsFallbackTable {
+    public static final String NAME = "selvedge-dns-fallback";
+    public static final String TABLE = "inet " + NAME;
+
+    /** The interval at which the DNS server must call {@link #sendHeartbeat}. */
+    public static final Duration HEARTBEAT_INTERVAL = Duration.ofSeconds(2);
+
+    /** The timeout of {@code serving}, and therefore the longest gap that can be reported. */
+    private static final Duration SERVING_TIMEOUT = Duration.ofDays(12);
+
+    private static final String SIGNAL_ADDRESS = "127.0.25.10";
+    private static final int HEARTBEAT_PORT = 1;
+    private static final int STOP_PORT = 2;
+
+    /**
+     * The conntrack zone of redirected UDP flows. A client that reuses its socket therefore has
+     * separate conntrack entries for the two servers, and follows every change immediately.
+     */
+    private static final int ZONE = 25_010;
+
+    private static final Pattern EXPIRES = Pattern.compile("\"expires\": *(\\d+)");
+
+    /** The timeout of {@code alive} is just below the 5 s after which glibc retries a query. */
+    private static final String SETS =
+            """
+            table %s {
+            set alive { type mark; size 8; flags dynamic,timeout; timeout 4800ms; }
+            set watched { type mark; size 8; flags dynamic,timeout; timeout 10m; }
+            set closed { type mark; size 8; flags dynamic,timeout; timeout 90s; }
+            set serving { type mark; size 8; flags dynamic,timeout; timeout %ds; }
+            }
+            """
+                    .formatted(TABLE, SERVING_TIMEOUT.toSeconds());
+
+    private static final String DNS = "meta l4proto { tcp, udp } th dport 53";
+    private static final String HUNG = "FLAG @watched FLAG != @alive ";
+
+    private final CommandRunner commands;
+    private @Nullable DnsFallbackPlan applied;
+    private String listing = "";
+
+    public DnsFallbackTable(CommandRunner commands) {
+        this.commands = commands;
+    }
+
+    /** Signals that the DNS server answers queries. Does not block. */
+    public static void sendHeartbeat() throws IOException {
+        signal(HEARTBEAT_PORT);
+    }
+
+    /** Signals a clean stop. New queries are redirected, although the socket is still open. */
+    public static void sendStop() throws IOException {
+        signal(STOP_PORT);
+    }
+
+    private static void signal(int port) throws IOException {
+        try (var channel = DatagramChannel.open(StandardProtocolFamily.INET)) {
+            channel.configureBlocking(false);
+            channel.send(ByteBuffer.allocate(1), new InetSocketAddress(SIGNAL_ADDRESS, port));
+        }
+    }
+
+    /**
+     * Returns the time since the last heartbeat, to the second. Returns null if the server stopped
+     * cleanly or has not run since the host started.
+     */
+    public @Nullable Duration timeSinceHeartbeat() throws IOException {
+        var expires = EXPIRES.matcher(attempt("-j", "list set " + TABLE + " serving"));
+        return expires.find()
+                ? SERVING_TIMEOUT.minusSeconds(Long.parseLong(expires.group(1)))
+                : null;
+    }
+
+    /**
+     * Replaces the rules in one transaction, unless they already implement the plan. The flags are
+     * preserved. Returns whether the rules were replaced.
+     */
+    public boolean apply(DnsFallbackPlan plan) throws IOException {
+        if (plan.equals(applied) && listing.equals(list())) {
+            return false;
+        }
+        applied = null;
+        commands.run(script(plan), "nft", "-f", "-");
+        listing = list();
+        applied = plan;
+        return true;
+    }
+
+    /** Deletes the table if it exists. */
+    public void remove() throws IOException {
+        applied = null;
+        commands.run("add table %1$s\ndelete table %1$s\n".formatted(TABLE), "nft", "-f", "-");
+    }
+
+    private String list() throws IOException {
+        return attempt("--terse", "list table " + TABLE);
+    }
+
+    private String attempt(String option, String command) throws IOException {
+        return commands.attempt(Map.of(), "", List.of("nft", option, command)).stdout();
+    }
+
+    private static String script(DnsFallbackPlan plan) {
+        var rules = new StringBuilder();
+        addSignalChains(rules);
+        if (!plan.equals(DnsFallbackPlan.NONE)) {
+            addDropChains(rules, plan);
+        }
+        if (!plan.redirects().isEmpty()) {
+            addRedirectChains(rules, plan);
+        }
+        return "%sflush table %s\ntable %2$s {\n%s}\n"
+                .formatted(SETS, TABLE, rules.toString().replace("FLAG", "meta mark & 0"));
+    }
+
+    private static void addSignalChains(StringBuilder rules) {
+        var signal = "ip daddr " + SIGNAL_ADDRESS + " udp dport ";
+        chain(
+                rules,
+                "signals",
+                List.of(
+                        hook("filter", "output", -320),
+                        signal
+                                + HEARTBEAT_PORT
+                                + " meta skuid 0 update @alive { FLAG } update @watched { FLAG }"
+                                + " update @serving { FLAG } delete @closed { FLAG } notrack",
+                        signal
+                                + STOP_PORT
+                                + " meta skuid 0 update @closed { FLAG }"
+                                + " update @watched { FLAG timeout 3s } delete @alive { FLAG }"
+                                + " delete @serving { FLAG } notrack"));
+        chain(
+                rules,
+                "discard_signals",
+                List.of(
+                        hook("filter", "prerouting", -320),
+                        signal + "{ %d, %d } drop".formatted(HEARTBEAT_PORT, STOP_PORT)));
+    }
+
+    /**
+     * Adds the chains that drop queries for which no socket exists. A resolver fails immediately
+     * after a rejection, but retries after a timeout.
+     */
+    private static void addDropChains(StringBuilder rules, DnsFallbackPlan plan) {
+        var input = new ArrayList<>(List.of(hook("filter", "input", -20)));
+        plan.addresses().forEach(each -> input.add(to(each) + DNS + " jump drop_local"));
+        for (var each : plan.listeners()) {
+            input.add(
+                    "%smeta l4proto { tcp, udp } th dport %d jump drop_remote"
+                            .formatted(to(each), DnsFallbackPlan.PORT));
+        }
+        chain(rules, "drop_local", unlessListening("drop"));
+        chain(rules, "drop_remote", List.of("socket transparent 0 return", "drop"));
+        chain(rules, "input", input);
+    }
+
+    /**
+     * Returns rules that set the flags and issue the verdict if the DNS server has no socket for
+     * the packet. A wildcard socket belongs to another program, such as dnsmasq. The test for
+     * transparency is true for every ordinary socket, including those in TIME_WAIT.
+     */
+    private static List<String> unlessListening(String verdict) {
+        var closed = "update @closed { FLAG } delete @watched { FLAG } " + verdict;
+        return List.of("socket wildcard 1 " + closed, "socket transparent 0 return", closed);
+    }
+
+    private static void addRedirectChains(StringBuilder rules, DnsFallbackPlan plan) {
+        var dnat = new ArrayList<String>();
+        var snat = new ArrayList<>(List.of(hook("nat", "postrouting", 80)));
+        for (var each : plan.redirects()) {
+            var ip = family(each.address());
+            dnat.add(
+                    "%smeta l4proto { tcp, udp } dnat %s to %s:%d"
+                            .formatted(
+                                    to(each.address()),
+                                    ip,
+                                    each.server().isV6() ? "[" + each.server() + "]" : each.server(),
+                                    DnsFallbackPlan.PORT));
+            // Tunnels accept only pod addresses.
+            snat.add(
+                    "%sct original %s daddr %s fib saddr type local snat %2$s to %s"
+                            .formatted(to(each.server()), ip, each.address(), each.gateway()));
+        }
+        chain(rules, "to_zone", List.of("ct original zone set " + ZONE));
+        chain(rules, "to_server", dnat);
+        chain(rules, "postrouting", snat);
+        for (var target : List.of("zone", "server")) {
+            var verdict = "goto to_" + target;
+            var pods = new ArrayList<>(List.of(HUNG + "socket transparent 0 " + verdict));
+            pods.addAll(unlessListening(verdict));
+            chain(rules, "prerouting_" + target, pods);
+            chain(rules, "output_" + target, List.of("FLAG @closed " + verdict, HUNG + verdict));
+        }
+        addRedirectHooks(rules, plan, "prerouting", "iifname \"%s\" ".formatted(plan.bridge()));
+        addRedirectHooks(rules, plan, "output", "");
+    }
+
+    /**
+     * Adds the base chains of one hook. UDP is decided for each packet, before connection tracking,
+     * and TCP for each connection. The NAT chain precedes those of Services and hostPorts.
+     */
+    private static void addRedirectHooks(
+            StringBuilder rules, DnsFallbackPlan plan, String hook, String source) {
+        var raw = new ArrayList<>(List.of(hook("filter", hook, -310)));
+        var nat = new ArrayList<>(List.of(hook("nat", hook, -130)));
+        for (var each : plan.redirects()) {
+            var query = source + to(each.address());
+            raw.add("%sudp dport 53 goto %s_zone".formatted(query, hook));
+            nat.add("%sudp dport 53 ct original zone %d goto to_server".formatted(query, ZONE));
+            nat.add("%stcp dport 53 goto %s_server".formatted(query, hook));
+        }
+        chain(rules, hook + "_raw", raw);
+        chain(rules, hook + "_nat", nat);
+    }
+
+    private static String to(IpAddress address) {
+        return family(address) + " daddr " + address + " ";
+    }
+
+    private static String family(IpAddress address) {
+        return address.isV6() ? "ip6" : "ip";
+    }
+
+    private static String hook(String type, String hook, int priority) {
+        return "type %s hook %s priority %d; policy accept;".formatted(type, hook, priority);
+    }
+
+    private static void chain(StringBuilder rules, String name, List<String> lines) {
+        rules.append("chain %s {\n%s\n}\n".formatted(name, String.join("\n", lines)));
+    }
+}
