@@ -24,12 +24,14 @@ import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Tests the DNS fallback rules in the kernel, for a pod and its host, over UDP and TCP and in both
  * IP families. Requires root.
  */
+@Tag("kernel")
 class DnsFallbackNetnsIT {
     private static final List<IpAddress> DNS = addresses("169.254.25.10", "fd00::25:10");
     private static final List<IpAddress> GATEWAYS = addresses("10.244.1.1", "fd00:1::1");
