@@ -17,6 +17,7 @@ import io.selvedge.driver.nft.BootFilterDriver;
 import io.selvedge.driver.nft.DropCounters;
 import io.selvedge.driver.nft.NftDriver;
 import io.selvedge.driver.nft.service.DnsFallbackTable;
+import io.selvedge.driver.nft.service.DnsNatTable;
 import io.selvedge.membership.EdgeSerializerConfig;
 import io.selvedge.membership.MailboxMonitor;
 import io.selvedge.node.core.NodeCore;
@@ -25,6 +26,7 @@ import io.selvedge.node.diagnostics.FlightRecordWriter;
 import io.selvedge.node.diagnostics.NodeStatusBuilder;
 import io.selvedge.node.dns.DnsController;
 import io.selvedge.node.dns.DnsFallbackController;
+import io.selvedge.node.dns.PodDnsMonitor;
 import io.selvedge.node.install.DataFormatVersionCheck;
 import io.selvedge.node.install.SysctlBackup;
 import io.selvedge.node.metrics.MetricsServer;
@@ -185,7 +187,11 @@ public final class Node implements LivenessCheck, AutoCloseable {
                         statusRegistry,
                         gap -> reporting.fault(DnsController.COMPONENT, gap, true));
         kernel.onTableChange(DnsFallbackTable.NAME, _ -> dnsFallback.onTableChange());
-        var dns = new DnsController(settings.dns(), settings.dataDir(), statusRegistry, dnsFallback);
+        var podDns = new PodDnsMonitor(host, pods.probe(), statusRegistry.faults());
+        kernel.onTableChange(DnsNatTable.NAME, _ -> podDns.onTableChange());
+        var dns =
+                new DnsController(
+                        settings.dns(), settings.dataDir(), statusRegistry, dnsFallback, podDns);
         var daemons = IkeDaemons.of(settings, identity, why -> reporting.repaired("ipsec", why));
         daemons.watch(kernel);
         var uplinks =

@@ -20,6 +20,7 @@ import io.selvedge.driver.nft.NftPacketLossAlarm;
 import io.selvedge.driver.nft.NftPacketTracer;
 import io.selvedge.driver.nft.TunnelPolicer;
 import io.selvedge.driver.nft.service.DnsFallbackTable;
+import io.selvedge.driver.nft.service.DnsNatTable;
 import io.selvedge.driver.nft.service.NftServiceTable;
 import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.settings.NodeSettings;
@@ -126,6 +127,7 @@ public final class HostInstaller {
                         NftPacketTracer.TABLE,
                         NftPacketLossAlarm.UNANSWERED.table(),
                         NftPacketLossAlarm.UNRELAYED.table(),
+                        DnsNatTable.TABLE,
                         TunnelPolicer.TABLE)) {
             host.attempt(Map.of(), "", List.of("nft", "delete table " + table));
         }
