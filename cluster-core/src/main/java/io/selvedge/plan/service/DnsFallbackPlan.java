@@ -7,7 +7,6 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Subject;
 import io.selvedge.plan.ConnectorRanker;
-import io.selvedge.plan.IpResource;
 import io.selvedge.plan.PeerPlan;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,8 +20,10 @@ import org.jspecify.annotations.Nullable;
  * node's role as the fallback server of other nodes.
  *
  * @param bridge the bridge of the node's pods; empty if the pods use another CNI plugin
- * @param addresses the DNS addresses whose queries are dropped instead of rejected
- * @param redirects the fallback servers of those DNS addresses that have one
+ * @param addresses the addresses of the local server, whose queries are dropped instead of
+ *     rejected
+ * @param redirects the fallback servers for those addresses and for the ClusterIPs that the local
+ *     server answers
  * @param listeners the addresses on which this node answers other nodes, at {@link #PORT}
  */
 public record DnsFallbackPlan(
@@ -62,13 +63,8 @@ public record DnsFallbackPlan(
         listeners = List.copyOf(listeners);
     }
 
-    /**
-     * Computes the plan of a node.
-     *
-     * @param configured the configured DNS addresses, including any that the node does not have
-     */
-    public static DnsFallbackPlan of(
-            ServiceDnsSnapshot facts, Mode mode, List<IpAddress> configured) {
+    /** Computes the plan of a node whose pods reach its DNS server on the given path. */
+    public static DnsFallbackPlan of(ServiceDnsSnapshot facts, Mode mode, PodDnsPath path) {
         var own = grant(facts, facts.plan().self());
         if (own == null || mode == Mode.OFF) {
             return NONE;
@@ -78,17 +74,9 @@ public record DnsFallbackPlan(
         if (facts.plan().cni().isEmpty()) {
             return new DnsFallbackPlan("", List.of(), List.of(), listeners);
         }
-        var addresses =
-                facts.plan().ip().values().stream()
-                        .flatMap(each ->
-                                each.resource() instanceof IpResource.Address assigned
-                                        ? Stream.of(assigned.address())
-                                        : Stream.empty())
-                        .filter(configured::contains)
-                        .toList();
         var servers = mode == Mode.DROP ? List.<IpAddress>of() : servers(facts, own, mode);
         var redirects = new ArrayList<Redirect>();
-        for (var address : addresses) {
+        for (var address : Stream.concat(path.servers().stream(), path.clusterIps().stream()).toList()) {
             var server = servers.stream().filter(each -> each.isV6() == address.isV6()).findFirst();
             var gateway = Cidr.gatewayFor(address, own.podCidrs());
             if (server.isPresent() && gateway.isPresent()) {
@@ -96,7 +84,7 @@ public record DnsFallbackPlan(
             }
         }
         var bridge = facts.plan().cni().firstEntry().getValue().resource().bridge();
-        return new DnsFallbackPlan(bridge, addresses, redirects, listeners);
+        return new DnsFallbackPlan(bridge, path.servers(), redirects, listeners);
     }
 
     /** Returns the addresses of the reachable fallback servers, in order of preference. */

@@ -48,6 +48,15 @@ class DnsFallbackPlanTest {
     }
 
     @Test
+    void redirectsAddressOfKubeDns() {
+        var path = PodDnsPath.of(facts(1), DNS);
+
+        assertThat(DnsFallbackPlan.of(facts(1), Mode.CONNECTOR, path).redirects())
+                .extracting(Redirect::address)
+                .containsExactly(DNS.getFirst(), IpAddress.parse("10.96.0.10"));
+    }
+
+    @Test
     void redirectsNothingIfDisabled() {
         assertThat(plan(1, Mode.DROP))
                 .isEqualTo(new DnsFallbackPlan("cni0", DNS, List.of(), List.of()));
@@ -65,7 +74,7 @@ class DnsFallbackPlanTest {
     }
 
     private DnsFallbackPlan plan(int node, Mode mode) {
-        return DnsFallbackPlan.of(facts(node), mode, DNS);
+        return DnsFallbackPlan.of(facts(node), mode, new PodDnsPath(List.of(), DNS, List.of()));
     }
 
     private ServiceDnsSnapshot facts(int node) {

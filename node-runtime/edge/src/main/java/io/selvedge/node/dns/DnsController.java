@@ -81,13 +81,14 @@ public final class DnsController implements AutoCloseable {
             return;
         }
         var addresses = settings.addresses().stream().filter(each -> hasAddress(now.plan(), each));
-        monitor.update(PodDnsPath.of(now, addresses.toList()));
+        var path = PodDnsPath.of(now, addresses.toList());
+        monitor.update(path);
         if (!settings.enabled()) {
             return;
         }
         warnOfLocalStubDomains(now);
         facts = now;
-        fallback.update(now);
+        fallback.update(now, path);
         if (server != null) {
             server.serve(now, listeners(now.plan(), now.view()));
         } else if (!starting) {

@@ -9,6 +9,7 @@ import io.selvedge.driver.nft.service.DnsFallbackTable;
 import io.selvedge.node.settings.DnsSettings;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.plan.service.DnsFallbackPlan;
+import io.selvedge.plan.service.PodDnsPath;
 import io.selvedge.plan.service.ServiceDnsSnapshot;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -123,9 +124,9 @@ public final class DnsFallbackController implements AutoCloseable {
     }
 
     /** Updates the rules and the server for other nodes. */
-    synchronized void update(ServiceDnsSnapshot now) {
+    synchronized void update(ServiceDnsSnapshot now, PodDnsPath path) {
         facts = now;
-        var plan = DnsFallbackPlan.of(now, settings.fallback(), settings.addresses());
+        var plan = DnsFallbackPlan.of(now, settings.fallback(), path);
         if (!plan.equals(desired)) {
             desired = plan;
             worker.execute(this::reconcile);

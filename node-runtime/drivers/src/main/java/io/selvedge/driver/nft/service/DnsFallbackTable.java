@@ -28,8 +28,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>{@code alive}: the server sent a heartbeat a moment ago.
  *   <li>{@code watched}: heartbeats are expected. The flag is cleared when the socket is closed,
  *       because the next agent may be an older release that sends no heartbeats.
- *   <li>{@code closed}: the socket is closed. The host's queries depend on this flag, because the
- *       kernel cannot look up the receiving socket in the output hook.
+ *   <li>{@code closed}: the socket is closed. Queries from the host and queries to a ClusterIP
+ *       depend on this flag, because the kernel cannot look up their socket before NAT.
  *   <li>{@code serving}: the server has not stopped cleanly since the last heartbeat.
  * </ul>
  *
@@ -45,7 +45,7 @@ public final class DnsFallbackTable {
     /** The timeout of {@code serving}, and therefore the longest gap that can be reported. */
     private static final Duration SERVING_TIMEOUT = Duration.ofDays(12);
 
-    private static final String SIGNAL_ADDRESS = "127.0.25.10";
+    private static final String SIGNAL_ADDRESS = "127.0.25.11";
     private static final int HEARTBEAT_PORT = 1;
     private static final int STOP_PORT = 2;
 
@@ -70,6 +70,8 @@ public final class DnsFallbackTable {
                     .formatted(TABLE, SERVING_TIMEOUT.toSeconds());
 
     private static final String DNS = "meta l4proto { tcp, udp } th dport 53";
+    private static final String FALLBACK =
+            "meta l4proto { tcp, udp } th dport " + DnsFallbackPlan.PORT;
     private static final String HUNG = "FLAG @watched FLAG != @alive ";
 
     private final CommandRunner commands;
@@ -143,6 +145,9 @@ public final class DnsFallbackTable {
         if (!plan.equals(DnsFallbackPlan.NONE)) {
             addDropChains(rules, plan);
         }
+        if (!plan.listeners().isEmpty()) {
+            addListenerChain(rules, plan);
+        }
         if (!plan.redirects().isEmpty()) {
             addRedirectChains(rules, plan);
         }
@@ -181,11 +186,7 @@ public final class DnsFallbackTable {
     private static void addDropChains(StringBuilder rules, DnsFallbackPlan plan) {
         var input = new ArrayList<>(List.of(hook("filter", "input", -20)));
         plan.addresses().forEach(each -> input.add(to(each) + DNS + " jump drop_local"));
-        for (var each : plan.listeners()) {
-            input.add(
-                    "%smeta l4proto { tcp, udp } th dport %d jump drop_remote"
-                            .formatted(to(each), DnsFallbackPlan.PORT));
-        }
+        plan.listeners().forEach(each -> input.add(to(each) + FALLBACK + " jump drop_remote"));
         chain(rules, "drop_local", unlessListening("drop"));
         chain(rules, "drop_remote", List.of("socket transparent 0 return", "drop"));
         chain(rules, "input", input);
@@ -199,6 +200,18 @@ public final class DnsFallbackTable {
     private static List<String> unlessListening(String verdict) {
         var closed = "update @closed { FLAG } delete @watched { FLAG } " + verdict;
         return List.of("socket wildcard 1 " + closed, "socket transparent 0 return", closed);
+    }
+
+    /**
+     * Translates the addresses of the fallback server to themselves. This hides the queries from
+     * later NAT rules, such as the rule that maps the gateway address to the host's address.
+     */
+    private static void addListenerChain(StringBuilder rules, DnsFallbackPlan plan) {
+        var nat = new ArrayList<>(List.of(hook("nat", "prerouting", -130)));
+        for (var each : plan.listeners()) {
+            nat.add("%s%s dnat %s to %s".formatted(to(each), FALLBACK, family(each), each));
+        }
+        chain(rules, "listeners", nat);
     }
 
     private static void addRedirectChains(StringBuilder rules, DnsFallbackPlan plan) {
@@ -225,8 +238,8 @@ public final class DnsFallbackTable {
             var verdict = "goto to_" + target;
             var pods = new ArrayList<>(List.of(HUNG + "socket transparent 0 " + verdict));
             pods.addAll(unlessListening(verdict));
-            chain(rules, "prerouting_" + target, pods);
-            chain(rules, "output_" + target, List.of("FLAG @closed " + verdict, HUNG + verdict));
+            chain(rules, "by_socket_" + target, pods);
+            chain(rules, "by_flags_" + target, List.of("FLAG @closed " + verdict, HUNG + verdict));
         }
         addRedirectHooks(rules, plan, "prerouting", "iifname \"%s\" ".formatted(plan.bridge()));
         addRedirectHooks(rules, plan, "output", "");
@@ -242,9 +255,13 @@ public final class DnsFallbackTable {
         var nat = new ArrayList<>(List.of(hook("nat", hook, -130)));
         for (var each : plan.redirects()) {
             var query = source + to(each.address());
-            raw.add("%sudp dport 53 goto %s_zone".formatted(query, hook));
+            var test =
+                    hook.equals("prerouting") && plan.addresses().contains(each.address())
+                            ? "by_socket"
+                            : "by_flags";
+            raw.add("%sudp dport 53 goto %s_zone".formatted(query, test));
             nat.add("%sudp dport 53 ct original zone %d goto to_server".formatted(query, ZONE));
-            nat.add("%stcp dport 53 goto %s_server".formatted(query, hook));
+            nat.add("%stcp dport 53 goto %s_server".formatted(query, test));
         }
         chain(rules, hook + "_raw", raw);
         chain(rules, hook + "_nat", nat);

@@ -6,9 +6,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.driver.testing.NetworkNamespace;
+import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.service.DnsFallbackPlan;
 import io.selvedge.plan.service.DnsFallbackPlan.Redirect;
+import io.selvedge.plan.service.PodDnsPath;
 import java.io.IOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
@@ -36,13 +38,16 @@ class DnsFallbackNetnsIT {
     private static final List<IpAddress> DNS = addresses("169.254.25.10", "fd00::25:10");
     private static final List<IpAddress> GATEWAYS = addresses("10.244.1.1", "fd00:1::1");
     private static final List<IpAddress> SERVERS = addresses("10.244.0.1", "fd00:2::1");
+    private static final IpAddress KUBE_DNS = IpAddress.parse("10.96.0.10");
+    private static final List<IpAddress> QUERIED = List.of(DNS.get(0), DNS.get(1), KUBE_DNS);
     private static final DnsFallbackPlan REDIRECT =
             new DnsFallbackPlan(
                     "cni0",
                     DNS,
                     List.of(
                             new Redirect(DNS.get(0), SERVERS.get(0), GATEWAYS.get(0)),
-                            new Redirect(DNS.get(1), SERVERS.get(1), GATEWAYS.get(1))),
+                            new Redirect(DNS.get(1), SERVERS.get(1), GATEWAYS.get(1)),
+                            new Redirect(KUBE_DNS, SERVERS.get(0), GATEWAYS.get(0))),
                     List.of());
 
     private final NetworkNamespace pod = NetworkNamespace.create("gap-pod");
@@ -78,6 +83,7 @@ class DnsFallbackNetnsIT {
                 address add fd00::25:10/128 dev lo
                 address add 10.244.0.2/24 dev ipsec0
                 address add fd00:2::2/64 dev ipsec0
+                route add 10.96.0.0/16 dev ipsec0
                 """);
         connector.exec(
                 "ip -batch -",
@@ -89,8 +95,10 @@ class DnsFallbackNetnsIT {
                 """);
         serve(connector, SERVERS, DnsFallbackPlan.PORT, "connector", remote);
         for (var client : List.of(pod, node)) {
-            DNS.forEach(address -> reused.add(inside(client, () -> udp(address))));
+            QUERIED.forEach(address -> reused.add(inside(client, () -> udp(address))));
         }
+        var pods = List.of(Cidr.parse("10.244.1.0/24"), Cidr.parse("fd00:1::/64"));
+        new DnsNatTable(node.commands()).apply(new PodDnsPath(pods, DNS, List.of(KUBE_DNS)), false);
         table.apply(REDIRECT);
         start();
     }
@@ -137,6 +145,31 @@ class DnsFallbackNetnsIT {
 
         assertThat(query(reused.getLast())).isEqualTo("timeout");
         assertThat(query(reused.getLast())).isEqualTo("connector");
+    }
+
+    @Test
+    void redirectsRetryToKubeDnsAddressAfterCrash() throws Exception {
+        var socket = reused.get(QUERIED.indexOf(KUBE_DNS));
+        assertThat(query(socket)).isEqualTo("local");
+        close(local);
+
+        assertThat(query(socket)).isEqualTo("timeout");
+        assertThat(query(socket)).isEqualTo("connector");
+    }
+
+    @Test
+    void reachesConnectorThatMapsItsGatewayToItsHostAddress() throws Exception {
+        connector.exec(
+                "nft -f -",
+                """
+                table ip hosts { chain arriving { type nat hook prerouting priority -95;
+                  dnat to 192.0.2.1; }; }
+                """);
+        new DnsFallbackTable(connector.commands())
+                .apply(new DnsFallbackPlan("", List.of(), List.of(), SERVERS));
+        close(local);
+
+        assertThat(responders()).containsExactly("connector");
     }
 
     @Test
@@ -199,7 +232,7 @@ class DnsFallbackNetnsIT {
         close(local);
         assertThat(responders()).containsExactly("connector");
         table.remove();
-        assertThat(node.exec("nft list ruleset")).isEmpty();
+        assertThat(node.exec("nft list tables")).doesNotContain(DnsFallbackTable.NAME);
     }
 
     private void start() {
@@ -224,7 +257,7 @@ class DnsFallbackNetnsIT {
     private Set<String> responders() {
         var results = new TreeSet<String>();
         for (var client : List.of(pod, node)) {
-            for (var address : DNS) {
+            for (var address : QUERIED) {
                 try (var socket = inside(client, () -> udp(address))) {
                     results.add(query(socket));
                 }
