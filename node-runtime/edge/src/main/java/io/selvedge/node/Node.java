@@ -16,6 +16,7 @@ import io.selvedge.driver.ip.ProbeNamespace;
 import io.selvedge.driver.nft.BootFilterDriver;
 import io.selvedge.driver.nft.DropCounters;
 import io.selvedge.driver.nft.NftDriver;
+import io.selvedge.driver.nft.service.DnsFallbackTable;
 import io.selvedge.driver.nft.service.DnsNatTable;
 import io.selvedge.membership.EdgeSerializerConfig;
 import io.selvedge.membership.MailboxMonitor;
@@ -24,6 +25,7 @@ import io.selvedge.node.core.NodeInput;
 import io.selvedge.node.diagnostics.FlightRecordWriter;
 import io.selvedge.node.diagnostics.NodeStatusBuilder;
 import io.selvedge.node.dns.DnsController;
+import io.selvedge.node.dns.DnsFallbackController;
 import io.selvedge.node.dns.PodDnsMonitor;
 import io.selvedge.node.install.DataFormatVersionCheck;
 import io.selvedge.node.install.SysctlBackup;
@@ -178,9 +180,18 @@ public final class Node implements LivenessCheck, AutoCloseable {
         }
         var probes = new ProbeCounts();
         var kernel = new KernelMonitor(new CommandRunner(List.of()), settings.managedDevices());
+        var dnsFallback =
+                new DnsFallbackController(
+                        settings.dns(),
+                        new DnsFallbackTable(host),
+                        statusRegistry,
+                        gap -> reporting.fault(DnsController.COMPONENT, gap, true));
+        kernel.onTableChange(DnsFallbackTable.NAME, _ -> dnsFallback.onTableChange());
         var podDns = new PodDnsMonitor(host, pods.probe(), statusRegistry.faults());
         kernel.onTableChange(DnsNatTable.NAME, _ -> podDns.onTableChange());
-        var dns = new DnsController(settings.dns(), settings.dataDir(), statusRegistry, podDns);
+        var dns =
+                new DnsController(
+                        settings.dns(), settings.dataDir(), statusRegistry, dnsFallback, podDns);
         var daemons = IkeDaemons.of(settings, identity, why -> reporting.repaired("ipsec", why));
         daemons.watch(kernel);
         var uplinks =

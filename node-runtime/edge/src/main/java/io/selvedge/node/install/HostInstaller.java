@@ -21,6 +21,7 @@ import io.selvedge.driver.nft.NftDriver;
 import io.selvedge.driver.nft.NftPacketLossAlarm;
 import io.selvedge.driver.nft.NftPacketTracer;
 import io.selvedge.driver.nft.TunnelPolicer;
+import io.selvedge.driver.nft.service.DnsFallbackTable;
 import io.selvedge.driver.nft.service.DnsNatTable;
 import io.selvedge.driver.nft.service.NftServiceTable;
 import io.selvedge.node.settings.NodeIdentity;
@@ -124,6 +125,7 @@ public final class HostInstaller {
                 List.of(
                         "inet selvedge",
                         NftServiceTable.TABLE,
+                        DnsFallbackTable.TABLE,
                         NftPacketTracer.TABLE,
                         NftCheckpoints.EGRESS_TABLE,
                         NftCheckpoints.GOSSIP_TABLE,
