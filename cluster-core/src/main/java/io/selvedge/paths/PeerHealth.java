@@ -18,11 +18,18 @@ public record PeerHealth(String peer, PathHealth health, long lastReplyAt, @Null
      * The first problem on the path that stops packets to a peer.
      *
      * @param message a description of the problem and how to fix it
+     * @param own whether the problem is certainly on this host; false if an offline or misbehaving
+     *     peer could produce the same evidence
      */
-    public record Fault(Step step, String message) {
+    public record Fault(Step step, String message, boolean own) {
         /** The fault reported for a missing tunnel until the diagnosis has found the cause. */
         public static final Fault DIAGNOSING =
                 new Fault(Step.TUNNEL, "no tunnel is established; diagnosing the cause");
+
+        /** Creates a fault that is attributed to this host if its step is on this host. */
+        public Fault(Step step, String message) {
+            this(step, message, step.isOnThisHost());
+        }
     }
 
     /**
@@ -52,6 +59,10 @@ public record PeerHealth(String peer, PathHealth health, long lastReplyAt, @Null
         MTU,
 
         /** Packets are not lost, but they use the relay although a direct path is planned. */
-        RELAYED
+        RELAYED;
+
+        public boolean isOnThisHost() {
+            return this == NODE || this == ROUTE || this == FIREWALL;
+        }
     }
 }

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.report;
 
+import io.selvedge.model.HealthChange;
 import io.selvedge.model.Report;
 import io.selvedge.model.Report.Stage;
 import io.selvedge.model.Report.Way;
@@ -46,6 +47,8 @@ public final class ChangeReporter {
     private @Nullable Subject resentUpTo;
     private final Map<Subject, PathState> pathStates = new TreeMap<>();
     private final Set<Subject> unobserved = new HashSet<>();
+    private final Map<Subject, HealthChange> tunnelHealth = new TreeMap<>();
+    private @Nullable HealthChange nodeHealth;
 
     /** The properties of the path to a peer whose changes are reported. */
     private record PathState(Way way, Set<Long> childSas, Set<String> endpoints) {
@@ -82,12 +85,15 @@ public final class ChangeReporter {
             resentUpTo = null;
         }
         var reports = new ArrayList<Report>();
+        if (resending && resentUpTo == null && nodeHealth != null) {
+            reports.add(nodeHealth.repeated().toNodeReport());
+        }
         while (resending && reports.size() < RESEND_BATCH_SIZE) {
             var inventory = PeerListChunker.chunkAfter(resentUpTo, plan.peers());
             reports.add(inventory);
             for (var peer : inventory.peers()) {
                 if (!unobserved.contains(peer)) {
-                    reports.add(currentState(Objects.requireNonNull(plan.peers().get(peer))));
+                    reports.add(repeatedState(Objects.requireNonNull(plan.peers().get(peer))));
                 }
                 resentUpTo = peer;
             }
@@ -125,6 +131,7 @@ public final class ChangeReporter {
         peers.forEach((peer, planned) -> {
             if (!next.peers().containsKey(peer)) {
                 pathStates.remove(peer);
+                tunnelHealth.remove(peer);
                 unobserved.remove(peer);
 
                 reports.add(
@@ -132,6 +139,34 @@ public final class ChangeReporter {
             }
         });
         return reports;
+    }
+
+    /**
+     * Returns the report of a change in health. Returns none for a peer that is no longer planned.
+     *
+     * @param peer the peer whose tunnel has changed, or null for the health of this node
+     */
+    public List<Report> onHealthChanged(@Nullable Subject peer, HealthChange change) {
+        if (peer == null) {
+            nodeHealth = change;
+            return List.of(change.toNodeReport());
+        }
+        var planned = plan == null ? null : plan.peers().get(peer);
+        if (planned == null) {
+            return List.of();
+        }
+        tunnelHealth.put(peer, change);
+        var state = currentState(planned);
+        return List.of(tunnel(peer, state.stage(), state.way(), change.toCause()));
+    }
+
+    /** Returns a report of a tunnel's current state, including its last reported health. */
+    private Report repeatedState(PeerPlan peer) {
+        var state = currentState(peer);
+        var health = tunnelHealth.get(peer.peer());
+        return health == null
+                ? state
+                : tunnel(peer.peer(), state.stage(), state.way(), health.repeated().toCause());
     }
 
     /**
@@ -196,7 +231,7 @@ public final class ChangeReporter {
      * Returns a report of a tunnel's current state, marked "as found" because the authority may
      * already know it.
      */
-    private Report currentState(PeerPlan peer) {
+    private Report.Tunnel currentState(PeerPlan peer) {
         var now = pathStates.getOrDefault(peer.peer(), PathState.NONE);
         var stage = Objects.requireNonNullElse(stage(PathState.NONE, now), Stage.PLANNED);
         var rule = ReportCause.found(rule(Way.NONE, now.way(), stage));
@@ -261,7 +296,7 @@ public final class ChangeReporter {
         };
     }
 
-    private static Report tunnel(Subject peer, Stage stage, Way way, ReportCause cause) {
+    private static Report.Tunnel tunnel(Subject peer, Stage stage, Way way, ReportCause cause) {
         return new Report.Tunnel(peer, stage, way, cause);
     }
 

@@ -4,6 +4,7 @@ package io.selvedge.report;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.selvedge.model.HealthChange;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Report;
 import io.selvedge.model.Report.Stage;
@@ -143,6 +144,26 @@ class ChangeReporterTest {
 
         assertThat(inventoryLacks(reports, 2)).isTrue();
         assertThat(inventoryLacks(reports, 0)).isFalse();
+    }
+
+    @Test
+    void reportsHealthWithCurrentPathAndRepeatsItAfterLoss() {
+        var peer = Fabrics.subject(2);
+        var down = new HealthChange(HealthChange.Level.DOWN, 3_000, "dropped");
+        reporter.planned(plan);
+        observe(PeerPath.PathType.RELAY);
+
+        assertThat(reporter.onHealthChanged(peer, down))
+                .containsExactly(
+                        new Report.Tunnel(peer, Stage.RELAYED, Report.Way.RELAY, down.toCause()));
+        assertThat(reporter.onHealthChanged(null, down)).containsExactly(down.toNodeReport());
+        assertThat(reporter.delivered(false))
+                .contains(
+                        down.repeated().toNodeReport(),
+                        new Report.Tunnel(
+                                peer, Stage.RELAYED, Report.Way.RELAY, down.repeated().toCause()));
+        reporter.planned(plan(Map.of()));
+        assertThat(reporter.onHealthChanged(peer, down)).isEmpty();
     }
 
     @Test

@@ -8,6 +8,7 @@ import io.selvedge.actors.fabric.FabricEvent;
 import io.selvedge.actors.node.NodeEvent;
 import io.selvedge.actors.resource.ResourceEvent;
 import io.selvedge.actors.tunnel.TunnelEvent;
+import io.selvedge.model.HealthChange;
 import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.ReportCause;
@@ -23,18 +24,30 @@ import org.jspecify.annotations.Nullable;
  *
  * @param origin the reporting node and the report's timestamps, or null for a decision of the
  *     authority
+ * @param event the event's name, or null to derive the name from the event's class
  */
 record AuditEventMapper(
         String summary,
         @Nullable ReportCause cause,
         @Nullable Origin origin,
         List<AuditFactChange> changes,
-        @Nullable String name) {
+        @Nullable String name,
+        @Nullable String event) {
     /**
      * The node that reported an event, and the times at which the event happened and was received.
      */
     record Origin(
-            String reporter, Instant nodeTime, HybridTimestamp happened, Instant receivedAt) {}
+            String reporter, Instant nodeTime, HybridTimestamp happened, Instant receivedAt) {
+        /** Returns the origin of a health change, which happened before its report was created. */
+        Origin backdated(HealthChange change) {
+            long age = change.ageMillis();
+            return new Origin(
+                    reporter,
+                    nodeTime.minusMillis(age),
+                    new HybridTimestamp(Math.max(0, happened.millis() - age), happened.count()),
+                    receivedAt);
+        }
+    }
 
     /**
      * Converts an event of any entity kind to an audit event.
@@ -50,7 +63,7 @@ record AuditEventMapper(
                 new HistoryEntry(
                         entity,
                         sequence,
-                        eventName(event),
+                        read.event == null ? eventName(event) : read.event,
                         read.summary,
                         reported == null
                                 ? new HybridTimestamp(Math.max(0, writtenAt.toEpochMilli()), 0)
@@ -74,7 +87,7 @@ record AuditEventMapper(
     }
 
     static AuditEventMapper summarize(String summary) {
-        return new AuditEventMapper(TextSanitizer.of(summary), null, null, List.of(), null);
+        return new AuditEventMapper(TextSanitizer.of(summary), null, null, List.of(), null, null);
     }
 
     static AuditEventMapper published(SignedRecord record) {
@@ -93,7 +106,7 @@ record AuditEventMapper(
                         : ReportCause.of(
                                 TextSanitizer.of(why.rule()),
                                 why.records().stream().map(TextSanitizer::of).toList());
-        return new AuditEventMapper(summary, sanitized, origin, changes, name);
+        return new AuditEventMapper(summary, sanitized, origin, changes, name, event);
     }
 
     /**
@@ -108,15 +121,19 @@ record AuditEventMapper(
     }
 
     AuditEventMapper reportedBy(Origin reportOrigin) {
-        return new AuditEventMapper(summary, cause, reportOrigin, changes, name);
+        return new AuditEventMapper(summary, cause, reportOrigin, changes, name, event);
     }
 
     AuditEventMapper withChanges(AuditFactChange... factChanges) {
-        return new AuditEventMapper(summary, cause, origin, List.of(factChanges), name);
+        return new AuditEventMapper(summary, cause, origin, List.of(factChanges), name, event);
+    }
+
+    AuditEventMapper asEvent(String eventName) {
+        return new AuditEventMapper(summary, cause, origin, changes, name, eventName);
     }
 
     AuditEventMapper withName(String displayName) {
-        return new AuditEventMapper(summary, cause, origin, changes, displayName);
+        return new AuditEventMapper(summary, cause, origin, changes, displayName, event);
     }
 
     private static ReportCause of(SignedRecord record, String rule) {

@@ -2,9 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.audit;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import io.selvedge.model.HealthChange;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -51,8 +53,27 @@ public sealed interface AuditFact {
     /** The fabric address and pod CIDRs that are allocated to a node. */
     record NodeAllocation(String fabricAddress, List<String> podCidrs) implements AuditFact {}
 
-    /** The error message that explains why a node's request for addresses and keys was rejected. */
-    record Problem(@JsonProperty("says") String message) implements AuditFact {}
+    /**
+     * The reason why a node's request for addresses and keys was rejected, or the reported health
+     * of a node or tunnel. Health shares this type because earlier releases, which read the same
+     * tables during a rolling update, fail on an unknown type.
+     *
+     * @param health the reported health, or null for a rejected request
+     * @param reporter the id of the node that reported a tunnel's health; otherwise null
+     */
+    @JsonInclude(JsonInclude.Include.NON_NULL)
+    record Problem(
+            @JsonProperty("says") String message,
+            HealthChange.@Nullable Level health,
+            @Nullable String reporter)
+            implements AuditFact {
+        /** The health of a node whose agent is too old to report its health. */
+        static final Problem NOT_REPORTED = new Problem("", HealthChange.Level.UNKNOWN, null);
+
+        public Problem(String message) {
+            this(message, null, null);
+        }
+    }
 
     /**
      * The state of a tunnel as reported by one of its two nodes.

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.audit;
 
+import io.selvedge.model.HealthChange;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,8 +16,35 @@ import org.jspecify.annotations.Nullable;
  *     stored value retains its start time
  */
 public record AuditFactChange(String part, @Nullable AuditFact fact, boolean isFound) {
+    /** The part for a node's health, and the prefix of the parts for a tunnel's health. */
+    static final String HEALTH_PART = "health";
+
     public AuditFactChange(String part, @Nullable AuditFact fact) {
         this(part, fact, false);
+    }
+
+    /**
+     * Returns the change that records the health of a node or tunnel.
+     *
+     * @param reporter the id of the node that reports a tunnel's health, or null for a node's health
+     */
+    static AuditFactChange ofHealth(@Nullable String reporter, HealthChange change) {
+        var cause =
+                change.level() == HealthChange.Level.HEALTHY ? "" : TextSanitizer.of(change.cause());
+        return new AuditFactChange(
+                healthPart(reporter), new AuditFact.Problem(cause, change.level(), reporter), true);
+    }
+
+    static String healthPart(@Nullable String reporter) {
+        return reporter == null ? HEALTH_PART : HEALTH_PART + " " + reporter;
+    }
+
+    /**
+     * Returns whether the change takes effect after all earlier changes of its part, regardless of
+     * its timestamp. This applies to health, which one node reports in order but backdates.
+     */
+    boolean isAppendOnly() {
+        return part.equals(HEALTH_PART) || part.startsWith(HEALTH_PART + " ");
     }
 
     /**
@@ -33,9 +61,15 @@ public record AuditFactChange(String part, @Nullable AuditFact fact, boolean isF
     /**
      * Returns the value to store in the audit log in place of {@code previous}. A tunnel state is
      * marked as having an unknown start time if the node did not observe the change and there is no
-     * previous state.
+     * previous state. A healthy tunnel needs a value only if it has recovered from an outage.
      */
     @Nullable AuditFact after(@Nullable AuditFact previous) {
+        if (previous == null
+                && fact instanceof AuditFact.Problem(_, var health, var reporter)
+                && health == HealthChange.Level.HEALTHY
+                && reporter != null) {
+            return null;
+        }
         return isFound && previous == null && fact instanceof AuditFact.TunnelEnd end
                 ? new AuditFact.TunnelEnd(end.reporter(), end.health(), end.detail(), true)
                 : fact;

@@ -5,6 +5,7 @@ package io.selvedge.actors.audit;
 import io.selvedge.actors.entity.EntityKind;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -38,6 +39,12 @@ public interface AuditTrail {
      * history.
      */
     @Nullable Instant firstEventTime();
+
+    /**
+     * Returns the name of every node that was ever declared, by id, including revoked and removed
+     * nodes. The node that was declared last comes last.
+     */
+    Map<String, String> nodeNames();
 
     /**
      * A query for the history entries of one entity.

@@ -42,6 +42,7 @@ public record FabricStatus(
      * @param fabricAddress the node's fabric address, or null if none was allocated yet
      * @param problem the reason why the node's allocation was rejected, or null if there is no
      *     problem
+     * @param health the health of the node itself, or null if the node has not reported it
      */
     public record Node(
             String name,
@@ -54,13 +55,26 @@ public record FabricStatus(
             List<String> communities,
             @Nullable String fabricAddress,
             List<String> podCidrs,
-            @Nullable String problem) {}
+            @Nullable String problem,
+            @Nullable Health health) {}
+
+    /**
+     * The health of a node during one period.
+     *
+     * @param state {@code healthy}, {@code degraded}, {@code down} or {@code unknown}
+     * @param cause the reason why the node is not healthy, or null if it is healthy
+     * @param until the end of the period, or null if the period has not ended
+     */
+    public record Health(
+            String state, @Nullable String cause, Instant since, @Nullable Instant until) {}
 
     /**
      * The status of a tunnel between two named nodes. If the two ends report different states, the
      * tunnel has the worse state.
      *
      * @param backbone whether the tunnel is used only for control traffic, never for pod traffic
+     * @param cause the reason why pod traffic fails and the node that found it, or null
+     * @param until the time at which the failure ended or its cause changed, or null
      */
     public record Tunnel(
             String low,
@@ -68,10 +82,18 @@ public record FabricStatus(
             TunnelHealth state,
             Instant since,
             boolean backbone,
-            List<End> ends) {}
+            List<End> ends,
+            @Nullable String cause,
+            @Nullable Instant until) {}
 
     /** The state of a tunnel as reported by one of its two nodes. */
-    public record End(String reporter, TunnelHealth state, String detail, Instant since) {}
+    public record End(
+            String reporter,
+            TunnelHealth state,
+            String detail,
+            Instant since,
+            @Nullable String cause,
+            @Nullable Instant until) {}
 
     /** The status of a Community, with the names of its member nodes. */
     public record Community(String name, Instant since, List<String> members) {}

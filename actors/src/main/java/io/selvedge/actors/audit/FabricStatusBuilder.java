@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -33,8 +34,14 @@ final class FabricStatusBuilder {
 
     /**
      * A piece of an entity's state from the audit log, with the time since which it has been valid.
+     *
+     * @param until the time at which the value was replaced, or null; needed only for health
      */
-    record DatedFact(EntityId entity, Instant since, AuditFact fact) {}
+    record DatedFact(EntityId entity, Instant since, AuditFact fact, @Nullable Instant until) {
+        DatedFact(EntityId entity, Instant since, AuditFact fact) {
+            this(entity, since, fact, null);
+        }
+    }
 
     private final Map<String, AuditFact.NodeAllocation> allocations = new HashMap<>();
     private final Map<String, Instant> allocatedSince = new HashMap<>();
@@ -44,6 +51,7 @@ final class FabricStatusBuilder {
     private final Set<List<String>> undated = new HashSet<>();
     private final List<DatedFact> communities = new ArrayList<>();
     private final SortedMap<String, Service> services = new TreeMap<>();
+    private final ReportedHealth health = new ReportedHealth();
     private AuditFact.@Nullable OfFabric fabric;
 
     void add(DatedFact dated) {
@@ -55,10 +63,11 @@ final class FabricStatusBuilder {
                 allocations.put(id, value);
                 allocatedSince.put(id, dated.since());
             }
-            case AuditFact.Problem(var value) -> problems.put(id, value);
-            case AuditFact.TunnelEnd(var reporter, var health, var detail, var isUndated) -> {
+            case AuditFact.Problem value when value.health() != null -> health.add(dated, value);
+            case AuditFact.Problem value -> problems.put(id, value.message());
+            case AuditFact.TunnelEnd(var reporter, var state, var detail, var isUndated) -> {
                 ends.computeIfAbsent(id, _ -> new ArrayList<>())
-                        .add(new End(reporter, health, detail, dated.since()));
+                        .add(new End(reporter, state, detail, dated.since(), null, null));
                 if (isUndated) {
                     undated.add(List.of(id, reporter));
                 }
@@ -77,7 +86,20 @@ final class FabricStatusBuilder {
         }
     }
 
-    FabricStatus at(Instant moment) {
+    /**
+     * Returns the status.
+     *
+     * @param allNames returns the names of all past nodes by id; called only if a name is missing
+     */
+    FabricStatus at(Instant moment, Supplier<Map<String, String>> allNames) {
+        ends.forEach((id, reports) -> reports.replaceAll(end -> health.applyTo(id, end)));
+        ends.forEach(this::recordReachability);
+        boolean complete =
+                communities.stream()
+                        .allMatch(each ->
+                                each.fact() instanceof AuditFact.OfCommunity(var members)
+                                        && declaredNodes.keySet().containsAll(members));
+        var removedNames = complete ? Map.<String, String>of() : allNames.get();
         return new FabricStatus(
                 moment,
                 fabric,
@@ -90,10 +112,20 @@ final class FabricStatusBuilder {
                         .sorted(Comparator.comparing(Tunnel::low).thenComparing(Tunnel::high))
                         .toList(),
                 communities.stream()
-                        .flatMap(this::community)
+                        .flatMap(each -> community(each, removedNames))
                         .sorted(Comparator.comparing(Community::name))
                         .toList(),
                 List.copyOf(services.values()));
+    }
+
+    /** Records what each node of a tunnel to a connector shows about the reachability of the other. */
+    private void recordReachability(String id, List<End> reports) {
+        var ids = List.of(id.split("\\|", 2));
+        var nodes = ids.stream().flatMap(each -> Stream.ofNullable(node(each))).toList();
+        if (nodes.size() == 2
+                && nodes.stream().anyMatch(node -> node.roles().contains(CONNECTOR))) {
+            ids.forEach(node -> health.addConnectorTunnel(node, reports));
+        }
     }
 
     private Stream<Node> node(DatedFact dated) {
@@ -112,7 +144,8 @@ final class FabricStatusBuilder {
                                 node.communities(),
                                 addresses == null ? null : addresses.fabricAddress(),
                                 addresses == null ? List.of() : addresses.podCidrs(),
-                                problems.get(id)))
+                                problems.get(id),
+                                health.ofNode(id)))
                 : Stream.of();
     }
 
@@ -129,12 +162,25 @@ final class FabricStatusBuilder {
             return Stream.of();
         }
         var names = ends.stream().map(this::name).sorted().toList();
+        var failures = seen.stream().filter(end -> end.cause() != null).toList();
+        // An unhealthy node knows the cause, whereas its peer sees only that no reply arrives.
+        var best =
+                failures.stream()
+                        .min(
+                                Comparator.comparing((End end) -> !health.hasFault(end.reporter()))
+                                        .thenComparing(End::state)
+                                        .thenComparing(End::since)
+                                        .thenComparing(End::reporter))
+                        .orElse(null);
         return Stream.of(
                 new Tunnel(
                         names.getFirst(),
                         names.getLast(),
                         seen.stream().map(End::state).min(Comparator.naturalOrder()).orElseThrow(),
-                        since(id, seen),
+                        failures.stream()
+                                .map(End::since)
+                                .min(Comparator.naturalOrder())
+                                .orElseGet(() -> since(id, seen)),
                         isBackbone(ends.getFirst(), ends.getLast()),
                         seen.stream()
                                 .map(end ->
@@ -142,9 +188,13 @@ final class FabricStatusBuilder {
                                                 name(end.reporter()),
                                                 end.state(),
                                                 end.detail(),
-                                                end.since()))
+                                                end.since(),
+                                                end.cause(),
+                                                end.until()))
                                 .sorted(Comparator.comparing(End::reporter))
-                                .toList()));
+                                .toList(),
+                        best == null ? null : name(best.reporter()) + ": " + best.cause(),
+                        best == null ? null : best.until()));
     }
 
     /**
@@ -181,13 +231,16 @@ final class FabricStatusBuilder {
                 && Collections.disjoint(a.communities(), b.communities());
     }
 
-    private Stream<Community> community(DatedFact dated) {
+    private Stream<Community> community(DatedFact dated, Map<String, String> removedNames) {
         return dated.fact() instanceof AuditFact.OfCommunity(var members)
                 ? Stream.of(
                         new Community(
                                 dated.entity().id(),
                                 dated.since(),
-                                members.stream().map(this::name).sorted().toList()))
+                                members.stream()
+                                        .map(id -> removedNames.getOrDefault(id, name(id)))
+                                        .sorted()
+                                        .toList()))
                 : Stream.of();
     }
 
@@ -201,7 +254,7 @@ final class FabricStatusBuilder {
     }
 
     private AuditFact.@Nullable OfNode node(String subject) {
-        return declaredNodes.get(subject) instanceof DatedFact(_, _, AuditFact.OfNode node)
+        return declaredNodes.get(subject) instanceof DatedFact(_, _, AuditFact.OfNode node, _)
                 ? node
                 : null;
     }

@@ -61,7 +61,8 @@ final class JdbcAuditFactStore implements AutoCloseable {
         var id = event.entity().id();
         var part = change.part();
         long begins = event.millis();
-        var earlier = Sql.rows(Sql.bind(before, kind, id, part, begins), this::interval);
+        long searchUpTo = change.isAppendOnly() ? RelationalIntervalTree.LATEST : begins;
+        var earlier = Sql.rows(Sql.bind(before, kind, id, part, searchUpTo), this::interval);
         AuditFact previous = null;
         long ends;
         if (earlier.isEmpty()) {
@@ -73,6 +74,9 @@ final class JdbcAuditFactStore implements AutoCloseable {
             ends = interval.ends();
             if (change.confirms(previous)) {
                 return;
+            }
+            if (change.isAppendOnly()) {
+                begins = Math.clamp(interval.begins() + 1, begins, RelationalIntervalTree.LATEST);
             }
             if (interval.begins() == begins) {
                 // If two events have the same millisecond, the later event wins.

@@ -13,7 +13,9 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Collectors;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
@@ -75,7 +77,38 @@ public final class JdbcAuditTrail implements AuditTrail {
         } catch (SQLException failed) {
             throw new AuditUnavailable(failed);
         }
-        return builder.at(moment);
+        return builder.at(moment, this::nodeNames);
+    }
+
+    @Override
+    public Map<String, String> nodeNames() {
+        var sql =
+                "SELECT kind, entity, begins, fact, ends FROM standing WHERE kind = 'NODE'"
+                        + " AND part = ? AND fact IS NOT NULL ORDER BY begins";
+        var names = new LinkedHashMap<String, String>();
+        try (var connection = database.getConnection()) {
+            var part = NodeEventMapper.DECLARATION_PART;
+            for (var dated : Sql.query(connection, sql, JdbcAuditTrail::datedFact, part)) {
+                if (dated.fact() instanceof AuditFact.OfNode node) {
+                    names.putLast(dated.entity().id(), node.name());
+                }
+            }
+        } catch (SQLException failed) {
+            throw new AuditUnavailable(failed);
+        }
+        return names;
+    }
+
+    /** Returns a number that changes whenever the health of a node or tunnel changes. */
+    public long healthVersion() {
+        var sql =
+                "SELECT SUM(begins) FROM standing WHERE fork = %d AND part LIKE '%s%%'"
+                        .formatted(RelationalIntervalTree.OPEN, AuditFactChange.HEALTH_PART);
+        try (var connection = database.getConnection()) {
+            return Sql.query(connection, sql, row -> row.getLong(1)).getFirst();
+        } catch (SQLException failed) {
+            throw new AuditUnavailable(failed);
+        }
     }
 
     @Override
@@ -97,7 +130,7 @@ public final class JdbcAuditTrail implements AuditTrail {
      * computes all the numbers itself.
      */
     private static String factsAtSql(long millis) {
-        var select = "SELECT kind, entity, begins, fact FROM standing s ";
+        var select = "SELECT kind, entity, begins, fact, ends FROM standing s ";
         var join = "JOIN (VALUES %s) AS n (node) ON s.fork = n.node ";
         var parts = new ArrayList<String>();
         parts.add(
@@ -123,10 +156,12 @@ public final class JdbcAuditTrail implements AuditTrail {
     }
 
     private static DatedFact datedFact(ResultSet row) throws SQLException {
+        long ends = row.getLong(5);
         return new DatedFact(
                 new EntityId(EntityKind.valueOf(row.getString(1)), row.getString(2)),
                 Instant.ofEpochMilli(row.getLong(3)),
-                AuditJson.fact(row.getString(4)));
+                AuditJson.fact(row.getString(4)),
+                ends == RelationalIntervalTree.NEVER ? null : Instant.ofEpochMilli(ends));
     }
 
     private static List<HistoryEntry> entries(Connection connection, EntityId id, Query query)

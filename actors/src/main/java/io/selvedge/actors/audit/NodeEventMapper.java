@@ -10,6 +10,7 @@ import io.selvedge.actors.command.NodeSpec;
 import io.selvedge.actors.command.RemovalReason;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.node.NodeEvent;
+import io.selvedge.model.HealthChange;
 import io.selvedge.model.Report;
 import io.selvedge.model.ReportCause;
 import io.selvedge.model.Subject;
@@ -18,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Converts the events of a Node entity, including the node's own reports, to audit events. */
 final class NodeEventMapper {
-    private static final String DECLARATION_PART = "wanted";
+    static final String DECLARATION_PART = "wanted";
     private static final String ALLOCATION_PART = "allotted";
     private static final String PROBLEM_PART = "problem";
 
@@ -68,19 +69,49 @@ final class NodeEventMapper {
                                             .formatted(first.number(), last))
                             .reportedBy(new Origin(node.id(), at, hlc, receivedAt));
             case NodeEvent.Reported it ->
-                    summarize(describe(it.decodedReport()))
-                            .because(cause(it.decodedReport()))
-                            .reportedBy(
-                                    new Origin(
-                                            node.id(),
-                                            it.what().at(),
-                                            it.what().hlc(),
-                                            it.receivedAt()));
+                    read(
+                            it.decodedReport(),
+                            new Origin(
+                                    node.id(), it.what().at(), it.what().hlc(), it.receivedAt()));
             case NodeEvent.Told(var peer, var upTo) ->
                     summarize(
                             "reports about the tunnel to %s were journaled up to report %s"
                                     .formatted(peer.uid(), upTo));
         };
+    }
+
+    private static AuditEventMapper read(Report report, Origin origin) {
+        var cause = cause(report);
+        var plain = summarize(describe(report)).because(cause).reportedBy(origin);
+        var change = cause == null ? null : HealthChange.of(cause);
+        if (change == null) {
+            // After a rollback to a release without health reports, the last health is obsolete.
+            return report instanceof Report.Started
+                    ? plain.withChanges(
+                            new AuditFactChange(
+                                    AuditFactChange.HEALTH_PART,
+                                    AuditFact.Problem.NOT_REPORTED,
+                                    true))
+                    : plain;
+        }
+        var read =
+                switch (report) {
+                    case Report.Fault _ ->
+                            summarize("node is " + change.level())
+                                    .withChanges(AuditFactChange.ofHealth(null, change));
+                    case Report.Tunnel tunnel when change.ageMillis() > 0 ->
+                            summarize(
+                                    "%s (peer %s)"
+                                            .formatted(
+                                                    TunnelEventMapper.describe(change.level()),
+                                                    tunnel.peer().uid()));
+                    default -> plain;
+                };
+        boolean repeated = change.ageMillis() == 0 && !(report instanceof Report.Started);
+        return read.because(
+                        ReportCause.of(
+                                repeated ? ReportCause.found(change.cause()) : change.cause()))
+                .reportedBy(origin.backdated(change));
     }
 
     private static String describe(@Nullable RemovalReason why) {

@@ -8,8 +8,11 @@ import io.selvedge.actors.audit.AuditEventMapper.Origin;
 import io.selvedge.actors.command.ReportOrigin;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.tunnel.TunnelEvent;
+import io.selvedge.model.HealthChange;
 import io.selvedge.model.Report.Stage;
 import io.selvedge.model.Report.Way;
+import io.selvedge.model.ReportCause;
+import java.util.Objects;
 import java.util.stream.Stream;
 
 /** Converts the events of a Tunnel entity to audit events. */
@@ -17,6 +20,36 @@ final class TunnelEventMapper {
     private TunnelEventMapper() {}
 
     static AuditEventMapper read(EntityId tunnel, TunnelEvent event) {
+        var path = readPath(tunnel, event);
+        var origin = event.account();
+        var change = HealthChange.of(origin.cause());
+        if (change == null || event instanceof TunnelEvent.Removed) {
+            return path;
+        }
+        var health = AuditFactChange.ofHealth(end(origin), change);
+        if (change.ageMillis() == 0) {
+            return path.because(ReportCause.of(ReportCause.found(change.cause())))
+                    .withChanges(
+                            Stream.concat(path.changes().stream(), Stream.of(health))
+                                    .toArray(AuditFactChange[]::new));
+        }
+        return summarize(describe(change.level()))
+                .asEvent(change.level().toString())
+                .because(ReportCause.of(change.cause()))
+                .reportedBy(Objects.requireNonNull(path.origin()).backdated(change))
+                .withChanges(health);
+    }
+
+    static String describe(HealthChange.Level health) {
+        return switch (health) {
+            case HEALTHY -> "tunnel healthy: pod traffic passes";
+            case DEGRADED -> "tunnel degraded: only some pod traffic passes";
+            case DOWN -> "tunnel down: no pod traffic passes";
+            case UNKNOWN -> "tunnel health unknown";
+        };
+    }
+
+    private static AuditEventMapper readPath(EntityId tunnel, TunnelEvent event) {
         var origin = event.account();
         return switch (event) {
             case TunnelEvent.Planned _ -> reported(Stage.PLANNED, origin, TunnelHealth.PLANNED);
@@ -33,8 +66,11 @@ final class TunnelEventMapper {
             case TunnelEvent.Removed _ ->
                     reported(Stage.REMOVED, origin)
                             .withChanges(
-                                    Stream.of(tunnel.id().split("\\|", 2))
-                                            .map(end -> new AuditFactChange(end, null))
+                                    Stream.concat(
+                                                    Stream.of(tunnel.id().split("\\|", 2)),
+                                                    Stream.of(
+                                                            AuditFactChange.healthPart(end(origin))))
+                                            .map(part -> new AuditFactChange(part, null))
                                             .toArray(AuditFactChange[]::new));
         };
     }

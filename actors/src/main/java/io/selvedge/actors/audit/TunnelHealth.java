@@ -16,6 +16,15 @@ public enum TunnelHealth {
     LOST,
     @JsonProperty("planned")
     PLANNED,
+    /** The tunnel has a path, but passes no pod traffic. */
+    @JsonProperty("down")
+    DOWN,
+    /** The tunnel has a path, but passes only some pod traffic. */
+    @JsonProperty("degraded")
+    DEGRADED,
+    /** The tunnel has a path, but a node cannot probe it. */
+    @JsonProperty("unknown")
+    UNKNOWN,
     @JsonProperty("relayed")
     RELAYED,
     @JsonProperty("established")

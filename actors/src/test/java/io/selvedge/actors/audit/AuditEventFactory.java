@@ -12,14 +12,17 @@ import io.selvedge.actors.entity.ReportId;
 import io.selvedge.actors.node.NodeEvent;
 import io.selvedge.actors.resource.ResourceEvent;
 import io.selvedge.actors.tunnel.TunnelEvent;
+import io.selvedge.model.HealthChange;
 import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.Intent.NodeIntent;
 import io.selvedge.model.Payload.Community;
+import io.selvedge.model.Report;
 import io.selvedge.model.Report.Stage;
 import io.selvedge.model.Report.Way;
 import io.selvedge.model.ReportCause;
 import io.selvedge.model.Role;
 import io.selvedge.model.Subject;
+import io.selvedge.model.TimestampedReport;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
@@ -55,11 +58,15 @@ final class AuditEventFactory {
     }
 
     AuditEvent declared(int node, String name, String site, double minute) {
+        return declared(node, name, site, Role.EDGE, minute);
+    }
+
+    AuditEvent declared(int node, String name, String site, Role role, double minute) {
         var intent =
                 new NodeIntent(
                         name,
                         "",
-                        new TreeSet<>(List.of(Role.EDGE)),
+                        new TreeSet<>(List.of(role)),
                         site,
                         "",
                         "",
@@ -97,13 +104,33 @@ final class AuditEventFactory {
         return reported(reporter, peer, stage, ReportCause.found("a rule"), minute);
     }
 
+    /** Returns a report that an established tunnel changed its health half a minute earlier. */
+    AuditEvent tunnelHealth(
+            int reporter, int peer, HealthChange.Level level, String cause, double minute) {
+        var change = new HealthChange(level, 30_000, cause);
+        return reported(reporter, peer, Stage.ESTABLISHED, change.toCause(), minute + 0.5);
+    }
+
+    AuditEvent nodeReport(int node, Report report, double minute) {
+        var at = minute(minute);
+        var what = new TimestampedReport(at, new HybridTimestamp(at.toEpochMilli(), 0), report);
+        var event = new NodeEvent.Reported(new ReportId(1, ++reports), what, minute(minute + 60));
+        return toAuditEvent(id(node), event, minute + 60);
+    }
+
     AuditEvent reported(int reporter, int peer, Stage stage, String rule, double minute) {
+        var cause = new ReportCause(rule, List.of("Community beijing/community:line@1.3"));
+        return reported(reporter, peer, stage, cause, minute);
+    }
+
+    private AuditEvent reported(
+            int reporter, int peer, Stage stage, ReportCause cause, double minute) {
         var origin =
                 new ReportOrigin(
                         node(reporter),
                         new ReportId(1, ++reports),
                         stage == Stage.RELAYED ? Way.RELAY : Way.DIRECT,
-                        new ReportCause(rule, List.of("Community beijing/community:line@1.3")),
+                        cause,
                         minute(minute + 1),
                         new HybridTimestamp(minute(minute).toEpochMilli(), 2),
                         minute(minute + 60));

@@ -9,11 +9,17 @@ import static org.assertj.core.api.Assertions.tuple;
 import io.selvedge.actors.audit.AuditTrail.HistoryResult;
 import io.selvedge.actors.audit.AuditTrail.Query;
 import io.selvedge.actors.entity.EntityKind;
+import io.selvedge.model.HealthChange;
+import io.selvedge.model.Report;
 import io.selvedge.model.Report.Stage;
+import io.selvedge.model.ReportCause;
+import io.selvedge.model.Role;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.Random;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -242,6 +248,118 @@ abstract class AuditTrailContract {
         assertThat(entries(Query.of(null, "edge1")).getFirst().entity())
                 .isEqualTo(AuditEventFactory.id(4));
         assertThat(entries(Query.of(null, "beijing/uid-1"))).hasSize(2);
+    }
+
+    @Test
+    void showsOutageOfEstablishedTunnelWithCauseStartAndEnd() throws Exception {
+        recordEstablishedTunnel();
+        var fault = new HealthChange(HealthChange.Level.DOWN, 60_000, "FORWARD \u001b[2J\u202e");
+        record(
+                List.of(
+                        factory.tunnelHealth(1, 2, HealthChange.Level.DOWN, "no reply", 10),
+                        factory.tunnelHealth(2, 1, HealthChange.Level.DOWN, "FORWARD drops", 11),
+                        factory.nodeReport(2, fault.toNodeReport(), 12),
+                        factory.nodeReport(2, HealthChange.started(), 14),
+                        factory.foundAtStartup(2, 1, Stage.ESTABLISHED, 14),
+                        factory.tunnelHealth(1, 2, HealthChange.Level.HEALTHY, "recovered", 20),
+                        factory.tunnelHealth(2, 1, HealthChange.Level.HEALTHY, "recovered", 20)));
+
+        assertThat(tunnelAt(9).state()).isEqualTo(TunnelHealth.ESTABLISHED);
+        assertThat(tunnelAt(15))
+                .returns(TunnelHealth.DOWN, FabricStatus.Tunnel::state)
+                .returns("edge2: FORWARD drops", FabricStatus.Tunnel::cause)
+                .returns(minute(10), FabricStatus.Tunnel::since)
+                .returns(minute(20), FabricStatus.Tunnel::until);
+        assertThat(tunnelAt(21))
+                .returns(TunnelHealth.ESTABLISHED, FabricStatus.Tunnel::state)
+                .returns(null, FabricStatus.Tunnel::cause)
+                .returns(minute(20), FabricStatus.Tunnel::since);
+        assertThat(trail().statusAt(minute(15)).nodes().getLast().health())
+                .isEqualTo(
+                        new FabricStatus.Health(
+                                "down", "FORWARD \uFFFD[2J\uFFFD", minute(11), null));
+        assertThat(entries(Query.of(null, "cloud1|edge2")))
+                .extracting(HistoryEntry::event)
+                .endsWith("down", "down", "established", "healthy", "healthy");
+    }
+
+    @Test
+    void keepsTunnelAgeWhenFirstHealthIsReported() throws Exception {
+        recordEstablishedTunnel();
+        record(List.of(factory.tunnelHealth(1, 2, HealthChange.Level.HEALTHY, "first", 10)));
+        assertThat(tunnelAt(11).since()).isEqualTo(minute(1));
+    }
+
+    @Test
+    void doesNotLetBackdatedReportRewritePastHealth() throws Exception {
+        recordEstablishedTunnel();
+        record(List.of(factory.tunnelHealth(2, 1, HealthChange.Level.DOWN, "dropped", 10)));
+        record(List.of(factory.tunnelHealth(2, 1, HealthChange.Level.HEALTHY, "recovered", 20)));
+        record(List.of(factory.tunnelHealth(2, 1, HealthChange.Level.DEGRADED, "lossy", 12)));
+        assertThat(tunnelAt(15).state()).isEqualTo(TunnelHealth.DOWN);
+        assertThat(tunnelAt(25).state()).isEqualTo(TunnelHealth.DEGRADED);
+    }
+
+    @Test
+    void discardsHealthWhenAgentIsRolledBackOrTunnelIsRemoved() throws Exception {
+        recordEstablishedTunnel();
+        record(
+                List.of(
+                        factory.tunnelHealth(2, 1, HealthChange.Level.DOWN, "dropped", 10),
+                        factory.nodeReport(2, new Report.Started(ReportCause.of("started")), 12),
+                        factory.tunnelHealth(1, 2, HealthChange.Level.DOWN, "no reply", 14),
+                        factory.reported(1, 2, Stage.REMOVED, 16),
+                        factory.reported(1, 2, Stage.ESTABLISHED, 17)));
+        assertThat(Stream.of(11, 13, 15, 18).map(minute -> tunnelAt(minute).state()))
+                .containsExactly(
+                        TunnelHealth.DOWN,
+                        TunnelHealth.ESTABLISHED,
+                        TunnelHealth.DOWN,
+                        TunnelHealth.ESTABLISHED);
+    }
+
+    @Test
+    void showsSwitchedOffEdgeAsUnknownAndItsConnectorAsHealthy() throws Exception {
+        recordEstablishedTunnel();
+        var healthy = new HealthChange(HealthChange.Level.HEALTHY, 1, "first").toNodeReport();
+        record(List.of(factory.nodeReport(1, healthy, 2), factory.nodeReport(2, healthy, 2)));
+        record(List.of(factory.tunnelHealth(1, 2, HealthChange.Level.DOWN, "no reply", 10)));
+        assertThat(trail().statusAt(minute(11)).nodes())
+                .extracting(node -> Objects.requireNonNull(node.health()).state())
+                .containsExactly("healthy", "unknown");
+    }
+
+    @Test
+    void keepsNamesOfRemovedAndReenrolledNodes() throws Exception {
+        record(factory.sampleHour());
+        record(List.of(factory.declared(4, "edge2", "", 40)));
+        var history = new NamedHistory(trail());
+
+        assertThat(trail().statusAt(minute(35)).communities().getFirst().members())
+                .containsExactly("edge1", "edge2");
+        assertThat(history.withNames("peer uid-2, beijing/uid-4@1.2 (uid uid-2)"))
+                .isEqualTo("peer edge2, edge2@1.2 (uid uid-2)");
+        var node = history.query(Query.of(null, "edge2"));
+        assertThat(node.entity()).isEqualTo("beijing/uid-4");
+        assertThat(((HistoryResult.Entries) node.result()).entries())
+                .extracting(HistoryEntry::event)
+                .containsExactly("declared", "removed", "declared");
+        assertThat(history.query(Query.of(null, "edge1|edge2")).result())
+                .isEqualTo(trail().history(Query.of(null, "edge1|beijing/uid-2")))
+                .isInstanceOf(HistoryResult.Entries.class);
+    }
+
+    private void recordEstablishedTunnel() throws Exception {
+        record(
+                List.of(
+                        factory.declared(1, "cloud1", "", Role.CONNECTOR, 0),
+                        factory.declared(2, "edge2", "", 0),
+                        factory.reported(1, 2, Stage.ESTABLISHED, 1),
+                        factory.reported(2, 1, Stage.ESTABLISHED, 1)));
+    }
+
+    private FabricStatus.Tunnel tunnelAt(int minute) {
+        return trail().statusAt(minute(minute)).tunnels().getFirst();
     }
 
     @Test

@@ -10,6 +10,7 @@ import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class FabricStatusBuilderTest {
@@ -26,7 +27,7 @@ class FabricStatusBuilderTest {
         tunnel("a", "hub");
         tunnel("b", "c"); // left over from a deleted Community; the nodes have not seen the
         // deletion yet
-        assertThat(builder.at(Instant.EPOCH).tunnels())
+        assertThat(builder.at(Instant.EPOCH, Map::of).tunnels())
                 .filteredOn(Tunnel::backbone)
                 .extracting(Tunnel::low, Tunnel::high)
                 .containsExactly(org.assertj.core.groups.Tuple.tuple("a", "c"));
@@ -43,7 +44,7 @@ class FabricStatusBuilderTest {
                         new AuditFact.OfNode(
                                 "a", List.of("edge"), "", "", "", List.of("line"), List.of())));
 
-        assertThat(builder.at(later).nodes().getFirst().since()).isEqualTo(Instant.EPOCH);
+        assertThat(builder.at(later, Map::of).nodes().getFirst().since()).isEqualTo(Instant.EPOCH);
     }
 
     private void node(String name, String role, String... communities) {

@@ -2,14 +2,18 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.audit;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.selvedge.actors.persistence.Journal;
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.actors.persistence.TestJournals;
+import io.selvedge.model.HealthChange;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the audit trail contract against the SQL tables of H2 or PostgreSQL. */
@@ -41,5 +45,15 @@ abstract class JdbcAuditTrailContract extends AuditTrailContract {
             new JdbcAuditRecorder(connection).record(events);
             connection.commit();
         }
+    }
+
+    @Test
+    void changesHealthVersionOnlyWithHealth() throws Exception {
+        var trail = (JdbcAuditTrail) trail();
+        long before = trail.healthVersion();
+        record(factory.sampleHour());
+        assertThat(trail.healthVersion()).isEqualTo(before);
+        record(List.of(factory.tunnelHealth(1, 2, HealthChange.Level.DOWN, "no reply", 11)));
+        assertThat(trail.healthVersion()).isNotEqualTo(before);
     }
 }

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** An in-memory audit log that replays all recorded events for each query. Thread-safe. */
@@ -87,11 +88,14 @@ public final class MemoryAuditTrail implements AuditTrail, EntityNameResolver {
     public synchronized FabricStatus statusAt(Instant moment) {
         var last = new LinkedHashMap<Part, AuditEvent>();
         var current = new HashMap<Part, AuditFactChange>();
+        var health = new HashMap<Part, TreeMap<Long, AuditFactChange>>();
         for (var event : eventsByEntity.values().stream().flatMap(List::stream).toList()) {
             for (var change : event.changes()) {
                 var part = new Part(event.entity(), change.part());
                 var known = last.get(part);
-                if (event.millis() <= moment.toEpochMilli()
+                if (change.isAppendOnly()) {
+                    append(health.computeIfAbsent(part, _ -> new TreeMap<>()), event, change);
+                } else if (event.millis() <= moment.toEpochMilli()
                         && (known == null || known.millis() <= event.millis())
                         && !change.confirms(factOf(current.get(part)))) {
                     last.put(part, event);
@@ -110,7 +114,42 @@ public final class MemoryAuditTrail implements AuditTrail, EntityNameResolver {
                 builder.add(new DatedFact(part.entity(), at, change.fact()));
             }
         });
-        return builder.at(moment);
+        health.forEach((part, changes) -> {
+            var valid = changes.floorEntry(moment.toEpochMilli());
+            var until = changes.higherKey(moment.toEpochMilli());
+            if (valid != null && valid.getValue().fact() instanceof AuditFact fact) {
+                builder.add(
+                        new DatedFact(
+                                part.entity(),
+                                Instant.ofEpochMilli(valid.getKey()),
+                                fact,
+                                until == null ? null : Instant.ofEpochMilli(until)));
+            }
+        });
+        return builder.at(moment, this::nodeNames);
+    }
+
+    private static void append(
+            TreeMap<Long, AuditFactChange> changes, AuditEvent event, AuditFactChange change) {
+        var previous = changes.isEmpty() ? null : changes.lastEntry().getValue().fact();
+        if (!change.confirms(previous)) {
+            changes.put(
+                    Math.max(event.millis(), changes.isEmpty() ? 0 : changes.lastKey() + 1),
+                    new AuditFactChange(change.part(), change.after(previous)));
+        }
+    }
+
+    @Override
+    public synchronized Map<String, String> nodeNames() {
+        var nodeNames = new LinkedHashMap<String, String>();
+        eventsByEntity.values().stream()
+                .flatMap(List::stream)
+                .filter(event -> event.entity().kind() == EntityKind.NODE)
+                .sorted(Comparator.comparingLong(AuditEvent::millis))
+                .forEach(event ->
+                        Stream.ofNullable(event.name())
+                                .forEach(name -> nodeNames.putLast(event.entity().id(), name)));
+        return nodeNames;
     }
 
     private static @Nullable AuditFact factOf(@Nullable AuditFactChange change) {

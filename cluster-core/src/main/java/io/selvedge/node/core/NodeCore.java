@@ -172,6 +172,8 @@ public final class NodeCore {
                 effects.add(new NodeEffect.Publish(records));
             }
             case NodeInput.ReportsDelivered(var lossless) -> report(reporter.delivered(lossless));
+            case NodeInput.HealthChanged(var peer, var change) ->
+                    report(reporter.onHealthChanged(peer, change));
             case NodeInput.PublishDue _ -> republish();
             case NodeInput.ComponentStarted _ -> resendState();
         }

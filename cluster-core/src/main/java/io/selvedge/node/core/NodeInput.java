@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.core;
 
+import io.selvedge.model.HealthChange;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Subject;
@@ -19,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
+import org.jspecify.annotations.Nullable;
 
 /** An event from one of the node's components that {@link NodeCore} handles. */
 public sealed interface NodeInput {
@@ -151,6 +153,13 @@ public sealed interface NodeInput {
      * @param lossless whether no report was dropped since the previous event of this type
      */
     record ReportsDelivered(boolean lossless) implements NodeInput {}
+
+    /**
+     * The health of this node or of a tunnel has changed, and the change must be reported.
+     *
+     * @param peer the peer of the tunnel, or null for the health of this node
+     */
+    record HealthChanged(@Nullable Subject peer, HealthChange change) implements NodeInput {}
 
     /** The interval {@link NodeCore#REPUBLISH_INTERVAL} has elapsed. */
     record PublishDue() implements NodeInput {}

@@ -1,0 +1,120 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.actors.audit;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Queries the history by node name, and replaces node ids in the results with names. Names remain
+ * valid after a node was revoked or removed. Not thread-safe.
+ */
+public final class NamedHistory {
+    /** The maximum number of nodes with the same name whose histories are combined. */
+    private static final int MAX_NODES_PER_NAME = 16;
+
+    /** Matches a word that may be a node id, unless the text explicitly labels it as a UID. */
+    private static final Pattern WORD = Pattern.compile("(\\(uid )?[^\\s,;:()|@'\\[\\]]+");
+
+    private final AuditTrail trail;
+    private final Map<String, String> namesBySubject;
+    private final Map<String, String> namesById = new HashMap<>();
+
+    /**
+     * The result of a query.
+     *
+     * @param entity the id of the most recent entity with the queried name, to which {@link
+     *     AuditTrail.Query#after} refers; null if that entity has no entries
+     */
+    public record Found(AuditTrail.HistoryResult result, @Nullable String entity) {}
+
+    public NamedHistory(AuditTrail trail) {
+        this.trail = trail;
+        this.namesBySubject = trail.nodeNames();
+        namesBySubject.forEach((subject, name) -> {
+            namesById.put(subject, name);
+            namesById.put(subject.substring(subject.indexOf('/') + 1), name);
+        });
+    }
+
+    /** Replaces the subjects and UIDs of nodes in a text with the names of the nodes. */
+    public String withNames(String text) {
+        return WORD.matcher(text)
+                .replaceAll(word ->
+                        Matcher.quoteReplacement(
+                                namesById.getOrDefault(word.group(), word.group())));
+    }
+
+    /**
+     * Runs a query. If a node was enrolled again under the same name, the result includes the
+     * entries of the earlier nodes, unless the query only follows new entries.
+     */
+    public Found query(AuditTrail.Query query) {
+        var latest = trail.history(query);
+        var entries = entries(latest);
+        var entity = entries.isEmpty() ? null : entries.getFirst().entity().id();
+        var earlier = earlierNames(query);
+        if (earlier.isEmpty() || latest instanceof AuditTrail.HistoryResult.Ambiguous) {
+            return new Found(latest, entity);
+        }
+        boolean known = latest instanceof AuditTrail.HistoryResult.Entries;
+        var combined = new ArrayList<HistoryEntry>();
+        for (var name : earlier) {
+            var result =
+                    trail.history(
+                            new AuditTrail.Query(
+                                    query.kind(),
+                                    name,
+                                    query.since(),
+                                    query.until(),
+                                    0,
+                                    query.limit(),
+                                    query.notes()));
+            known |= result instanceof AuditTrail.HistoryResult.Entries;
+            combined.addAll(entries(result));
+        }
+        combined.addAll(entries);
+        // An earlier node's last events may follow the first events of its successor.
+        combined.sort(Comparator.comparing(HistoryEntry::happened));
+        var limited =
+                combined.subList(Math.max(0, combined.size() - query.limit()), combined.size());
+        return new Found(known ? new AuditTrail.HistoryResult.Entries(limited) : latest, entity);
+    }
+
+    /** Returns the ids of the earlier nodes or tunnels with the queried name, oldest first. */
+    private List<String> earlierNames(AuditTrail.Query query) {
+        var names = query.name().split("\\|", 2);
+        var all =
+                names.length == 1
+                        ? subjects(names[0])
+                        : subjects(names[0]).stream()
+                                .flatMap(one ->
+                                        subjects(names[1]).stream().map(other -> one + "|" + other))
+                                .toList();
+        return query.after() > 0 ? List.of() : all.subList(0, all.size() - 1);
+    }
+
+    private List<String> subjects(String name) {
+        var subjects =
+                namesBySubject.entrySet().stream()
+                        .filter(node -> node.getValue().equals(name))
+                        .map(Map.Entry::getKey)
+                        .toList();
+        return subjects.isEmpty()
+                ? List.of(name)
+                : subjects.subList(
+                        Math.max(0, subjects.size() - MAX_NODES_PER_NAME), subjects.size());
+    }
+
+    private static List<HistoryEntry> entries(AuditTrail.HistoryResult result) {
+        return result instanceof AuditTrail.HistoryResult.Entries(var entries)
+                ? entries
+                : List.of();
+    }
+}
