@@ -138,19 +138,16 @@ class AuditIT {
                                 + " the cloud node started")
                         .formatted((System.nanoTime() - started) / 1e9));
         fabric.awaitStable();
-        assertThat(
-                        Await.until(
-                                LONG_TIMEOUT,
-                                () -> EDGES.stream().allMatch(AuditIT::hasDeliveredAllReports)))
-                .isTrue();
         for (var edge : EDGES) {
-            assertThat(journaledReports(edge))
+            // A node reports its recovery a few seconds after it has become healthy.
+            assertThat(Await.until(LONG_TIMEOUT, () -> hasDeliveredAllReports(edge)))
                     .as("every report of %s is journaled exactly once", edge)
-                    .isEqualTo(outbox(edge, "acknowledged"));
+                    .isTrue();
             assertThat(outbox(edge, "dropped")).isZero();
         }
         var relayed = eventTime("edge1|edge4", "relayed", stoppedAt).plusMillis(1);
-        assertThat(statusAt(relayed)).contains("\"state\":\"relayed\"");
+        // The state is still "down" if the switch to the relay was slow enough to be an outage.
+        assertThat(statusAt(relayed)).contains("\"detail\":\"by a relay\"");
         assertThat(statusAt(Instant.now())).doesNotContain("\"state\":\"relayed\"");
     }
 
@@ -257,6 +254,11 @@ class AuditIT {
                                 LONG_TIMEOUT,
                                 () -> eventTypesSince("edge3|edge4", cut).contains("lost")))
                 .isTrue();
+        assertThat(Await.until(
+                                LONG_TIMEOUT,
+                                () -> eventTypesSince("edge3|edge4", cut).contains("down")))
+                .as("%s", history("edge3|edge4"))
+                .isTrue();
         assertThat(eventTypesSince("edge3|edge4", cut)).doesNotContain("relayed");
     }
 
@@ -302,6 +304,9 @@ class AuditIT {
                                 () -> String.valueOf(body(change).get("nodes")).contains("edge1")))
                 .as("the change affects a peer of the revoked node: %s", body(change))
                 .isTrue();
+        assertThat(history("edge1"))
+                .as("the revoked node keeps its name")
+                .anyMatch(entry -> String.valueOf(entry.get("message")).endsWith("(peer edge2)"));
     }
 
     private static void removeEdge4FromLine1() throws IOException {

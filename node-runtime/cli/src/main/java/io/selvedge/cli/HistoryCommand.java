@@ -9,6 +9,7 @@ import io.selvedge.cli.support.OutputOption;
 import io.selvedge.cli.support.TextTable;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -91,6 +92,12 @@ final class HistoryCommand implements Callable<Integer> {
 
     @Mixin private OutputOption output = new OutputOption();
 
+    /** The highest printed sequence number of each entity. A name can refer to several entities. */
+    private final Map<String, Long> printed = new HashMap<>();
+
+    /** The id of the entity whose new events {@code --follow} requests. */
+    private String followed = "";
+
     @Override
     public Integer call() throws IOException, InterruptedException {
         var timeParser = TimeParser.fromNow();
@@ -108,57 +115,47 @@ final class HistoryCommand implements Callable<Integer> {
             query.put("until", timeParser.parse(until).toString());
         }
         var answer = authority.get("/v1/history", query);
-        long last = show(answer, true);
+        show(answer, true);
         while (follow) {
             Thread.sleep(POLL_INTERVAL);
-            query.put("after", Long.toString(last));
-            last = Math.max(last, poll(query));
+            query.put("after", Long.toString(printed.getOrDefault(followed, 0L)));
+            poll(query);
         }
         return ExitCode.DONE.code();
     }
 
-    /**
-     * Prints new events and returns their highest sequence number, or 0 if there are none. A failed
-     * request also returns 0, so that {@code --follow} keeps polling while the authority fails
-     * over.
-     */
-    private long poll(Map<String, String> query) {
+    private void poll(Map<String, String> query) {
         try {
-            return show(authority.get("/v1/history", query), false);
+            show(authority.get("/v1/history", query), false);
         } catch (CommandException | IOException unreachable) {
-            return 0;
+            // The next poll tries again, so that --follow continues after the authority fails over.
         }
     }
 
-    /**
-     * Prints the events of a response and returns their highest sequence number, or 0 if there are
-     * none.
-     */
-    private long show(Map<?, ?> answer, boolean first) throws IOException {
+    /** Prints the events of a response that have not been printed yet. */
+    private void show(Map<?, ?> answer, boolean first) throws IOException {
         var out = spec.commandLine().getOut();
         var json = new JsonFieldReader(answer);
-        var entries = json.objects("entries");
+        var entries =
+                json.objects("entries").stream()
+                        .filter(entry ->
+                                entry.number("sequence")
+                                        > printed.getOrDefault(entry.text("entity"), -1L))
+                        .toList();
         if (follow && output.isJson()) {
             for (var entry : entries) {
                 out.println(entry.line());
             }
             out.flush();
         } else {
-            var rows = output.isJson() ? List.<List<String>>of() : rows(entries);
+            var rows = entries.stream().map(HistoryCommand::row).toList();
             output.print(out, () -> first ? table(rows) : lines(rows), () -> answer);
         }
-        return entries.stream().mapToLong(entry -> entry.number("sequence")).max().orElse(0);
-    }
-
-    private List<List<String>> rows(List<JsonFieldReader> entries) throws IOException {
-        if (entries.isEmpty()) {
-            return List.of();
+        entries.forEach(
+                entry -> printed.merge(entry.text("entity"), entry.number("sequence"), Math::max));
+        if (!json.text("entity").isEmpty()) {
+            followed = json.text("entity");
         }
-        var requested = List.of(String.join("|", this.names).split("\\|", -1));
-        var names =
-                NodeNameFormatter.from(authority)
-                        .with(requested, entries.getFirst().text("entity"));
-        return entries.stream().map(entry -> row(entry, names)).toList();
     }
 
     private static String table(List<List<String>> rows) {
@@ -173,15 +170,15 @@ final class HistoryCommand implements Callable<Integer> {
         return lines.toString();
     }
 
-    private static List<String> row(JsonFieldReader entry, NodeNameFormatter names) {
+    private static List<String> row(JsonFieldReader entry) {
+        // An authority of an earlier release sends no names.
+        var reporter = entry.text(entry.text("reporterName").isEmpty() ? "reporter" : "reporterName");
         return List.of(
                 entry.time("happened"),
-                entry.text("reporter").isEmpty()
-                        ? "authority"
-                        : names.replaceIn(entry.text("reporter")),
+                reporter.isEmpty() ? "authority" : reporter,
                 entry.text("event"),
-                names.replaceIn(entry.text("message")),
-                names.replaceIn(cause(entry.object("cause"))));
+                entry.text("message"),
+                cause(entry.object("cause")));
     }
 
     /**

@@ -8,9 +8,12 @@ import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.FabricQueryClient;
 import io.selvedge.cli.support.JsonFieldReader;
 import io.selvedge.cli.support.OutputOption;
+import io.selvedge.cli.support.TextTable;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
@@ -73,6 +76,38 @@ abstract class PointInTimeQueryCommand implements Callable<Integer> {
 
     String page(JsonFieldReader answer) {
         return "as of %s%n%n%s".formatted(answer.time("at"), text(answer));
+    }
+
+    /** Returns the health of a node from the audit log, which has no fields if none is recorded. */
+    static JsonFieldReader recordedHealth(JsonFieldReader node) {
+        return Objects.requireNonNullElse(node.object("health"), new JsonFieldReader(Map.of()));
+    }
+
+    /** Returns a table of the nodes that are not healthy according to the audit log. */
+    static TextTable unhealthyNodes(List<JsonFieldReader> nodes) {
+        var table = new TextTable("UNHEALTHY NODE", "STATE", "SINCE", "UNTIL", "CAUSE");
+        for (var node : nodes) {
+            var health = recordedHealth(node);
+            if (!health.text("cause").isEmpty()) {
+                table.row(
+                        node.text("name"),
+                        health.text("state"),
+                        health.time("since"),
+                        health.time("until"),
+                        health.text("cause"));
+            }
+        }
+        return table;
+    }
+
+    /** Describes the state of a link or the health of a node, with the cause and the period. */
+    static String describe(JsonFieldReader state) {
+        if (state.text("cause").isEmpty()) {
+            return state.text("state");
+        }
+        var until = state.text("until").isEmpty() ? "" : " until " + state.time("until");
+        return "%s since %s%s: %s"
+                .formatted(state.text("state"), state.time("since"), until, state.text("cause"));
     }
 
     private boolean isStillLoading(JsonFieldReader answer) {

@@ -140,21 +140,26 @@ final class StatusCommand extends PointInTimeQueryCommand {
     }
 
     private static String warning(Collection<JsonFieldReader> checks) {
-        return checks.stream().allMatch(check -> check.text("health").equals("healthy"))
+        return checks.stream()
+                        .allMatch(check ->
+                                check.text("health").equals("healthy")
+                                        && check.number("healthy") == check.number("tunnels"))
                 ? ""
                 : "\n" + UNHEALTHY_WARNING;
     }
 
     @Override
     String text(JsonFieldReader status) {
-        var tunnels = new TextTable("TUNNEL", "", "STATE", "SINCE", "DETAIL");
+        var tunnels = new TextTable("TUNNEL", "", "STATE", "SINCE", "UNTIL", "DETAIL", "CAUSE");
         for (var tunnel : status.objects("tunnels")) {
             tunnels.row(
                     tunnel.text("low"),
                     tunnel.text("high"),
                     tunnel.text("state"),
                     tunnel.time("since"),
-                    tunnel.text("backbone").equals("true") ? "control backbone" : detail(tunnel));
+                    tunnel.time("until"),
+                    tunnel.text("backbone").equals("true") ? "control backbone" : detail(tunnel),
+                    tunnel.text("cause"));
         }
         var communities = new TextTable("COMMUNITY", "MEMBERS", "SINCE");
         for (var community : status.objects("communities")) {
@@ -176,7 +181,9 @@ final class StatusCommand extends PointInTimeQueryCommand {
 
         // Format these tables while the health checks are still running.
         var others =
-                Stream.of(tunnels, communities, services).map(TextTable::toCompactString).toList();
+                Stream.of(unhealthyNodes(status.objects("nodes")), tunnels, communities, services)
+                        .map(TextTable::toCompactString)
+                        .toList();
         var health = healthByNode(firstChecks.join());
         var tables =
                 Stream.concat(Stream.of(nodes(status, health).toCompactString()), others.stream())
@@ -209,7 +216,7 @@ final class StatusCommand extends PointInTimeQueryCommand {
             var check = health.getOrDefault(node.text("name"), EMPTY);
             nodes.row(
                     node.text("name"),
-                    pending.contains(node.text("name")) ? "pending" : check.text("health"),
+                    pending.contains(node.text("name")) ? "pending" : health(node, check),
                     check.text("dropped"),
                     node.list("roles"),
                     node.text("site").isEmpty() ? node.text("name") : node.text("site"),
@@ -220,6 +227,13 @@ final class StatusCommand extends PointInTimeQueryCommand {
                     node.text("problem"));
         }
         return nodes;
+    }
+
+    /** Returns the live health of a node if it is available, and otherwise the recorded health. */
+    private static String health(JsonFieldReader node, JsonFieldReader check) {
+        return check.text("health").isEmpty()
+                ? recordedHealth(node).text("state")
+                : check.text("health");
     }
 
     private static String detail(JsonFieldReader tunnel) {

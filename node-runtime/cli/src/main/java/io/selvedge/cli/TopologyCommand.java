@@ -2,9 +2,12 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
+import io.selvedge.cli.support.CommandException;
+import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.JsonFieldReader;
 import io.selvedge.cli.support.TextTable;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -21,13 +24,57 @@ final class TopologyCommand extends PointInTimeQueryCommand {
     @Option(names = "--svg", description = "Print the topology as an SVG image.")
     private boolean svg;
 
+    @Option(names = "--dot", description = "Print the topology in the DOT language of Graphviz.")
+    private boolean dot;
+
     TopologyCommand() {
         super("/v1/topology", "sites");
     }
 
     @Override
     String page(JsonFieldReader topology) {
+        if (svg && dot) {
+            throw new CommandException(ExitCode.USAGE, "use either --svg or --dot, not both");
+        }
+        if (dot) {
+            return graph(topology);
+        }
         return svg ? TopologySvgRenderer.render(topology) : super.page(topology);
+    }
+
+    private static String graph(JsonFieldReader topology) {
+        var graph = new StringBuilder("graph fabric {\n");
+        for (var site : topology.objects("sites")) {
+            graph.append(
+                    "  subgraph %s {\n    label=%s;\n"
+                            .formatted(
+                                    quote("cluster_" + site.text("name")),
+                                    quote(site.text("name"))));
+            for (var node : site.objects("nodes")) {
+                graph.append("    " + quote(node.text("name")) + attributes(recordedHealth(node)));
+            }
+            graph.append("  }\n");
+        }
+        for (var link : topology.objects("links")) {
+            graph.append("  " + quote(link.text("low")) + " -- " + quote(link.text("high")))
+                    .append(attributes(link));
+        }
+        return graph + "}\n";
+    }
+
+    private static String attributes(JsonFieldReader state) {
+        var name = state.text("state");
+        return name.isEmpty()
+                ? ";\n"
+                : " [color=%s, xlabel=%s, tooltip=%s];\n"
+                        .formatted(
+                                quote(TopologySvgRenderer.color(name)),
+                                quote(name),
+                                quote(describe(state)));
+    }
+
+    private static String quote(String text) {
+        return '"' + text.replace("\\", "\\\\").replace("\"", "\\\"") + '"';
     }
 
     @Override
@@ -40,10 +87,23 @@ final class TopologyCommand extends PointInTimeQueryCommand {
                             .map(node -> node.text("name"))
                             .collect(Collectors.joining(",")));
         }
-        var links = new TextTable("LINK", "", "STATE", "SINCE");
+        var links = new TextTable("LINK", "", "STATE", "SINCE", "UNTIL", "CAUSE");
         for (var link : topology.objects("links")) {
-            links.row(link.text("low"), link.text("high"), link.text("state"), link.time("since"));
+            links.row(
+                    link.text("low"),
+                    link.text("high"),
+                    link.text("state"),
+                    link.time("since"),
+                    link.time("until"),
+                    link.text("cause"));
         }
-        return sites + "\n" + links;
+        var nodes =
+                topology.objects("sites").stream()
+                        .flatMap(site -> site.objects("nodes").stream())
+                        .toList();
+        return Stream.of(sites, unhealthyNodes(nodes), links)
+                .map(TextTable::toCompactString)
+                .filter(table -> !table.isEmpty())
+                .collect(Collectors.joining("\n"));
     }
 }

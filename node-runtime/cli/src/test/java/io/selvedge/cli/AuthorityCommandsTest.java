@@ -107,6 +107,27 @@ class AuthorityCommandsTest {
     }
 
     @Test
+    void statusAndTopologyShowPastOutageInEveryFormat() {
+        history.blockTraffic("<FORWARD> \"drops\"");
+        var at = SampleAuditHistory.START.plusSeconds(270).toString();
+        var since = JsonFieldReader.time(SampleAuditHistory.START.plusSeconds(240));
+        var until = JsonFieldReader.time(SampleAuditHistory.START.plusSeconds(300));
+        for (var command : List.of("status", "topology")) {
+            out.getBuffer().setLength(0);
+            assertThat(run(command, "--at", at)).isZero();
+            assertThat(out.toString())
+                    .containsPattern("edge1 +down +%s +%s +<FORWARD>".formatted(since, until))
+                    .containsPattern(
+                            "edge2 +down +%s +%s .*edge1: <FORWARD>".formatted(since, until));
+        }
+        assertThat(run("topology", "--at", at, "--svg")).isZero();
+        assertThat(run("topology", "--at", at, "--dot")).isZero();
+        assertThat(out.toString())
+                .contains("edge1 (down)", "until " + until + ": &lt;FORWARD&gt;")
+                .contains("\"edge1\" -- \"edge2\" [color=\"#c62828\"", "\\\"drops\\\"");
+    }
+
+    @Test
     void statusListsManifestErrorsFirst() {
         assertThat(run("status")).isZero();
         assertThat(out.toString()).contains("\n! a.yaml:1:1: is wrong; fix it\nNODE");
@@ -125,7 +146,7 @@ class AuthorityCommandsTest {
         assertThat(run("status", "--at", SampleAuditHistory.START.plusSeconds(90).toString()))
                 .isZero();
         assertThat(out.toString())
-                .as("past health is not recorded, so its columns are omitted")
+                .as("no health was recorded at that time, so its columns are omitted")
                 .contains("NODE ")
                 .doesNotContain("healthy", "doctor", "HEALTH", "LAST SEEN", "PROBLEM");
     }

@@ -18,7 +18,9 @@ import java.io.UncheckedIOException;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Converts the responses of the authority API to JSON. Times are written in ISO 8601 and UTC, and
@@ -50,10 +52,17 @@ final class ApiJson {
         return body;
     }
 
-    static JsonNode history(List<HistoryEntry> entries) {
-        var body = MAPPER.createObjectNode();
+    /**
+     * Builds the response to a history query.
+     *
+     * @param entity the id of the entity whose sequence numbers a client can follow, or null
+     * @param names replaces the node ids in a text with node names
+     */
+    static JsonNode history(
+            List<HistoryEntry> entries, @Nullable String entity, UnaryOperator<String> names) {
+        var body = MAPPER.createObjectNode().put("entity", entity);
         var array = body.putArray("entries");
-        entries.forEach(entry -> array.add(entry(entry)));
+        entries.forEach(entry -> array.add(entry(entry, names)));
         return body;
     }
 
@@ -86,24 +95,27 @@ final class ApiJson {
         }
     }
 
-    private static ObjectNode entry(HistoryEntry entry) {
+    private static ObjectNode entry(HistoryEntry entry, UnaryOperator<String> names) {
         var json = MAPPER.createObjectNode();
         json.put("kind", kind(entry.entity().kind()));
         json.put("entity", entry.entity().id());
+        json.put("name", names.apply(entry.entity().id()));
         json.put("sequence", entry.sequence());
         json.put("event", entry.event());
-        json.put("message", entry.message());
+        json.put("message", names.apply(entry.message()));
         json.put("happened", Instant.ofEpochMilli(entry.happened().millis()).toString());
         json.put("hlc", entry.happened().toString());
         json.put("nodeTime", entry.nodeTime() == null ? null : entry.nodeTime().toString());
         json.put("receivedAt", entry.receivedAt().toString());
         json.put("reporter", entry.reporter());
+        var reporter = entry.reporter();
+        json.put("reporterName", reporter == null ? null : names.apply(reporter));
         var cause = entry.cause();
         if (cause == null) {
             json.putNull("cause");
         } else {
-            var causeJson = json.putObject("cause").put("rule", cause.rule());
-            cause.records().forEach(causeJson.putArray("records")::add);
+            var causeJson = json.putObject("cause").put("rule", names.apply(cause.rule()));
+            cause.records().stream().map(names).forEach(causeJson.putArray("records")::add);
         }
         json.set("details", parse(entry.details().getBytes(UTF_8)));
         return json;

@@ -8,6 +8,7 @@ import io.selvedge.actors.audit.AuditTrail.HistoryResult;
 import io.selvedge.actors.audit.AuditUnavailable;
 import io.selvedge.actors.audit.FabricStatus;
 import io.selvedge.actors.audit.FabricTopology;
+import io.selvedge.actors.audit.NamedHistory;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.model.DidYouMean;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
@@ -207,8 +208,11 @@ public final class AuditApi {
                         request.number("after", 0),
                         Math.clamp(request.number("limit", DEFAULT_LIMIT), 0, Integer.MAX_VALUE),
                         request.flag("notes", true));
-        return switch (trail.history(query)) {
-            case HistoryResult.Entries(var entries) -> ApiResponse.ok(ApiJson.history(entries));
+        var history = new NamedHistory(trail);
+        var found = history.query(query);
+        return switch (found.result()) {
+            case HistoryResult.Entries(var entries) ->
+                    ApiResponse.ok(ApiJson.history(entries, found.entity(), history::withNames));
             case HistoryResult.Unknown(var name, var suggestions) ->
                     notFound(query.kind(), name, suggestions);
             case HistoryResult.Ambiguous(var name, var kinds) ->

@@ -220,7 +220,12 @@ public final class Rollout {
         if (!node.text("current").equals("true")) {
             return "not applied yet";
         }
-        return node.text("health").equals("healthy") ? null : node.text("health");
+        if (!node.text("health").equals("healthy")) {
+            return node.text("health");
+        }
+        return node.number("healthy") == node.number("tunnels")
+                ? null
+                : "not all tunnels are healthy";
     }
 
     private static String listed(SortedMap<String, String> lagging, boolean withReasons) {

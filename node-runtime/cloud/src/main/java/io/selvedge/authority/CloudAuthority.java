@@ -175,14 +175,17 @@ public final class CloudAuthority implements NodeAuthority {
             batcher.addListener(publish);
             var entities = new ShardedEntities(journal, cores, batcher::add);
             var progress = new AtomicReference<>(IntentController.Progress.NONE);
+            var trail = new JdbcAuditTrail(journal.reads());
             var audit =
                     new AuditApi(
-                            new JdbcAuditTrail(journal.reads()),
+                            trail,
                             InstantSource.system(),
                             () -> liveStatus(api.lastSeen().get(), progress.get()),
                             api.diagnostics());
             var status =
-                    parameters.directories() == null ? null : status(parameters.directories(), api);
+                    parameters.directories() == null
+                            ? null
+                            : status(parameters.directories(), api, trail);
             var controller =
                     parameters.directories() == null
                             ? null
@@ -243,13 +246,15 @@ public final class CloudAuthority implements NodeAuthority {
      * Starts the writer of Kubernetes status fields if the desired state comes from Kubernetes.
      * Returns null otherwise.
      */
-    private static @Nullable KubeStatusWriter status(AuthorityDirectories directories, Api api) {
+    private static @Nullable KubeStatusWriter status(
+            AuthorityDirectories directories, Api api, JdbcAuditTrail trail) {
         var cluster = directories.cluster();
         return cluster == null
                 ? null
                 : KubeStatusWriter.start(
                         cluster.access(),
-                        new KubeStatusWriter.Nodes(api.diagnostics(), api.lastSeen()));
+                        new KubeStatusWriter.Nodes(
+                                api.diagnostics(), api.lastSeen(), trail::healthVersion));
     }
 
     private static LiveFabricStatus liveStatus(

@@ -11,6 +11,7 @@ import io.selvedge.actors.audit.MemoryAuditTrail;
 import io.selvedge.actors.audit.TunnelHealth;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
+import io.selvedge.model.HealthChange;
 import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.ReportCause;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
@@ -152,6 +153,25 @@ public final class SampleAuditHistory {
 
     public AuditTrail trail() {
         return trail;
+    }
+
+    /** Records that edge1 drops pod traffic from minute 4 to minute 5. */
+    public void blockTraffic(String cause) {
+        var node = new EntityId(EntityKind.NODE, "beijing/uid-1");
+        var tunnel = new EntityId(EntityKind.TUNNEL, "beijing/uid-1|beijing/uid-2");
+        var levels = List.of(HealthChange.Level.DOWN, HealthChange.Level.HEALTHY);
+        for (int i = 0; i < levels.size(); i++) {
+            var level = levels.get(i);
+            var own = new AuditFactChange("health", new AuditFact.Problem(cause, level, null));
+            var end =
+                    new AuditFactChange(
+                            "health " + node.id(), new AuditFact.Problem(cause, level, node.id()));
+            long second = 240 + 60L * i;
+            trail.record(
+                    List.of(
+                            auditEvent(node, 2 + i, second, node.id(), "reported", "", own, null),
+                            auditEvent(tunnel, 3 + i, second, node.id(), "down", "", end, null)));
+        }
     }
 
     /** Records the loss of the tunnel. */

@@ -11,6 +11,7 @@ import io.selvedge.model.Report;
 import io.selvedge.model.ReportCause;
 import io.selvedge.node.core.NodeInput;
 import io.selvedge.node.replication.GossipSocket;
+import io.selvedge.node.report.FaultReportLimiter;
 import io.selvedge.node.report.RejectionCounter;
 import io.selvedge.node.report.ReportQueue;
 import io.selvedge.node.report.ReportSink;
@@ -39,6 +40,7 @@ final class ReportWiring {
 
     private final ReportQueue queue = new ReportQueue(QUEUE_CAPACITY);
     private final RejectionCounter rejections = new RejectionCounter();
+    private final FaultReportLimiter faultLimiter = new FaultReportLimiter();
     private final SecureRandom random = new SecureRandom();
 
     void offer(List<Report> reports) {
@@ -50,7 +52,9 @@ final class ReportWiring {
     }
 
     void fault(String part, String message, boolean resolved) {
-        queue.offer(new Report.Fault(part, resolved, ReportCause.of(message)));
+        if (faultLimiter.admit(part, resolved, MonotonicClock.CLOCK.instant())) {
+            queue.offer(new Report.Fault(part, resolved, ReportCause.of(message)));
+        }
     }
 
     /**

@@ -27,6 +27,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -52,8 +53,8 @@ public final class KubeStatusWriter implements ObjectListener, AutoCloseable {
     private static final Duration BATCH_DELAY = Duration.ofMillis(500);
 
     /**
-     * The interval for checking which nodes are responding. The check uses local data and causes no
-     * traffic.
+     * The interval for checking which nodes are responding or have reported a change of health. The
+     * check causes no traffic to the nodes.
      */
     private static final Duration CHECK_INTERVAL = Duration.ofSeconds(15);
 
@@ -79,6 +80,7 @@ public final class KubeStatusWriter implements ObjectListener, AutoCloseable {
     private volatile @Nullable String lastError;
     private volatile List<String> rejections = List.of();
     private volatile boolean leader;
+    private long polledHealthVersion;
     private Backoff pollBackoff = Backoff.between(Duration.ofSeconds(1), Duration.ofMinutes(5));
     private Backoff writeBackoff = Backoff.between(Duration.ofSeconds(1), Duration.ofMinutes(2));
 
@@ -88,10 +90,18 @@ public final class KubeStatusWriter implements ObjectListener, AutoCloseable {
      * @param diagnostics runs the {@code checks} query and returns the same response as the
      *     authority API; may block
      * @param lastSeen supplies the time at which each node last responded to a probe, by node name
+     * @param healthVersion supplies a number that changes when a node reports a change of health
      */
     public record Nodes(
             Function<DiagnosticsRequest, String> diagnostics,
-            Supplier<Map<String, Instant>> lastSeen) {}
+            Supplier<Map<String, Instant>> lastSeen,
+            LongSupplier healthVersion) {
+        public Nodes(
+                Function<DiagnosticsRequest, String> diagnostics,
+                Supplier<Map<String, Instant>> lastSeen) {
+            this(diagnostics, lastSeen, () -> 0);
+        }
+    }
 
     private KubeStatusWriter(KubeApiConnectionConfig access, Nodes nodes) {
         this.access = access;
@@ -198,9 +208,23 @@ public final class KubeStatusWriter implements ObjectListener, AutoCloseable {
                 pollBackoff = pollBackoff.reset();
                 break;
             }
+            if (healthVersion() != polledHealthVersion) {
+                break;
+            }
         }
         Thread.sleep(BATCH_DELAY);
         updates.drainPermits();
+    }
+
+    private long healthVersion() {
+        try {
+            return leader && currentIntent != null
+                    ? nodes.healthVersion().getAsLong()
+                    : polledHealthVersion;
+        } catch (RuntimeException unavailable) {
+            LOG.debug("failed to read the health of the nodes from the audit log", unavailable);
+            return polledHealthVersion;
+        }
     }
 
     private Set<String> responding() {
@@ -221,6 +245,7 @@ public final class KubeStatusWriter implements ObjectListener, AutoCloseable {
             lastError = null;
             return now().plus(pollBackoff.max());
         }
+        polledHealthVersion = healthVersion();
         var answer = nodes.diagnostics().apply(new DiagnosticsRequest.Checks(null));
         var poll = NodePollResult.parse(answer).orElse(null);
         var snapshot = Map.copyOf(objects);

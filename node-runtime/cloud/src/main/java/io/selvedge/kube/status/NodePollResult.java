@@ -38,19 +38,37 @@ public record NodePollResult(
      * @param healthy the number of healthy tunnels
      * @param unreachable the peers that the node cannot reach
      * @param complete whether the list of unreachable peers is complete
+     * @param reason the kind of problem, as in {@code checks.schema.json}
+     * @param cause the problem that is attributed to the node itself; empty if there is none
      */
     public record NodeReport(
             boolean responded,
             boolean upToDate,
             int healthy,
             Set<String> unreachable,
-            boolean complete) {
+            boolean complete,
+            String reason,
+            String cause) {
+        /** Creates the report of a node to which no problem is attributed. */
+        public NodeReport(
+                boolean responded,
+                boolean upToDate,
+                int healthy,
+                Set<String> unreachable,
+                boolean complete) {
+            this(responded, upToDate, healthy, unreachable, complete, "none", "");
+        }
+
+        /** Returns whether the node itself is broken, and not merely affected by a peer. */
+        boolean isCulprit() {
+            return !cause.isEmpty() && !reason.equals("starting");
+        }
         /**
          * Returns whether the report is conclusive, so that every tunnel not listed as unreachable
          * is healthy.
          */
         boolean isConclusive() {
-            return responded && upToDate && complete;
+            return responded && upToDate && complete && !reason.equals("starting");
         }
 
         private static NodeReport of(JsonNode node) {
@@ -61,7 +79,9 @@ public record NodePollResult(
                     node.path("current").booleanValue(),
                     healthy,
                     unreachable,
-                    healthy + unreachable.size() == node.path("tunnels").intValue());
+                    healthy + unreachable.size() == node.path("tunnels").intValue(),
+                    node.path("reason").asText(""),
+                    node.path("cause").asText(""));
         }
     }
 

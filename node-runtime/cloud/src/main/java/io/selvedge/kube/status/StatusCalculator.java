@@ -10,6 +10,7 @@ import io.selvedge.model.CloudNetwork.Cni;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Intent.CommunityIntent;
 import io.selvedge.model.Role;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
@@ -28,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * reports, without side effects.
  *
  * <p>A node without a conclusive report has an unknown status. So do its tunnels, unless a peer
- * reports them as down.
+ * reports them as down. Messages name the nodes that cause a failure, and not their peers.
  *
  * @param locations the locations of all existing objects, such as {@code nodes/edge1}
  * @param poll the nodes' health reports; null if the nodes could not be polled
@@ -36,6 +37,7 @@ import org.jspecify.annotations.Nullable;
 record StatusCalculator(
         ClusterIntent desired, Set<String> locations, @Nullable NodePollResult poll) {
     private static final int MAX_LISTED_NAMES = 5;
+    private static final int MAX_LISTED_CAUSES = 3;
 
     /**
      * The maximum length of a message. It is below the limit for conditions, so that the message
@@ -144,20 +146,65 @@ record StatusCalculator(
     }
 
     private static StatusCondition fabric(NodePollResult poll) {
-        var unreachable = new TreeSet<String>();
-        poll.nodes().values().forEach(node -> unreachable.addAll(node.unreachable()));
+        var culprits = culprits(poll, _ -> true);
+        boolean degraded =
+                poll.nodes().values().stream().anyMatch(node -> !node.unreachable().isEmpty());
+        if (degraded || !culprits.isEmpty()) {
+            return new StatusCondition(
+                    Status.FALSE,
+                    degraded ? "TunnelsDegraded" : "NodeFault",
+                    describe(culprits, "not all tunnels are healthy"));
+        }
         var inconclusive =
                 poll.nodes().entrySet().stream()
                         .filter(node -> !node.getValue().isConclusive())
                         .map(node -> node.getKey())
                         .toList();
-        return !unreachable.isEmpty()
-                ? new StatusCondition(
-                        Status.FALSE,
-                        "TunnelsDegraded",
-                        "some nodes cannot reach %s; run 'selvedge doctor' for details"
-                                .formatted(abbreviate(unreachable)))
-                : inconclusive.isEmpty() ? allHealthy(null) : inconclusive(inconclusive, null);
+        return inconclusive.isEmpty() ? allHealthy(null) : inconclusive(inconclusive, null);
+    }
+
+    /**
+     * Returns one message for each of the selected nodes that is broken, followed by one message
+     * for the nodes that are offline. A node is offline if it does not respond and a peer cannot
+     * reach it, unless that peer is broken and reaches no node at all.
+     */
+    private static List<String> culprits(NodePollResult poll, Predicate<String> selected) {
+        var messages = new ArrayList<String>();
+        var offline = new TreeSet<String>();
+        poll.nodes()
+                .forEach((name, report) -> {
+                    if (report.isCulprit() && selected.test(name)) {
+                        messages.add(name + ": " + report.cause());
+                    }
+                    if (!report.isCulprit() || report.healthy() > 0) {
+                        offline.addAll(report.unreachable());
+                    }
+                });
+        offline.removeIf(name ->
+                !selected.test(name)
+                        || !poll.nodes().containsKey(name)
+                        || responded(poll.nodes().get(name)));
+        if (!offline.isEmpty()) {
+            boolean anyTunnel = poll.nodes().values().stream().anyMatch(node -> node.healthy() > 0);
+            messages.add(
+                    abbreviate(offline)
+                            + ": offline or disconnected"
+                            + (anyTunnel
+                                    ? ""
+                                    : " (no tunnel works, so also check the public address and"
+                                            + " ports of the connectors)"));
+        }
+        return messages;
+    }
+
+    /** Joins the messages about the culprits, or uses the fallback if there are none. */
+    private static String describe(List<String> culprits, String fallback) {
+        var listed = culprits.stream().limit(MAX_LISTED_CAUSES).collect(Collectors.joining("\n"));
+        int more = culprits.size() - MAX_LISTED_CAUSES;
+        return truncate(
+                (culprits.isEmpty() ? fallback : listed)
+                        + (more > 0 ? "\nand %d more".formatted(more) : "")
+                        + "; run 'selvedge doctor' for details");
     }
 
     private static StatusCondition node(String name, NodePollResult poll) {
@@ -165,25 +212,16 @@ record StatusCalculator(
         if (report == null) {
             return notJoined(List.of(name), null);
         }
-        // Ignore peers that did not respond to the poll. They are offline, so failing to reach them
-        // is not a problem of this node.
-        var unreachable =
-                report.unreachable().stream()
-                        .filter(peer -> responded(poll.nodes().get(peer)))
-                        .toList();
-        if (!unreachable.isEmpty()) {
-            return new StatusCondition(
-                    Status.FALSE,
-                    "TunnelsDegraded",
-                    "the node cannot reach %s; run 'selvedge why-not %s %s' for details"
-                            .formatted(abbreviate(unreachable), name, unreachable.getFirst()));
+        if (report.isCulprit()) {
+            var reason =
+                    report.reason().equals("fault")
+                            ? "NodeFault"
+                            : report.healthy() == 0 ? "TunnelsDown" : "TunnelsDegraded";
+            return new StatusCondition(Status.FALSE, reason, report.cause());
         }
-        if (!report.isConclusive()) {
-            return inconclusive(List.of(name), null);
-        }
-        return report.healthy() == 0 && !report.unreachable().isEmpty()
-                ? new StatusCondition(Status.FALSE, "TunnelsDown", "the node cannot reach any peer")
-                : allHealthy(null);
+        return report.isConclusive()
+                ? new StatusCondition(Status.TRUE, "TunnelsHealthy", "the node is healthy")
+                : inconclusive(List.of(name), null);
     }
 
     private static boolean responded(@Nullable NodeReport node) {
@@ -257,11 +295,24 @@ record StatusCalculator(
             return notJoined(missingMembers, tunnels);
         }
         if (!unreachable.isEmpty()) {
+            var affected = new TreeSet<String>();
+            unreachable.forEach(pair -> affected.addAll(List.of(pair.low(), pair.high())));
+            // Connectors also relay traffic between members. A node whose only problem is the fault
+            // of a component is not the cause, unless its own tunnels fail.
+            Predicate<String> involved =
+                    node -> {
+                        var report = poll.nodes().get(node);
+                        return (affected.contains(node) || connectors.contains(node))
+                                && report != null
+                                && !(report.reason().equals("fault")
+                                        && report.unreachable().isEmpty());
+                    };
             return new StatusCondition(
                     Status.FALSE,
                     "TunnelsDegraded",
-                    "no connectivity between %s; run 'selvedge doctor' for details"
-                            .formatted(abbreviate(unreachable)),
+                    describe(
+                            culprits(poll, involved),
+                            "no connectivity between " + abbreviate(unreachable)),
                     tunnels);
         }
         var known = poll.communities().getOrDefault(desired.name(), Set.of());

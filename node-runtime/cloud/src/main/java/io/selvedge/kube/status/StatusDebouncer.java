@@ -17,9 +17,11 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decides when a changed status condition is written to Kubernetes.
@@ -44,6 +46,13 @@ final class StatusDebouncer {
      * normal rate limit, because a user has edited the object and is waiting for the result.
      */
     private static final Duration ACCEPTED_INTERVAL = Duration.ofSeconds(10);
+
+    /**
+     * The reasons that describe the configuration and not the health. They do not flap and become
+     * wrong when a host joins or an object is edited, so they are replaced without delay.
+     */
+    private static final Set<String> CONFIGURATION_REASONS =
+            Set.of("NotJoined", "NotAccepted", "NoTunnels");
 
     private final Map<String, WriteLimiter> limiters = new HashMap<>();
 
@@ -77,17 +86,21 @@ final class StatusDebouncer {
             return uid.equals(object.uid()) && generation == object.generation();
         }
 
-        /** Returns the earliest time at which the next change may be written. */
-        Instant nextAllowed(boolean acceptedChanged, Instant now) {
-            var nextAllowed = now.plusMillis(writes.millisUntil(1, now));
+        /**
+         * Returns the earliest time at which the next change may be written.
+         *
+         * @param tokens the number of writes that the rate limit must currently allow
+         */
+        Instant nextAllowed(boolean acceptedChanged, int tokens, Instant now) {
+            var nextAllowed = now.plusMillis(writes.millisUntil(tokens, now));
             return acceptedChanged && lastWrite.plus(ACCEPTED_INTERVAL).isBefore(nextAllowed)
                     ? lastWrite.plus(ACCEPTED_INTERVAL)
                     : nextAllowed;
         }
 
-        void recordWrite(Instant now) {
+        void recordWrite(boolean charged, Instant now) {
             lastWrite = now;
-            var _ = writes.tryTakeWhole(now);
+            var _ = charged && writes.tryTakeWhole(now);
         }
 
         boolean isDue(ConditionType type, Status found, Instant now) {
@@ -137,7 +150,12 @@ final class StatusDebouncer {
                     limiter.nextAllowed(
                             !Objects.equals(
                                     next.conditions().get(ConditionType.ACCEPTED),
-                                    object.conditions().get(ConditionType.ACCEPTED)),
+                                    object.conditions().get(ConditionType.ACCEPTED))
+                                    || awaitsConfiguration(object),
+                            // A new message must not use up the write that a recovery needs.
+                            readiness(next) == Status.FALSE && readiness(object) == Status.FALSE
+                                    ? 2
+                                    : 1,
                             now);
             if (next.equals(object)) {
                 nextCheck = earliest(nextCheck, limiter, now);
@@ -151,6 +169,16 @@ final class StatusDebouncer {
         limiters.keySet().retainAll(existing);
         changes.sort(Comparator.comparing(change -> change.next().isNode()));
         return new DueChanges(List.copyOf(changes), nextCheck);
+    }
+
+    private static @Nullable Status readiness(ObservedKubeObject object) {
+        var ready = object.conditions().get(ConditionType.READY);
+        return ready == null ? null : ready.value().status();
+    }
+
+    private static boolean awaitsConfiguration(ObservedKubeObject object) {
+        var ready = object.conditions().get(ConditionType.READY);
+        return ready != null && CONFIGURATION_REASONS.contains(ready.value().reason());
     }
 
     private static Instant earliest(Instant nextCheck, WriteLimiter limiter, Instant now) {
@@ -173,7 +201,10 @@ final class StatusDebouncer {
             if (stored != null && stored.value().status() == condition.status()) {
                 limiter.pendingByType.remove(type);
                 next.put(type, new StoredCondition(condition, object.generation(), stored.since()));
-            } else if (limiter.isDue(type, condition.status(), now)) {
+            } else if (limiter.isDue(type, condition.status(), now)
+                    || (type == ConditionType.READY
+                            && awaitsConfiguration(object)
+                            && !condition.reason().equals("NotPolled"))) {
                 next.put(type, new StoredCondition(condition, object.generation(), wallClock));
             } else if (stored != null) {
                 next.put(type, stored);
@@ -186,7 +217,7 @@ final class StatusDebouncer {
     void recordWritten(StatusChange change, Instant now) {
         var limiter = limiters.get(change.next().location());
         if (limiter != null) {
-            limiter.recordWrite(now);
+            limiter.recordWrite(!awaitsConfiguration(change.before()), now);
         }
     }
 }

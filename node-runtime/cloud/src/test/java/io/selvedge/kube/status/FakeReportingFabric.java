@@ -80,6 +80,15 @@ final class FakeReportingFabric {
                         true));
     }
 
+    /** Attributes a problem to a node, in addition to the node's last report. */
+    void blame(String node, String reason, String cause) {
+        nodes.computeIfPresent(
+                node,
+                (_, last) ->
+                        new NodeReport(
+                                true, true, last.healthy(), last.unreachable(), true, reason, cause));
+    }
+
     void makeUnresponsive(String node) {
         nodes.put(node, new NodeReport(false, false, 0, Set.of(), true));
     }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.kube.status.StatusCondition.Status;
 import io.selvedge.kube.status.StatusCondition.TunnelCount;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -30,6 +31,7 @@ class StatusCalculatorTest {
         fabric.report("node1", 3, "node2");
         assertThat(fabric.readyCondition(LINE).tunnels()).isEqualTo(new TunnelCount(6, 5));
         assertThat(fabric.readyCondition(LINE).message()).contains("between node1 and node2;");
+        fabric.blame("node1", "tunnels", "pod traffic fails");
         assertThat(fabric.readyCondition("nodes/node1").status()).isEqualTo(Status.FALSE);
         assertThat(fabric.readyCondition("nodes/node3").status()).isEqualTo(Status.TRUE);
     }
@@ -55,7 +57,29 @@ class StatusCalculatorTest {
         assertThat(fabric.readyCondition("nodes/node1").status()).isEqualTo(Status.TRUE);
         assertThat(fabric.readyCondition(LINE).status()).isEqualTo(Status.FALSE);
         assertThat(fabric.readyCondition(LINE).message())
-                .contains("node1 and node3, node3 and the connectors");
+                .startsWith("node3: offline")
+                .doesNotContain("node1");
+    }
+
+    @Test
+    void namesBrokenNodeAndItsCauseButNotItsPeers() {
+        List.of("node0", "node1", "node2").forEach(node -> fabric.report(node, 3, "node3"));
+        fabric.report("node3", 3, "node0", "node1", "node2");
+        fabric.blame("node3", "blocked", "FORWARD drops packets");
+        for (var object : List.of(LINE, "fabrics/beijing")) {
+            assertThat(fabric.readyCondition(object).message())
+                    .isEqualTo("node3: FORWARD drops packets; run 'selvedge doctor' for details");
+        }
+        assertThat(fabric.readyCondition("nodes/node3").reason()).isEqualTo("TunnelsDown");
+        assertThat(fabric.readyCondition("nodes/node0").status()).isEqualTo(Status.TRUE);
+    }
+
+    @Test
+    void faultOfNodeAffectsNodeAndFabricButNotCommunity() {
+        fabric.blame("node2", "fault", "dns: port 53 is in use");
+        assertThat(fabric.readyCondition("nodes/node2").reason()).isEqualTo("NodeFault");
+        assertThat(fabric.readyCondition("fabrics/beijing").message()).startsWith("node2: dns:");
+        assertThat(fabric.readyCondition(LINE).status()).isEqualTo(Status.TRUE);
     }
 
     @Test

@@ -142,4 +142,23 @@ class StatusDebouncerTest {
             advance(Duration.ofSeconds(10));
         }
     }
+
+    @Test
+    void replacesNotJoinedPromptlyAsHostsJoinOneByOne() {
+        var nodes = List.of("node0", "node1", "node2", "node3");
+        nodes.forEach(fabric::removeReport);
+        poll();
+        advance(Duration.ofSeconds(20));
+        for (var node : nodes) {
+            poll();
+            assertThat(readyCondition().value().message()).contains("joined as " + node);
+            fabric.makeUnresponsive(node);
+            advance(Duration.ofSeconds(10));
+        }
+        poll();
+        assertThat(readyCondition().value().reason()).isEqualTo("NodeUnresponsive");
+        nodes.forEach(node -> fabric.report(node, 3));
+        poll();
+        assertThat(readyCondition().value().status()).hasToString("True");
+    }
 }

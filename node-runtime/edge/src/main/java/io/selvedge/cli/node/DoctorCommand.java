@@ -44,7 +44,9 @@ public final class DoctorCommand implements Callable<Integer> {
         var nodes = answer.objects("nodes");
         var problems = answer.texts("problems");
         output.print(spec.commandLine().getOut(), () -> text(nodes, problems), answer::fields);
-        return (problems.isEmpty() && nodes.stream().allMatch(DoctorCommand::isHealthy)
+        return (problems.isEmpty()
+                                && nodes.stream().allMatch(DoctorCommand::isHealthy)
+                                && nodes.stream().allMatch(DoctorCommand::hasOnlyHealthyTunnels)
                         ? ExitCode.DONE
                         : ExitCode.FAILED)
                 .code();
@@ -52,6 +54,10 @@ public final class DoctorCommand implements Callable<Integer> {
 
     private static boolean isHealthy(JsonFieldReader node) {
         return node.text("health").equals("healthy") && node.flag("current");
+    }
+
+    private static boolean hasOnlyHealthyTunnels(JsonFieldReader node) {
+        return node.number("healthy") == node.number("tunnels");
     }
 
     private static String text(List<JsonFieldReader> nodes, List<String> problems) {
@@ -75,12 +81,19 @@ public final class DoctorCommand implements Callable<Integer> {
                                         + " this is normal for a few seconds after a change%n")
                                 .formatted(name));
             }
+            if (node.text("reason").equals("tunnels")) {
+                findings.append("! %s: %s%n".formatted(name, node.text("cause")));
+            }
             node.texts("errors")
                     .forEach(each -> findings.append("! %s: %s%n".formatted(name, each)));
             node.texts("warnings")
                     .forEach(each -> findings.append("- %s: %s%n".formatted(name, each)));
         }
         long healthy = nodes.stream().filter(DoctorCommand::isHealthy).count();
+        if (healthy == nodes.size()
+                && !nodes.stream().allMatch(DoctorCommand::hasOnlyHealthyTunnels)) {
+            findings.append("! not all tunnels are healthy; run 'selvedge doctor' on the peers\n");
+        }
         problems.forEach(each -> findings.append("! %s%n".formatted(each)));
         return "%s%s%d of %d nodes are healthy%s%n"
                 .formatted(

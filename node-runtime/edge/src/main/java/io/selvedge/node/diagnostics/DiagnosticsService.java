@@ -40,6 +40,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -219,11 +221,20 @@ public final class DiagnosticsService {
     /** Collects the check results of all nodes, in the format of {@code checks.schema.json}. */
     private Map<String, @Nullable Object> checks(ViewAndPlan state, QueryDeadline deadline) {
         var body = new LinkedHashMap<String, @Nullable Object>();
+        var results = remoteNodes.queryAll(state, deadline, node -> check(state, node));
+        var settings = state.view().settings();
+        var connectors =
+                Stream.ofNullable(settings)
+                        .flatMap(each -> each.payload().connectors().keySet().stream())
+                        .flatMap(node -> Stream.ofNullable(state.view().grant(node)))
+                        .map(grant -> grant.payload().name())
+                        .collect(Collectors.toSet());
+        var culprits = new CulpritFinder(results, connectors);
         body.put(
                 "nodes",
-                remoteNodes.queryAll(state, deadline, node -> check(state, node)).stream()
+                results.stream()
                         .sorted(Comparator.comparing(NodeCheckResult::node))
-                        .map(NodeCheckResult::fields)
+                        .map(result -> result.fields(culprits.verdict(result)))
                         .toList());
         var view = state.view();
         var communities = new LinkedHashMap<String, List<String>>();

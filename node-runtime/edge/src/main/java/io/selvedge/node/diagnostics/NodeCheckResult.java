@@ -5,6 +5,8 @@ package io.selvedge.node.diagnostics;
 import static io.selvedge.model.EnumNames.lower;
 
 import io.selvedge.explain.GrantDigest;
+import io.selvedge.model.HealthChange;
+import io.selvedge.node.status.OwnHealth;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.status.StatusRegistry.ViewAndPlan;
 import io.selvedge.paths.PathHealth;
@@ -22,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param current whether the node has the same records for itself as the querying node, and has
  *     applied them to its host
+ * @param health the overall health, which includes the tunnels to failed peers
  * @param healthyTunnels the number of healthy tunnels
  * @param dropped the number of packets that the node's firewall has dropped since the host started,
  *     or null if not reported
@@ -30,6 +33,7 @@ import org.jspecify.annotations.Nullable;
  * @param errors the errors, one message each
  * @param warnings the warnings about things that work but not as planned, one message each
  * @param problem the reason why the node could not be checked, or null if it was checked
+ * @param own the health of the node itself
  */
 record NodeCheckResult(
         String node,
@@ -41,7 +45,45 @@ record NodeCheckResult(
         List<String> unresponsive,
         List<String> errors,
         List<String> warnings,
-        @Nullable String problem) {
+        @Nullable String problem,
+        Verdict own) {
+    /**
+     * The health of a node without the problems that its peers cause.
+     *
+     * @param reason the lower-case name of an {@link OwnHealth.Reason}, or {@code tunnels}
+     * @param cause a summary of the node's problems; empty if the node is healthy
+     */
+    record Verdict(String health, String reason, String cause) {
+        static final Verdict HEALTHY = new Verdict("healthy", "none", "");
+        static final Verdict UNKNOWN = new Verdict("unknown", "none", "");
+
+        private static final int MAX_CAUSE_LENGTH = 240;
+
+        Verdict {
+            cause = HealthChange.shorten(cause, MAX_CAUSE_LENGTH);
+        }
+
+        static Verdict of(OwnHealth own) {
+            return new Verdict(lower(own.health()), lower(own.reason()), own.summary());
+        }
+
+        /** Reads a reply. For an earlier release, derives the verdict from the node's errors. */
+        static Verdict of(UntrustedReply reply) {
+            if (!reply.text("ownHealth").isEmpty()) {
+                return new Verdict(
+                        reply.text("ownHealth"), reply.text("reason"), reply.text("cause"));
+            }
+            return reply.texts("errors").stream()
+                    .filter(error -> !error.startsWith("tunnel to "))
+                    .findFirst()
+                    .map(error -> new Verdict("degraded", lower(OwnHealth.Reason.FAULT), error))
+                    .orElse(reply.text("health").equals("unknown") ? UNKNOWN : HEALTHY);
+        }
+
+        boolean is(OwnHealth.Reason expected) {
+            return reason.equals(lower(expected));
+        }
+    }
     /**
      * The maximum number of errors and of warnings in a result. Further messages are usually
      * similar, and the response size is limited.
@@ -62,7 +104,17 @@ record NodeCheckResult(
 
     static NodeCheckResult unresponsive(String node, String reason) {
         return new NodeCheckResult(
-                node, false, "unknown", 0, 0, null, List.of(), List.of(), List.of(), reason);
+                node,
+                false,
+                "unknown",
+                0,
+                0,
+                null,
+                List.of(),
+                List.of(),
+                List.of(),
+                reason,
+                Verdict.UNKNOWN);
     }
 
     /**
@@ -82,11 +134,16 @@ record NodeCheckResult(
                 .warnings()
                 .active()
                 .forEach((part, message) -> warnings.add(part + ": " + message));
+        var faults = List.copyOf(errors);
         var health = statusRegistry.tunnels().health();
         health.forEach((peer, known) -> {
             var fault = known.fault();
             if (known.health() != PathHealth.HEALTHY) {
-                errors.add("tunnel to %s: %s".formatted(peer, describe(known)));
+                var error = "tunnel to %s: %s".formatted(peer, describe(known));
+                for (var listed : faults) {
+                    error = error.replace(listed, listed.split(":", 2)[0] + " has a fault");
+                }
+                errors.add(error);
             } else if (fault != null && fault.step() == Step.RELAYED) {
                 warnings.add(
                         "traffic to %s falls back to the relay through a connector: %s"
@@ -115,7 +172,8 @@ record NodeCheckResult(
                 truncate(unresponsive),
                 errors,
                 warnings,
-                null);
+                null,
+                Verdict.of(OwnHealth.of(statusRegistry)));
     }
 
     private static boolean isHealthy(@Nullable PeerHealth known) {
@@ -155,14 +213,26 @@ record NodeCheckResult(
                 reply.texts("unresponsive"),
                 reply.texts("errors"),
                 reply.texts("warnings"),
-                null);
+                null,
+                Verdict.of(reply));
     }
 
+    /** Returns the fields of the reply to a cloud node. */
     Map<String, @Nullable Object> fields() {
+        var fields = fields(own);
+        fields.put("health", health);
+        fields.put("ownHealth", own.health());
+        return fields;
+    }
+
+    /** Returns the fields of an entry in {@code checks.schema.json}. */
+    Map<String, @Nullable Object> fields(Verdict verdict) {
         var fields = new LinkedHashMap<String, @Nullable Object>();
         fields.put("node", node);
         fields.put("current", current);
-        fields.put("health", health);
+        fields.put("health", verdict.health());
+        fields.put("reason", verdict.reason());
+        fields.put("cause", verdict.cause());
         fields.put("healthy", healthyTunnels);
         fields.put("tunnels", tunnels);
         fields.put("dropped", dropped);

@@ -20,6 +20,7 @@ import io.selvedge.node.paths.FpingProber;
 import io.selvedge.node.paths.IkeProber;
 import io.selvedge.node.paths.Prober;
 import io.selvedge.node.status.MonotonicClock;
+import io.selvedge.node.status.OwnHealth;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.paths.HealthProbeHistory;
 import io.selvedge.paths.IkeEndpoint;
@@ -151,6 +152,7 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
     private final TcpUdpProbe tcpUdpProbe = new TcpUdpProbe();
     private final ProbeTargets probeTargets;
     private final HealthEvaluator evaluator;
+    private final HealthChangeDetector changes = new HealthChangeDetector();
 
     /** The time since which each peer has used its current path, by peer name. */
     private Map<String, Long> pathSince = Map.of();
@@ -383,6 +385,8 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
         tasks.endRound(healths.size());
         deps.statusRegistry().publish(new StatusRegistry.Tunnels(healths));
         reportPeers(current, healths);
+        changes.observe(current, healths, OwnHealth.of(deps.statusRegistry()), nowMillis())
+                .forEach(deps.core());
         var verified =
                 new NodeInput.RelaysVerified(
                         HealthEvaluator.verifiedRelays(current, paths, healths));

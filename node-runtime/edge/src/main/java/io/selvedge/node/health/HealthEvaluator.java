@@ -131,7 +131,8 @@ record HealthEvaluator(
                         "the peer is flooding this node, so its tunnel is"
                                 + " rate-limited until the flood has stopped for a minute;"
                                 + " check the peer's workloads, or revoke the peer with"
-                                + " 'selvedge revoke'"));
+                                + " 'selvedge revoke'",
+                        false));
     }
 
     private static PeerHealth health(

@@ -313,7 +313,8 @@ final class PathDiagnoser {
                 return new Fault(
                         Step.NODE,
                         "failed to send probes from %s; run '%s' to see why"
-                                .formatted(probeTarget.from().source(), routeCommand(probeTarget)));
+                                .formatted(probeTarget.from().source(), routeCommand(probeTarget)),
+                        false);
             }
             if (out.device() != null && out.dropped() == null && problem.isWithinCloud()) {
                 return new Fault(
@@ -387,7 +388,8 @@ final class PathDiagnoser {
                                             endpoints.from(),
                                             endpoints.to(),
                                             dropped.getValue(),
-                                            problem.describePorts()));
+                                            problem.describePorts()),
+                            false);
                 }
             }
             // If the peer initiates the tunnel, its address is unknown. Check the routes to the
@@ -401,7 +403,8 @@ final class PathDiagnoser {
                         Step.ROUTE,
                         ("this host has no route to the tunnel endpoint %s;"
                                         + " configure an address and a default route on its uplink")
-                                .formatted(endpoints.iterator().next()));
+                                .formatted(endpoints.iterator().next()),
+                        false);
             }
         }
         return switch (problem.kind()) {

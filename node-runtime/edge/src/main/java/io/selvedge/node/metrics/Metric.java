@@ -14,6 +14,7 @@ enum Metric {
             Type.GAUGE,
             "Health of the node: 1 for the current state, 0 for the other states",
             "health"),
+    READY(Type.GAUGE, "1 if the node itself is healthy, regardless of its peers, otherwise 0"),
     FAULT(Type.GAUGE, "1 for each component of the node that currently has a fault", "part"),
     UPTIME_SECONDS(
             Type.GAUGE,

@@ -5,15 +5,13 @@ package io.selvedge.node.metrics;
 import static io.selvedge.model.EnumNames.lower;
 
 import io.selvedge.node.status.DnsServerState;
+import io.selvedge.node.status.OwnHealth;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.paths.PathHealth;
-import io.selvedge.paths.PeerHealth;
 import io.selvedge.socket.LineServer;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.SortedMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -22,7 +20,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Serves a node's monitoring endpoints over HTTP: {@code /metrics}, {@code /healthz} (the process
- * is live) and {@code /readyz} (the node is healthy and its DNS server has started). The server is
+ * is live) and {@code /readyz} (the node itself is healthy and its DNS server has started). The server is
  * read-only and serves nothing else, so every local user may access it. Thread-safe.
  */
 public final class MetricsServer implements AutoCloseable {
@@ -87,7 +85,7 @@ public final class MetricsServer implements AutoCloseable {
         return switch (message[1].replaceFirst("\\?.*", "")) {
             case "/metrics" -> answer("200 OK", PrometheusWriter.CONTENT_TYPE, metrics());
             case "/healthz" -> answer(hung.get());
-            case "/readyz" -> answer(statusRegistry.health());
+            case "/readyz" -> answer(OwnHealth.of(statusRegistry));
             default ->
                     answer(
                             "404 Not Found",
@@ -119,48 +117,17 @@ public final class MetricsServer implements AutoCloseable {
                                 + "\n");
     }
 
-    private String answer(PathHealth health) {
-        if (health == PathHealth.HEALTHY
-                && statusRegistry.dnsState() instanceof DnsServerState.Starting) {
-            return unavailable("the tunnels are healthy, but the DNS server has not started yet\n");
+    private String answer(OwnHealth own) {
+        var label = lower(own.health()) + "\n";
+        if (own.health() == PathHealth.HEALTHY) {
+            return statusRegistry.dnsState() instanceof DnsServerState.Starting
+                    ? unavailable("the DNS server has not started yet\n")
+                    : answer("200 OK", TEXT_PLAIN, label);
         }
-        var label = lower(health);
-        return health == PathHealth.HEALTHY
-                ? answer("200 OK", TEXT_PLAIN, label + "\n")
-                : unavailable(label + "\n" + String.join("", reasons()));
-    }
-
-    private List<String> reasons() {
-        var reasons = new ArrayList<String>();
-        var host = statusRegistry.host();
-        if (host.plan() == null) {
-            reasons.add("no plan has been applied to the host yet\n");
-        } else if (!host.fullyApplied()) {
-            reasons.add("the plan is only partly applied to the host\n");
-        }
-        statusRegistry
-                .faults()
-                .active()
-                .forEach((part, message) -> reasons.add(part + ": " + message + "\n"));
-        statusRegistry.tunnels().health().values().stream()
-                .filter(tunnel -> tunnel.health() != PathHealth.HEALTHY)
-                .map(MetricsServer::reason)
-                .forEach(reasons::add);
-        int more = reasons.size() - REASONS_MAX;
-        if (more > 0) {
-            reasons.subList(REASONS_MAX, reasons.size()).clear();
-            reasons.add("and %d more\n".formatted(more));
-        }
-        return reasons;
-    }
-
-    private static String reason(PeerHealth tunnel) {
-        var fault = tunnel.fault();
-        return "tunnel to %s: %s%s\n"
-                .formatted(
-                        tunnel.peer(),
-                        lower(tunnel.health()),
-                        fault == null ? "" : ", " + fault.message());
+        var body = new StringBuilder(label);
+        own.problems().stream().limit(REASONS_MAX).forEach(each -> body.append(each).append('\n'));
+        int more = own.problems().size() - REASONS_MAX;
+        return unavailable(body + (more > 0 ? "and %d more\n".formatted(more) : ""));
     }
 
     @Override

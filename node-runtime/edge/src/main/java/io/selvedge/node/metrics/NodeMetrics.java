@@ -15,6 +15,7 @@ import io.selvedge.node.paths.ProbeCounts;
 import io.selvedge.node.status.DnsServerState;
 import io.selvedge.node.status.DriverOperationCounter;
 import io.selvedge.node.status.MonotonicClock;
+import io.selvedge.node.status.OwnHealth;
 import io.selvedge.node.status.QueueStats;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.paths.PathHealth;
@@ -80,6 +81,7 @@ public record NodeMetrics(
     private void node(PrometheusWriter text) {
         text.family(Metric.HEALTH);
         addAll(text, PathHealth.values(), Map.of(statusRegistry.health(), 1L));
+        text.family(Metric.READY).add(OwnHealth.of(statusRegistry).health() == PathHealth.HEALTHY);
         text.family(Metric.FAULT);
         statusRegistry.faults().active().keySet().forEach(part -> text.add(1, part));
         text.family(Metric.UPTIME_SECONDS);

@@ -373,6 +373,7 @@ public final class StatusRegistry {
     /**
      * Returns the overall health of the node. The node is down if its pods can reach no peer, and
      * degraded if any tunnel is unhealthy, a fault is active, or the plan is only partly applied.
+     * {@link OwnHealth} excludes the problems that peers cause.
      */
     public PathHealth health() {
         var peerHealth = tunnels.health().values().stream().map(PeerHealth::health).toList();

@@ -186,7 +186,7 @@ class ConvergenceReportBuilderTest {
                         node == 0 ? "cloud" : "plant",
                         new NodeCheckResult(
                                 name, current, health, 0, 0, null, List.of(), faults, List.of(),
-                                problem),
+                                problem, NodeCheckResult.Verdict.UNKNOWN),
                         new ChangeApplyTimings(
                                 HistogramSnapshot.EMPTY.with(0.5).with(2.5),
                                 HistogramSnapshot.EMPTY,

@@ -81,7 +81,7 @@ class MetricsServerTest {
         assertThat(get("/readyz").statusCode()).isEqualTo(503);
         assertThat(get("/readyz").body())
                 .isEqualTo(
-                        "down\nipsec: its daemon does not start\ntunnel to edge2: down, no route\n");
+                        "down\nipsec: its daemon does not start\non 1 of 1 tunnels, no route\n");
     }
 
     @Test

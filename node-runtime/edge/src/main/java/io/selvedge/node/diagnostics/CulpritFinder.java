@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.diagnostics;
+
+import io.selvedge.node.status.OwnHealth;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+
+/**
+ * Attributes unhealthy tunnels to nodes, so that one broken node does not make its peers unhealthy.
+ *
+ * <p>A tunnel is explained if one of its nodes does not respond or has found the cause on its own
+ * host, or if both nodes are isolated. Of the remaining tunnels, the node that has the most is the culprit, and the rule is
+ * repeated for the other tunnels. A node that falsely reports many peers thus blames only itself.
+ */
+final class CulpritFinder {
+    private final Map<String, NodeCheckResult> responding = new HashMap<>();
+    private final Set<String> connectors;
+
+    /** The peers to which each node has an unhealthy tunnel that is not explained yet. */
+    private final Map<String, Set<String>> unexplained = new HashMap<>();
+
+    /** The unhealthy tunnels that are attributed to each node, by peer name. */
+    private final Map<String, Set<String>> blamed = new HashMap<>();
+
+    /**
+     * Evaluates the results of one poll.
+     *
+     * @param connectors the names of the connectors
+     */
+    CulpritFinder(Collection<NodeCheckResult> results, Set<String> connectors) {
+        this.connectors = connectors;
+        results.stream()
+                .filter(result -> result.problem() == null)
+                .forEach(result -> responding.put(result.node(), result));
+        for (var result : responding.values()) {
+            for (var peer : result.unresponsive()) {
+                if (responding.containsKey(peer) && !blocks(peer) && !blocks(result.node())
+                        && !(isIsolated(peer) && isIsolated(result.node()))) {
+                    unexplained.computeIfAbsent(result.node(), _ -> new TreeSet<>()).add(peer);
+                    unexplained.computeIfAbsent(peer, _ -> new TreeSet<>()).add(result.node());
+                }
+            }
+        }
+        Comparator<String> byEvidence =
+                Comparator.<String>comparingInt(node -> peers(node).size())
+                        .thenComparingInt(this::tieBreaker);
+        while (!unexplained.isEmpty()) {
+            var worst = Collections.max(unexplained.keySet(), byEvidence);
+            var culprits =
+                    unexplained.keySet().stream()
+                            .filter(node -> byEvidence.compare(node, worst) == 0)
+                            .toList();
+            culprits.forEach(node -> blamed.put(node, new TreeSet<>(peers(node))));
+            for (var node : culprits) {
+                var peers = Objects.requireNonNull(unexplained.remove(node));
+                peers.stream()
+                        .filter(unexplained::containsKey)
+                        .forEach(peer -> peers(peer).remove(node));
+            }
+            unexplained.values().removeIf(Set::isEmpty);
+        }
+    }
+
+    /** Returns the health of a node after the unhealthy tunnels have been attributed. */
+    NodeCheckResult.Verdict verdict(NodeCheckResult result) {
+        var own = result.own();
+        if (own.is(OwnHealth.Reason.ISOLATED) && hasFailedConnector(result)) {
+            return NodeCheckResult.Verdict.HEALTHY;
+        }
+        var peers = blamed.get(result.node());
+        if (peers == null || !own.equals(NodeCheckResult.Verdict.HEALTHY)) {
+            return own;
+        }
+        if (result.health().equals("unknown")) {
+            return NodeCheckResult.Verdict.UNKNOWN;
+        }
+        var first = peers.iterator().next();
+        return new NodeCheckResult.Verdict(
+                result.health().equals("down") ? "down" : "degraded",
+                "tunnels",
+                "pod traffic fails on %d of its tunnels; run 'selvedge why-not %s %s'"
+                        .formatted(peers.size(), result.node(), first));
+    }
+
+    private boolean hasFailedConnector(NodeCheckResult result) {
+        return !blamed.containsKey(result.node())
+                && result.unresponsive().stream()
+                        .filter(connectors::contains)
+                        .anyMatch(peer -> blocks(peer) || blamed.containsKey(peer));
+    }
+
+    private boolean isIsolated(String node) {
+        var result = responding.get(node);
+        return result != null && result.own().is(OwnHealth.Reason.ISOLATED);
+    }
+
+    private boolean blocks(String node) {
+        var result = responding.get(node);
+        return result != null && result.own().is(OwnHealth.Reason.BLOCKED);
+    }
+
+    private Set<String> peers(String node) {
+        return unexplained.getOrDefault(node, Set.of());
+    }
+
+    /**
+     * Ranks nodes that have the same number of unexplained tunnels. A node with a fault comes
+     * first. An edge that reports failures comes before an edge that does not, so that one false
+     * report cannot blame another node. A connector comes last, unless it reaches none of several
+     * peers.
+     */
+    private int tieBreaker(String node) {
+        var result = Objects.requireNonNull(responding.get(node));
+        if (result.own().is(OwnHealth.Reason.FAULT)) {
+            return 3;
+        }
+        if (!connectors.contains(node)) {
+            return result.unresponsive().isEmpty() ? 0 : 1;
+        }
+        return result.healthyTunnels() == 0 && peers(node).size() > 1 ? 2 : -1;
+    }
+}

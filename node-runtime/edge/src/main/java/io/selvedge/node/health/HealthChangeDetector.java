@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.health;
+
+import io.selvedge.model.HealthChange;
+import io.selvedge.model.Subject;
+import io.selvedge.node.core.NodeInput;
+import io.selvedge.node.status.OwnHealth;
+import io.selvedge.paths.PathHealth;
+import io.selvedge.paths.PeerHealth;
+import io.selvedge.plan.Plan;
+import io.selvedge.report.HealthDebouncer;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Detects the changes in the health of this node and its tunnels that must be reported to the audit
+ * log. Not thread-safe.
+ */
+final class HealthChangeDetector {
+    private final HealthDebouncer node = new HealthDebouncer(true);
+    private final Map<Subject, HealthDebouncer> tunnels = new HashMap<>();
+    private boolean firstRound = true;
+
+    /**
+     * Records the results of one evaluation, and returns the changes to report.
+     *
+     * @param healths the health of each tunnel, by peer name
+     * @param now the time in milliseconds on a monotonic clock
+     */
+    List<NodeInput.HealthChanged> observe(
+            Plan plan, Map<String, PeerHealth> healths, OwnHealth own, long now) {
+        var changes = new ArrayList<NodeInput.HealthChanged>();
+        tunnels.keySet().retainAll(plan.peers().keySet());
+        for (var peer : plan.peers().values()) {
+            var debouncer =
+                    tunnels.computeIfAbsent(peer.peer(), _ -> new HealthDebouncer(firstRound));
+            var health = healths.get(peer.name());
+            // A tunnel that has not been probed yet is unknown and has no fault.
+            if (health != null
+                    && (health.health() != PathHealth.UNKNOWN || health.fault() != null)) {
+                for (var change : debouncer.observe(observation(health), now)) {
+                    changes.add(new NodeInput.HealthChanged(peer.peer(), change));
+                }
+            }
+        }
+        firstRound = false;
+        if (own.reason() != OwnHealth.Reason.STARTING) {
+            for (var change : node.observe(observation(own), now)) {
+                changes.add(new NodeInput.HealthChanged(null, change));
+            }
+        }
+        return changes;
+    }
+
+    private static HealthDebouncer.Observation observation(PeerHealth health) {
+        if (health.health() == PathHealth.HEALTHY) {
+            return HealthDebouncer.Observation.HEALTHY;
+        }
+        var fault = health.fault();
+        return new HealthDebouncer.Observation(
+                level(health.health()),
+                fault == null || fault.equals(PeerHealth.Fault.DIAGNOSING) ? null : fault.message(),
+                fault == null || !fault.step().isOnThisHost());
+    }
+
+    private static HealthDebouncer.Observation observation(OwnHealth own) {
+        return own.health() == PathHealth.HEALTHY
+                ? HealthDebouncer.Observation.HEALTHY
+                : new HealthDebouncer.Observation(
+                        level(own.health()),
+                        own.summary(),
+                        own.reason() == OwnHealth.Reason.ISOLATED);
+    }
+
+    private static HealthChange.Level level(PathHealth health) {
+        return HealthChange.Level.valueOf(health.name());
+    }
+}

@@ -1,0 +1,163 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.status;
+
+import io.selvedge.model.HealthChange;
+import io.selvedge.paths.PathHealth;
+import io.selvedge.paths.PeerHealth;
+import io.selvedge.paths.PeerPath;
+import io.selvedge.plan.PeerPlan;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.stream.Collectors;
+
+/**
+ * The health of a node itself, which excludes problems that its peers cause. It determines the
+ * node's readiness.
+ *
+ * @param problems one message for each problem; empty if the node is healthy
+ */
+public record OwnHealth(PathHealth health, Reason reason, List<String> problems) {
+    private static final OwnHealth HEALTHY =
+            new OwnHealth(PathHealth.HEALTHY, Reason.NONE, List.of());
+    private static final int MAX_SUMMARY_LENGTH = 220;
+    private static final int MAX_SUMMARY_PROBLEMS = 3;
+
+    /** The kind of problem that makes a node unhealthy. */
+    public enum Reason {
+        NONE,
+        /** The node has not applied a plan or probed a connector yet. */
+        STARTING,
+        /** A component has a fault. */
+        FAULT,
+        /** The host stops pod traffic or the packets of the tunnels. */
+        BLOCKED,
+        /**
+         * The node reaches no connector and no peer at another site. The node cannot determine
+         * whether its uplink or the connectors have failed.
+         */
+        ISOLATED
+    }
+
+    public OwnHealth {
+        problems = List.copyOf(problems);
+    }
+
+    /** Evaluates the current status of a node. */
+    public static OwnHealth of(StatusRegistry status) {
+        var host = status.host();
+        var plan = host.plan();
+        var faults = status.faults().active();
+        var problems = new ArrayList<String>();
+        faults.forEach((part, message) -> problems.add(part + ": " + message));
+        if (plan == null) {
+            problems.addFirst("no plan has been applied to the host yet");
+            return new OwnHealth(PathHealth.UNKNOWN, Reason.STARTING, problems);
+        }
+        if (!host.fullyApplied() && problems.isEmpty()) {
+            problems.add("the plan is only partly applied to the host");
+        }
+        var tunnels = status.tunnels().health();
+        var paths = status.paths().peers();
+        var connectors = new ArrayList<PeerHealth>();
+        boolean reachesOtherSite = false;
+        for (var peer : plan.peers().values()) {
+            var tunnel = tunnels.get(peer.name());
+            var path = paths.get(peer.name());
+            if (tunnel != null && peer.kind() == PeerPlan.Kind.CONNECTOR) {
+                connectors.add(tunnel);
+            } else if (tunnel != null && path != null && path.type() != PeerPath.PathType.LAN) {
+                reachesOtherSite |= passesTraffic(tunnel);
+            }
+        }
+        // On a connector, every peer is of the kind CONNECTOR.
+        boolean disconnected =
+                !connectors.isEmpty() && connectors.stream().noneMatch(OwnHealth::passesTraffic);
+        var blocked = blockedTraffic(tunnels.values(), faults.values(), disconnected);
+        if (!blocked.isEmpty() || !problems.isEmpty()) {
+            problems.addAll(blocked);
+            boolean down =
+                    !tunnels.isEmpty()
+                            && tunnels.values().stream().noneMatch(OwnHealth::passesTraffic)
+                            && tunnels.values().stream().anyMatch(OwnHealth::isStoppedHere);
+            return new OwnHealth(
+                    down ? PathHealth.DOWN : PathHealth.DEGRADED,
+                    blocked.isEmpty() && !down ? Reason.FAULT : Reason.BLOCKED,
+                    problems);
+        }
+        boolean isolated = disconnected && !reachesOtherSite && !isConnector(status);
+        var failed = connectors.stream().filter(each -> each.health() == PathHealth.DOWN).findFirst();
+        if (isolated && failed.isPresent()) {
+            var fault = failed.get().fault();
+            return new OwnHealth(
+                    PathHealth.DOWN,
+                    Reason.ISOLATED,
+                    List.of(
+                            "the node reaches no connector and no other site"
+                                    + (fault == null ? "" : ": " + fault.message())));
+        }
+        return isolated || (tunnels.isEmpty() && !plan.peers().isEmpty())
+                ? new OwnHealth(
+                        PathHealth.UNKNOWN,
+                        Reason.STARTING,
+                        List.of("there are no probe results yet"))
+                : HEALTHY;
+    }
+
+    /**
+     * Returns one message for each cause on this host that stops traffic to peers. Causes that are
+     * already listed as a fault are omitted.
+     *
+     * @param disconnected whether no tunnel to or from a connector works; an uncertain cause on
+     *     this host, such as dropped IKE packets from an unknown sender, is then accepted
+     */
+    private static List<String> blockedTraffic(
+            Collection<PeerHealth> tunnels, Collection<String> faults, boolean disconnected) {
+        var byCause = new LinkedHashMap<String, List<String>>();
+        for (var tunnel : tunnels) {
+            var fault = tunnel.fault();
+            if (fault != null
+                    && isStoppedHere(tunnel)
+                    && (fault.own() || (disconnected && tunnel.health() == PathHealth.DOWN))
+                    && faults.stream().noneMatch(each -> fault.message().contains(": " + each))) {
+                // The fix after the semicolon differs for each peer.
+                byCause.computeIfAbsent(fault.message().split("; ", 2)[0], _ -> new ArrayList<>())
+                        .add(fault.message());
+            }
+        }
+        return byCause.values().stream()
+                .map(messages ->
+                        "on %d of %d tunnels, %s"
+                                .formatted(messages.size(), tunnels.size(), messages.getFirst()))
+                .toList();
+    }
+
+    private static boolean isStoppedHere(PeerHealth tunnel) {
+        var fault = tunnel.fault();
+        return tunnel.health() != PathHealth.HEALTHY
+                && fault != null
+                && fault.step().isOnThisHost();
+    }
+
+    private static boolean passesTraffic(PeerHealth tunnel) {
+        return tunnel.health() == PathHealth.HEALTHY || tunnel.health() == PathHealth.DEGRADED;
+    }
+
+    private static boolean isConnector(StatusRegistry status) {
+        var state = status.viewAndPlan();
+        var grant = state == null ? null : state.view().grant(state.plan().self());
+        return grant != null && grant.payload().isConnector();
+    }
+
+    /** Returns the first problems as one short line, for conditions and the audit log. */
+    public String summary() {
+        int listed = Math.min(problems.size(), MAX_SUMMARY_PROBLEMS);
+        return problems.stream()
+                        .limit(listed)
+                        .map(each -> HealthChange.shorten(each, MAX_SUMMARY_LENGTH / listed - 4))
+                        .collect(Collectors.joining("; "))
+                + (problems.size() > listed ? "; %d more".formatted(problems.size() - listed) : "");
+    }
+}
