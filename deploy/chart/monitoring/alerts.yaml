@@ -10,8 +10,18 @@ groups:
     annotations:
       summary: "The Selvedge agent on {{ $labels.instance }} is not responding"
       description: Existing tunnels remain established, but are no longer updated or repaired. Check 'kubectl selvedge images' or 'systemctl status selvedge'.
+  - alert: SelvedgeNodeNotReady
+    expr: selvedge_ready == 0
+    for: 5m
+    labels: { severity: warning }
+    annotations:
+      summary: "{{ $labels.instance }} has a networking problem of its own"
+      description: The problem is on this node or its uplink, and not on a peer. Run 'selvedge doctor' to see the cause and how to fix it.
   - alert: SelvedgeTunnelDown
-    expr: selvedge_tunnel_up == 0
+    expr: >-
+      selvedge_tunnel_up == 0
+      unless on (instance) selvedge_ready == 0
+      unless on (peer) label_replace(selvedge_ready == 0, "peer", "$1", "instance", "(.*)")
     for: 5m
     labels: { severity: warning }
     annotations:
