@@ -23,8 +23,8 @@ public final class NamedHistory {
     private static final Pattern WORD = Pattern.compile("(\\(uid )?[^\\s,;:()|@'\\[\\]]+");
 
     private final AuditTrail trail;
-    private final Map<String, String> namesBySubject;
     private final Map<String, String> namesById = new HashMap<>();
+    private @Nullable Map<String, String> namesBySubject;
 
     /**
      * The result of a query.
@@ -36,15 +36,25 @@ public final class NamedHistory {
 
     public NamedHistory(AuditTrail trail) {
         this.trail = trail;
-        this.namesBySubject = trail.nodeNames();
-        namesBySubject.forEach((subject, name) -> {
-            namesById.put(subject, name);
-            namesById.put(subject.substring(subject.indexOf('/') + 1), name);
-        });
+    }
+
+    /** Reads the names on first use, because most polls for new entries need none. */
+    private Map<String, String> namesBySubject() {
+        var names = namesBySubject;
+        if (names == null) {
+            names = trail.nodeNames();
+            names.forEach((subject, name) -> {
+                namesById.put(subject, name);
+                namesById.put(subject.substring(subject.indexOf('/') + 1), name);
+            });
+            namesBySubject = names;
+        }
+        return names;
     }
 
     /** Replaces the subjects and UIDs of nodes in a text with the names of the nodes. */
     public String withNames(String text) {
+        var _ = namesBySubject();
         return WORD.matcher(text)
                 .replaceAll(word ->
                         Matcher.quoteReplacement(
@@ -59,7 +69,7 @@ public final class NamedHistory {
         var latest = trail.history(query);
         var entries = entries(latest);
         var entity = entries.isEmpty() ? null : entries.getFirst().entity().id();
-        var earlier = earlierNames(query);
+        var earlier = query.after() > 0 ? List.<String>of() : earlierNames(query);
         if (earlier.isEmpty() || latest instanceof AuditTrail.HistoryResult.Ambiguous) {
             return new Found(latest, entity);
         }
@@ -97,12 +107,12 @@ public final class NamedHistory {
                                 .flatMap(one ->
                                         subjects(names[1]).stream().map(other -> one + "|" + other))
                                 .toList();
-        return query.after() > 0 ? List.of() : all.subList(0, all.size() - 1);
+        return all.subList(0, all.size() - 1);
     }
 
     private List<String> subjects(String name) {
         var subjects =
-                namesBySubject.entrySet().stream()
+                namesBySubject().entrySet().stream()
                         .filter(node -> node.getValue().equals(name))
                         .map(Map.Entry::getKey)
                         .toList();

@@ -197,7 +197,8 @@ class OperationsIT {
                     new ArrayList<>(
                             List.of(
                                     "SelvedgeFault edge2",
-                                    "SelvedgeTunnelDown edge4",
+                                    "SelvedgeNodeNotReady edge2",
+                                    "SelvedgeNodeNotReady edge3",
                                     "SelvedgeNodeIsolated edge3",
                                     "SelvedgeCloudUnreachable edge3",
                                     "SelvedgeClearTextStopped edge1",
@@ -207,10 +208,16 @@ class OperationsIT {
             awaitFired(prometheus, fired, expected);
             fabric.lab().process("edge2").kill();
             expected.add("SelvedgeAgentDown edge2");
+            // The tunnel alert fires only if neither node reports a problem of its own.
+            fabric.lab().cut(NetworkPartition.of("edge2", null));
+            expected.add("SelvedgeTunnelDown edge4");
             awaitFired(prometheus, fired, expected);
             assertThat(findAll("alert: (\\w+)", rules))
                     .containsExactlyInAnyOrderElementsOf(
-                            expected.stream().map(each -> each.split(" ", -1)[0]).toList());
+                            expected.stream()
+                                    .map(each -> each.split(" ", -1)[0])
+                                    .distinct()
+                                    .toList());
 
             var dashboard =
                     new ObjectMapper()
