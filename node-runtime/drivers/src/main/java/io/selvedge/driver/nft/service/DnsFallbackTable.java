@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Manages the nftables table that redirects DNS queries to another node while the local DNS server
- * is stopped or hung (ADR 8). The table outlives the agent, and the kernel decides for each query.
+ * is stopped or hung (ADR 9). The table outlives the agent, and the kernel decides for each query.
  *
  * <p>The server's state is stored in four sets, each of which is a flag with a timeout. Loopback
  * datagrams change the flags, so a heartbeat needs no nftables transaction and no disk write.
