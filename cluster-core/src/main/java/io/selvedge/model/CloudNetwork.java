@@ -18,8 +18,19 @@ import java.util.TreeSet;
  * @param pods the CIDRs of cloud pods; may omit a connector's CIDRs if Selvedge is the CNI plugin
  * @param hosts maps the Kubernetes address of each cloud host to its {@link Cidr#gateway gateway};
  *     empty if no host is reached by its Kubernetes address
+ * @param apiServers the TCP port of each Kubernetes API server, by address
  */
-public record CloudNetwork(Cni cni, SortedSet<Cidr> pods, SortedMap<IpAddress, IpAddress> hosts) {
+public record CloudNetwork(
+        Cni cni,
+        SortedSet<Cidr> pods,
+        SortedMap<IpAddress, IpAddress> hosts,
+        SortedMap<IpAddress, Integer> apiServers) {
+
+    /**
+     * The TCP port at a connector's gateway address that the connector forwards to the {@link
+     * #apiServers}, because edges usually have no route to them.
+     */
+    public static final int API_RELAY_PORT = 7950;
 
     /** The network of a cloud that consists only of connectors. */
     public static final CloudNetwork NONE =
@@ -28,6 +39,20 @@ public record CloudNetwork(Cni cni, SortedSet<Cidr> pods, SortedMap<IpAddress, I
     public CloudNetwork {
         pods = Collections.unmodifiableSortedSet(new TreeSet<>(pods));
         hosts = Collections.unmodifiableSortedMap(new TreeMap<>(hosts));
+        apiServers = Collections.unmodifiableSortedMap(new TreeMap<>(apiServers));
+    }
+
+    /** Creates a cloud network without a known API server. */
+    public CloudNetwork(Cni cni, SortedSet<Cidr> pods, SortedMap<IpAddress, IpAddress> hosts) {
+        this(cni, pods, hosts, new TreeMap<>());
+    }
+
+    /** Returns the text form, which omits absent API servers, as existing journals do. */
+    @Override
+    public String toString() {
+        return "CloudNetwork[cni=%s, pods=%s, hosts=%s%s]"
+                .formatted(
+                        cni, pods, hosts, apiServers.isEmpty() ? "" : ", apiServers=" + apiServers);
     }
 
     /** The CNI plugin that provides the pod network in the cloud. */

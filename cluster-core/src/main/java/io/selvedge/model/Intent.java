@@ -205,11 +205,7 @@ public record Intent(
      */
     public Intent withSplitServices() {
         var parts = new TreeMap<>(services);
-        services.forEach((id, service) -> {
-            if (service.pods() > ServiceRecordSplitter.FIRST_PART_PODS) {
-                parts.putAll(ServiceRecordSplitter.split(id, service));
-            }
-        });
+        services.forEach((id, service) -> parts.putAll(ServiceRecordSplitter.split(id, service)));
         return new Intent(fabric, nodes, communities, parts);
     }
 }

@@ -3,24 +3,37 @@
 package io.selvedge.model;
 
 import io.selvedge.model.Intent.ServiceIntent;
+import io.selvedge.model.ServiceSpec.Port;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
 import java.util.Objects;
-import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.BiConsumer;
+import java.util.function.ToIntFunction;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Splits a service that has too many pods for one record into parts. The first part has the
- * service's name, and the others are named {@code name#1} and so on. Adding or removing a pod moves
- * at most one other pod to another part, so a node that has only some of the updated parts still
- * has a nearly complete pod list.
+ * Splits a service that has too many pods or ports for one record into parts. The first part has
+ * the service's name and all its settings. Further pods are in parts named {@code name#1} and so on,
+ * and further ports in parts named {@code name#ports}. A part that is still too large is halved, and
+ * its halves get the suffixes {@code .0} and {@code .1}.
+ *
+ * <p>Adding or removing a pod or port rarely moves more than one other to another part, so a node
+ * that has only some of the updated parts still has a nearly complete service.
  */
 public final class ServiceRecordSplitter {
-    /** The number of pods in the first part. */
-    static final int FIRST_PART_PODS = 40;
+    /** The maximum number of pods in the first part. */
+    private static final int FIRST_PART_PODS = 40;
 
-    private static final int MAX_EXTRA_PARTS = 63;
+    /** The maximum estimated size of a part in bytes. The estimates are upper bounds. */
+    private static final int MAX_PART_BYTES = 12_000;
+
+    private static final int POD_PARTS = 63;
     private static final String SUBJECT_PREFIX = "service:";
 
     private ServiceRecordSplitter() {}
@@ -46,24 +59,136 @@ public final class ServiceRecordSplitter {
                 : null;
     }
 
-    /** Splits a service and returns its parts by name. */
-    static SortedMap<String, ServiceIntent> split(String id, ServiceIntent whole) {
-        var parts = new TreeMap<String, SortedMap<String, SortedSet<ServiceSpec.Pod>>>();
-        int placed = 0;
-        for (var node : whole.podsByNode().entrySet()) {
-            for (var pod : node.getValue()) {
-                int hash = Objects.hash(node.getKey(), pod.name(), String.valueOf(pod.address()));
-                var part =
-                        placed++ < FIRST_PART_PODS
-                                ? id
-                                : id + "#" + (1 + Math.floorMod(hash, MAX_EXTRA_PARTS));
-                parts.computeIfAbsent(part, _ -> new TreeMap<>())
-                        .computeIfAbsent(node.getKey(), _ -> new TreeSet<>())
-                        .add(pod);
+    /** Returns the parts of a service by name. A small service is its own only part. */
+    static Map<String, ServiceIntent> split(String id, ServiceIntent whole) {
+        var spec = whole.spec();
+        int remaining = MAX_PART_BYTES - settingsSize(spec);
+        var firstPorts = new TreeSet<Port>();
+        var otherPorts = new ArrayList<Port>();
+        for (var port : spec.ports()) {
+            if (otherPorts.isEmpty() && size(port) <= remaining) {
+                remaining -= size(port);
+                firstPorts.add(port);
+            } else {
+                otherPorts.add(port);
             }
         }
-        var split = new TreeMap<String, ServiceIntent>();
-        parts.forEach((part, pods) -> split.put(part, new ServiceIntent(whole.spec(), pods)));
-        return split;
+        var firstPods = new ArrayList<PlacedPod>();
+        var otherPods = new TreeMap<Integer, List<PlacedPod>>();
+        for (var node : whole.podsByNode().entrySet()) {
+            for (var pod : node.getValue()) {
+                var placed = new PlacedPod(node.getKey(), pod);
+                remaining -= placed.size();
+                if (firstPods.size() < FIRST_PART_PODS && remaining >= 0) {
+                    firstPods.add(placed);
+                } else {
+                    otherPods
+                            .computeIfAbsent(
+                                    1 + Math.floorMod(placed.hash(), POD_PARTS),
+                                    _ -> new ArrayList<>())
+                            .add(placed);
+                }
+            }
+        }
+        if (otherPorts.isEmpty() && otherPods.isEmpty()) {
+            return Map.of(id, whole);
+        }
+        var parts = new TreeMap<String, ServiceIntent>();
+        parts.put(id, part(spec, firstPorts, firstPods));
+        var bare =
+                ServiceSpec.tombstone(spec.namespace(), spec.name())
+                        .withFrontend(spec.clusterIps(), new TreeSet<>());
+        int capacity = MAX_PART_BYTES - settingsSize(bare);
+        new Halver<Port>(
+                        capacity,
+                        ServiceRecordSplitter::size,
+                        Port::port,
+                        (name, ports) -> parts.put(name, part(bare, ports, List.of())))
+                .place(id + "#ports", otherPorts, 0);
+        var pods =
+                new Halver<PlacedPod>(
+                        capacity,
+                        PlacedPod::size,
+                        PlacedPod::hash,
+                        (name, some) -> parts.put(name, part(bare, List.of(), some)));
+        otherPods.forEach((number, some) -> pods.place(id + "#" + number, some, 0));
+        return parts;
+    }
+
+    private static ServiceIntent part(
+            ServiceSpec spec, Collection<Port> ports, List<PlacedPod> pods) {
+        var byNode = new TreeMap<String, SortedSet<ServiceSpec.Pod>>();
+        pods.forEach(each ->
+                byNode.computeIfAbsent(each.node(), _ -> new TreeSet<>()).add(each.pod()));
+        return new ServiceIntent(
+                spec.withFrontend(spec.clusterIps(), new TreeSet<>(ports)), byNode);
+    }
+
+    /** Halves a list by the bits of each item's hash until every half fits into a part. */
+    private record Halver<T>(
+            int capacity,
+            ToIntFunction<T> size,
+            ToIntFunction<T> hash,
+            BiConsumer<String, List<T>> parts) {
+        void place(String name, List<T> items, int bit) {
+            if (items.size() > 1
+                    && bit < Integer.SIZE
+                    && items.stream().mapToInt(size).sum() > capacity) {
+                items.stream()
+                        .collect(Collectors.groupingBy(each -> (hash.applyAsInt(each) >>> bit) & 1))
+                        .forEach((half, some) -> place(name + "." + half, some, bit + 1));
+            } else if (!items.isEmpty()) {
+                parts.accept(name, items);
+            }
+        }
+    }
+
+    private record PlacedPod(String node, ServiceSpec.Pod pod) {
+        int hash() {
+            return Objects.hash(node, pod.name(), String.valueOf(pod.address()));
+        }
+
+        /** Estimates the encoded size in bytes, including the address and the node's id. */
+        int size() {
+            var traits = pod.traits();
+            return 130
+                    + pod.name().length()
+                    + traits.zone().length()
+                    + traits.hostname().length()
+                    + textSize(traits.forNodes(), 3)
+                    + textSize(traits.forZones(), 3)
+                    + textSize(traits.targets().keySet(), 8);
+        }
+    }
+
+    private static int size(Port port) {
+        return 22 + port.name().length();
+    }
+
+    /** Estimates the encoded size in bytes of a service without its ports and pods. */
+    private static int settingsSize(ServiceSpec spec) {
+        var options = spec.options();
+        var exposure = spec.exposure();
+        int addresses =
+                exposure.externalIps().size()
+                        + exposure.loadBalancerIps().size()
+                        + exposure.proxyIps().size();
+        return 128
+                + spec.id().length()
+                + options.externalName().length()
+                + textSize(options.selector().keySet(), 3)
+                + textSize(options.selector().values(), 3)
+                + 19 * addresses
+                + 24 * exposure.sourceRanges().size()
+                + textSize(exposure.skipped(), 3)
+                + textSize(exposure.notes(), 4);
+    }
+
+    private static int textSize(Collection<String> texts, int overhead) {
+        int size = 0;
+        for (var text : texts) {
+            size += text.length() + overhead;
+        }
+        return size;
     }
 }

@@ -35,6 +35,9 @@ public record ServiceSpec(
         @Nullable Options more)
         implements Payload {
 
+    /** The {@link #id} of the Service through which pods reach the Kubernetes API server. */
+    public static final String API_SERVER = "default/kubernetes";
+
     public ServiceSpec {
         clusterIps = List.copyOf(clusterIps);
         ports = Collections.unmodifiableSortedSet(new TreeSet<>(ports));
@@ -82,6 +85,32 @@ public record ServiceSpec(
     public ServiceSpec withFrontend(List<IpAddress> addresses, SortedSet<Port> newPorts) {
         return new ServiceSpec(
                 namespace, name, addresses, newPorts, affinitySeconds, distribution, pods, more);
+    }
+
+    public ServiceExposure exposure() {
+        return Objects.requireNonNullElse(options().exposure(), ServiceExposure.NONE);
+    }
+
+    public ServiceSpec withExposure(ServiceExposure exposure) {
+        var old = options();
+        return new ServiceSpec(
+                namespace,
+                name,
+                clusterIps,
+                ports,
+                affinitySeconds,
+                distribution,
+                pods,
+                new Options(
+                        old.selector(),
+                        old.nearness(),
+                        old.internalLocal(),
+                        old.externalLocal(),
+                        old.unreadyServe(),
+                        old.externalName(),
+                        old.global(),
+                        old.otherProxy(),
+                        exposure));
     }
 
     @Override
@@ -145,11 +174,14 @@ public record ServiceSpec(
      *     externally
      * @param nearness the topology levels in which to search for pods, in order; empty for all five
      * @param internalLocal whether the ClusterIP routes only to pods on the client's node
-     * @param externalLocal whether a NodePort routes clients outside the cluster only to pods on
-     *     the receiving node
+     * @param externalLocal whether NodePorts and external addresses route clients outside the
+     *     cluster only to pods on the receiving node
      * @param unreadyServe the value of {@code publishNotReadyAddresses}
      * @param externalName the DNS name for which the service is an alias; otherwise empty
      * @param global whether the service also has DNS names in the zone {@code global}
+     * @param otherProxy whether nodes leave the service's addresses to another proxy
+     * @param exposure null instead of {@link ServiceExposure#NONE}, for compatibility with existing
+     *     journals
      */
     public record Options(
             SortedMap<String, String> selector,
@@ -158,13 +190,53 @@ public record ServiceSpec(
             boolean externalLocal,
             boolean unreadyServe,
             String externalName,
-            boolean global) {
+            boolean global,
+            boolean otherProxy,
+            @Nullable ServiceExposure exposure) {
         public static final Options DEFAULT =
                 new Options(new TreeMap<>(), List.of(), false, false, false, "", false);
 
         public Options {
             selector = Collections.unmodifiableSortedMap(new TreeMap<>(selector));
             nearness = List.copyOf(nearness);
+            exposure = ServiceExposure.NONE.equals(exposure) ? null : exposure;
+        }
+
+        /** Creates the options of a service that Selvedge serves and that is not exposed. */
+        public Options(
+                SortedMap<String, String> selector,
+                List<TopologyLevel> nearness,
+                boolean internalLocal,
+                boolean externalLocal,
+                boolean unreadyServe,
+                String externalName,
+                boolean global) {
+            this(
+                    selector,
+                    nearness,
+                    internalLocal,
+                    externalLocal,
+                    unreadyServe,
+                    externalName,
+                    global,
+                    false,
+                    null);
+        }
+
+        /** Returns the text form, which omits unset fields that existing journals do not have. */
+        @Override
+        public String toString() {
+            return "Options[selector=%s, nearness=%s, internalLocal=%s, externalLocal=%s, unreadyServe=%s, externalName=%s, global=%s%s%s]"
+                    .formatted(
+                            selector,
+                            nearness,
+                            internalLocal,
+                            externalLocal,
+                            unreadyServe,
+                            externalName,
+                            global,
+                            otherProxy ? ", otherProxy=true" : "",
+                            field("exposure", exposure));
         }
     }
 
@@ -239,7 +311,9 @@ public record ServiceSpec(
          * port.
          */
         public int target(Port port) {
-            return traits().targets().getOrDefault(port.name(), port.targetPort());
+            var targets = traits().targets();
+            return targets.getOrDefault(
+                    port.name(), targets.getOrDefault(PodAttributes.OTHER_PORTS, port.targetPort()));
         }
 
         @Override
@@ -271,6 +345,9 @@ public record ServiceSpec(
             List<String> forNodes,
             List<String> forZones,
             SortedMap<String, Integer> targets) {
+        /** The key in {@link #targets} that applies to all ports without an entry. */
+        public static final String OTHER_PORTS = "*";
+
         public static final PodAttributes DEFAULT =
                 new PodAttributes(
                         Condition.READY,

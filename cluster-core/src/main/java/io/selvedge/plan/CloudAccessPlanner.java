@@ -70,7 +70,14 @@ final class CloudAccessPlanner {
             }
         }
         connectors().forEach(grant -> remotePods.addAll(config.supported(grant.podCidrs())));
-        var hosts = new HostNat(own.podCidrs(), remotePods, cloud.hosts(), hostsOf(own), List.of());
+        var hosts =
+                new HostNat(
+                        own.podCidrs(),
+                        remotePods,
+                        cloud.hosts(),
+                        hostsOf(own),
+                        List.of(),
+                        HostNat.ApiRelay.NONE);
         return new CloudPlan(List.of(), List.of(), new TreeMap<>(), hosts);
     }
 
@@ -88,13 +95,15 @@ final class CloudAccessPlanner {
         var addresses = new TreeMap<>(cloud.hosts());
         addresses.values().retainAll(own.podCidrs().stream().map(Cidr::gateway).toList());
         if (!cloud.usesForeignCni(own)) {
-            var hosts = new HostNat(own.podCidrs(), openEdges, others, addresses, List.of());
+            var hosts =
+                    new HostNat(
+                            own.podCidrs(), openEdges, others, addresses, List.of(), apiRelay());
             return new CloudPlan(List.of(), List.of(), new TreeMap<>(), hosts);
         }
         edges.forEach(this::failClosed);
         var pods = config.supported(cloud.pods());
         var gateways = cloud.probeAddresses(own);
-        var hosts = new HostNat(pods, openEdges, others, addresses, gateways);
+        var hosts = new HostNat(pods, openEdges, others, addresses, gateways, apiRelay());
         if (!own.isConnector()) {
             return new CloudPlan(
                     gateways, probeAddresses(connectors()), connectorsByPrefix(), hosts);
@@ -102,6 +111,17 @@ final class CloudAccessPlanner {
         pods.forEach(cidr -> put(filter, new FilterResource.CloudPods(cidr), reason));
         openEdges.forEach(cidr -> put(filter, new FilterResource.OpenEdge(cidr), reason));
         return new CloudPlan(gateways, List.of(), new TreeMap<>(), hosts);
+    }
+
+    private HostNat.ApiRelay apiRelay() {
+        var gateways =
+                cloud.apiServers().keySet().stream()
+                        .flatMap(server -> Cidr.gatewayFor(server, own.podCidrs()).stream())
+                        .distinct()
+                        .toList();
+        return own.isConnector()
+                ? new HostNat.ApiRelay(gateways, cloud.apiServers())
+                : HostNat.ApiRelay.NONE;
     }
 
     private void failClosed(Trusted<NodeGrant> edge) {

@@ -3,6 +3,7 @@
 package io.selvedge.plan;
 
 import io.selvedge.model.Cidr;
+import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.IpAddress;
 import java.util.Collections;
 import java.util.List;
@@ -24,17 +25,34 @@ import java.util.TreeSet;
  * @param localGateways the gateway address for each node address of the local node
  * @param senders the source addresses for packets to {@code remotePods} that do not come from a
  *     pod, such as NodePort traffic
+ * @param apiRelay the forwarding of connections from edges to the Kubernetes API servers
  */
 public record HostNat(
         SortedSet<Cidr> pods,
         SortedSet<Cidr> remotePods,
         SortedMap<IpAddress, IpAddress> remoteGateways,
         SortedMap<IpAddress, IpAddress> localGateways,
-        List<IpAddress> senders) {
+        List<IpAddress> senders,
+        ApiRelay apiRelay) {
+
+    /**
+     * The forwarding of {@link CloudNetwork#API_RELAY_PORT} on a connector.
+     *
+     * @param gateways the connector's gateway addresses; empty on other nodes
+     * @param servers the TCP port of each API server, by address
+     */
+    public record ApiRelay(List<IpAddress> gateways, SortedMap<IpAddress, Integer> servers) {
+        static final ApiRelay NONE = new ApiRelay(List.of(), Collections.emptySortedMap());
+    }
 
     static final HostNat NONE =
             new HostNat(
-                    new TreeSet<>(), new TreeSet<>(), new TreeMap<>(), new TreeMap<>(), List.of());
+                    new TreeSet<>(),
+                    new TreeSet<>(),
+                    new TreeMap<>(),
+                    new TreeMap<>(),
+                    List.of(),
+                    ApiRelay.NONE);
 
     public HostNat {
         pods = Collections.unmodifiableSortedSet(Cidr.merged(pods));
@@ -45,6 +63,9 @@ public record HostNat(
     }
 
     public boolean isEmpty() {
-        return remoteGateways.isEmpty() && localGateways.isEmpty() && senders.isEmpty();
+        return remoteGateways.isEmpty()
+                && localGateways.isEmpty()
+                && senders.isEmpty()
+                && apiRelay.gateways().isEmpty();
     }
 }

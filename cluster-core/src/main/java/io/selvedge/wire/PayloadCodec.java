@@ -21,6 +21,7 @@ import io.selvedge.model.RecordType;
 import io.selvedge.model.Role;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.Subject;
+import io.selvedge.wire.proto.ApiServerProto;
 import io.selvedge.wire.proto.CommunityProto;
 import io.selvedge.wire.proto.ConnectorProto;
 import io.selvedge.wire.proto.EndpointProto;
@@ -107,6 +108,12 @@ final class PayloadCodec {
         cloud.hosts()
                 .forEach((node, gateway) ->
                         proto.addAllCloudHosts(WireFields.addresses(List.of(node, gateway))));
+        cloud.apiServers()
+                .forEach((address, port) ->
+                        proto.addApiServers(
+                                ApiServerProto.newBuilder()
+                                        .setAddress(WireFields.string(address.bytes()))
+                                        .setPort(port)));
         settings.connectors()
                 .forEach((node, addresses) ->
                         proto.addConnectors(
@@ -165,8 +172,17 @@ final class PayloadCodec {
                     // makes the fewest changes to the host.
                     default -> Cni.CALICO;
                 };
+        var apiServers = new TreeMap<IpAddress, Integer>();
+        for (var server : proto.getApiServersList()) {
+            apiServers.put(
+                    WireFields.address("settings.api_servers.address", server.getAddress()),
+                    WireFields.number("settings.api_servers.port", server.getPort(), 1, 0xffff));
+        }
         return new CloudNetwork(
-                cni, WireFields.cidrs("settings.cloud_pods", proto.getCloudPodsList()), hosts);
+                cni,
+                WireFields.cidrs("settings.cloud_pods", proto.getCloudPodsList()),
+                hosts,
+                apiServers);
     }
 
     private static SortedMap<Subject, List<IpAddress>> connectors(List<ConnectorProto> protos)

@@ -7,6 +7,7 @@ import io.selvedge.model.LocalPods;
 import io.selvedge.model.LocalPods.Claim;
 import io.selvedge.model.PeerLatencies;
 import io.selvedge.model.RecordVersion;
+import io.selvedge.model.ServiceExposure;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.ServiceSpec.Condition;
 import io.selvedge.model.ServiceSpec.Distribution;
@@ -43,6 +44,7 @@ final class ServiceCodec {
 
     static ServiceSpecProto service(ServiceSpec service) {
         var options = service.options();
+        var exposure = service.exposure();
         var proto =
                 ServiceSpecProto.newBuilder()
                         .setNamespace(service.namespace())
@@ -54,7 +56,17 @@ final class ServiceCodec {
                         .setExternalLocal(options.externalLocal())
                         .setUnreadyServe(options.unreadyServe())
                         .setExternalName(options.externalName())
-                        .setGlobal(options.global());
+                        .setGlobal(options.global())
+                        .setOtherProxy(options.otherProxy())
+                        .addAllExternalIps(
+                                WireFields.addresses(List.copyOf(exposure.externalIps())))
+                        .addAllLoadBalancerIps(
+                                WireFields.addresses(List.copyOf(exposure.loadBalancerIps())))
+                        .addAllProxyIps(WireFields.addresses(List.copyOf(exposure.proxyIps())))
+                        .addAllSourceRanges(WireFields.cidrs(exposure.sourceRanges()))
+                        .setHealthCheckNodePort(exposure.healthCheckNodePort())
+                        .addAllSkipped(exposure.skipped())
+                        .addAllNotes(exposure.notes());
         service.ports().forEach(port -> proto.addPorts(port(port)));
         service.pods().forEach(pod -> proto.addPods(pod(pod)));
         options.selector().forEach((label, value) -> proto.addSelector(label).addSelector(value));
@@ -103,7 +115,28 @@ final class ServiceCodec {
                 proto.getExternalLocal(),
                 proto.getUnreadyServe(),
                 WireFields.text("service.external_name", proto.getExternalName()),
-                proto.getGlobal());
+                proto.getGlobal(),
+                proto.getOtherProxy(),
+                exposure(proto));
+    }
+
+    private static ServiceExposure exposure(ServiceSpecProto proto) throws MalformedRecord {
+        return new ServiceExposure(
+                WireFields.set(
+                        "service.external_ips", proto.getExternalIpsList(), WireFields::address),
+                WireFields.set(
+                        "service.load_balancer_ips",
+                        proto.getLoadBalancerIpsList(),
+                        WireFields::address),
+                WireFields.set("service.proxy_ips", proto.getProxyIpsList(), WireFields::address),
+                WireFields.cidrs("service.source_ranges", proto.getSourceRangesList()),
+                WireFields.number(
+                        "service.health_check_node_port",
+                        proto.getHealthCheckNodePort(),
+                        0,
+                        PORT_MAX),
+                WireFields.set("service.skipped", proto.getSkippedList(), WireFields::text),
+                WireFields.list("service.notes", proto.getNotesList(), WireFields::text));
     }
 
     private static ServicePortProto port(Port port) {

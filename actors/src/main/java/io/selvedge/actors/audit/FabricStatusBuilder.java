@@ -212,7 +212,7 @@ final class FabricStatusBuilder {
                 part.name(),
                 newer.since(),
                 newer.clusterIps(),
-                newer.ports(),
+                Stream.concat(part.ports().stream(), other.ports().stream()).distinct().toList(),
                 part.pods() + other.pods());
     }
 }

@@ -24,6 +24,7 @@ import io.selvedge.model.Intent.CommunityIntent;
 import io.selvedge.model.Intent.NodeIntent;
 import io.selvedge.model.Intent.ServiceIntent;
 import io.selvedge.model.Payload.Community;
+import io.selvedge.model.ServiceRecordSplitter;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.record.SignedRecord;
@@ -208,6 +209,18 @@ public final class IntentRouter {
                 : MessageChunks.size(command.toString());
     }
 
+    /** Explains a service part that is too large although the service has been split. */
+    private static String serviceTooLargeMessage(String part) {
+        var service = ServiceRecordSplitter.serviceOf(part);
+        return (service.equals(part)
+                        ? "Service %s was not updated because its selector, external addresses and"
+                                + " source ranges exceed %d bytes; remove some of them"
+                        : "an endpoint of Service %s was not updated because its list of target"
+                                + " ports exceeds %d bytes; use the same target ports on all"
+                                + " endpoints, or split the Service")
+                .formatted(service, MessageChunks.MAX_BYTES / 2);
+    }
+
     private static String tooLargeMessage(String kind, String name) {
         return ("%s %s exceeds the maximum size of a message between cloud nodes (%d"
                         + " bytes): split it into several smaller objects")
@@ -372,9 +385,7 @@ public final class IntentRouter {
                 var kind = entity.kind().name();
                 problems.add(
                         entity.kind() == EntityKind.SERVICE
-                                ? ("Service %s was not updated because it has more"
-                                                + " pods than fit in one record")
-                                        .formatted(entity.id())
+                                ? serviceTooLargeMessage(entity.id())
                                 : tooLargeMessage(
                                         kind.charAt(0) + kind.substring(1).toLowerCase(Locale.ROOT),
                                         entity.id()));

@@ -21,6 +21,7 @@ import io.selvedge.actors.resource.ResourceEvent;
 import io.selvedge.actors.resource.ResourceState;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.Intent.FabricIntent;
@@ -89,6 +90,8 @@ public final class JournalJacksonModule extends SimpleModule {
         context.setMixInAnnotations(FabricIntent.class, FabricIntentMixin.class);
         context.setMixInAnnotations(NodeIntent.class, NodeIntentMixin.class);
         context.setMixInAnnotations(ServiceSpec.class, ServiceMixin.class);
+        context.setMixInAnnotations(CloudNetwork.class, FabricIntentMixin.OfCloud.class);
+        context.setMixInAnnotations(ServiceSpec.Options.class, ServiceMixin.OfOptions.class);
         context.setMixInAnnotations(ServiceSpec.Pod.class, ServiceMixin.class);
         context.setMixInAnnotations(ServiceSpec.PodAttributes.class, ServiceMixin.OfTraits.class);
         context.setMixInAnnotations(Report.class, ReportMixin.class);

@@ -11,6 +11,13 @@ import java.util.SortedMap;
 /** A Jackson mix-in that omits the optional fields of a service from events unless they are set. */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 interface ServiceMixin {
+    /** A Jackson mix-in that omits the options that existing journals lack unless they are set. */
+    @JsonInclude(JsonInclude.Include.NON_NULL)
+    interface OfOptions {
+        @JsonInclude(JsonInclude.Include.NON_DEFAULT)
+        boolean otherProxy();
+    }
+
     /**
      * A Jackson mix-in that omits the empty attributes of a pod, because pods appear in many
      * events.

@@ -230,6 +230,17 @@ public final class EndpointLocality {
     }
 
     /**
+     * Returns whether Selvedge itself uses an address, so that no Service may have it as an external
+     * address.
+     */
+    boolean isReserved(IpAddress address) {
+        var key = "address " + address;
+        return !address.isRoutable()
+                || isOverlayAddress(address)
+                || !plan.ip().subMap(key + " ", key + "!").isEmpty();
+    }
+
+    /**
      * Returns the link used to reach a node, which is the link to the connector if the node is not
      * a peer. The distance is the larger of the values that the two ends report.
      */

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan.service;
 
+import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -15,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param affinitySeconds the session affinity timeout in seconds; 0 disables affinity
  * @param hairpins the addresses of backends that are local pods and can therefore be their own
  *     clients
+ * @param sources the only clients that may connect to an external address; null for all clients
  */
 public record ServiceFrontend(
         String service,
@@ -22,11 +24,24 @@ public record ServiceFrontend(
         List<Backend> backends,
         List<Backend> lingering,
         int affinitySeconds,
-        List<IpAddress> hairpins) {
+        List<IpAddress> hairpins,
+        @Nullable List<Cidr> sources) {
     public ServiceFrontend {
         backends = List.copyOf(backends);
         lingering = List.copyOf(lingering);
         hairpins = List.copyOf(hairpins);
+        sources = sources == null ? null : List.copyOf(sources);
+    }
+
+    /** Creates a frontend to which all clients may connect. */
+    public ServiceFrontend(
+            String service,
+            MatchKey entry,
+            List<Backend> backends,
+            List<Backend> lingering,
+            int affinitySeconds,
+            List<IpAddress> hairpins) {
+        this(service, entry, backends, lingering, affinitySeconds, hairpins, null);
     }
 
     /** The ways in which a connection can arrive at a Service. */
@@ -48,7 +63,23 @@ public record ServiceFrontend(
          * A connection through a tunnel to the node's gateway address, for a backend that listens
          * in the host network.
          */
-        HOST_PORT
+        HOST_PORT,
+        /**
+         * An external IP or load balancer address, for clients outside the cluster. This frontend
+         * also defines the allowed sources of the matching {@link #EXTERNAL_FROM_NODE} frontend.
+         */
+        EXTERNAL,
+        /**
+         * An external IP or load balancer address, for the node and its pods. Without this
+         * frontend, their connections leave the node untranslated.
+         */
+        EXTERNAL_FROM_NODE,
+        /** A cluster IP that another proxy serves. Connections are not translated or rejected. */
+        OTHER_PROXY;
+
+        public boolean isExternalAddress() {
+            return this == EXTERNAL || this == EXTERNAL_FROM_NODE;
+        }
     }
 
     /** A transport protocol that Services support. */

@@ -47,6 +47,11 @@ public final class ServiceFrontendPlanner {
      */
     private final SortedMap<String, Map<MatchKey, Backend>> hostPorts = new TreeMap<>();
 
+    private final SortedMap<String, ServicePlanner.HealthCheck> healthChecks = new TreeMap<>();
+
+    /** The first warning of each Service that has any. */
+    private final SortedMap<String, String> warnings = new TreeMap<>();
+
     private TrustedServices services;
     private EndpointLocality locality;
 
@@ -96,9 +101,35 @@ public final class ServiceFrontendPlanner {
         return locality;
     }
 
+    /** Returns the health checks of the Services that were last planned. */
+    public List<ServicePlanner.HealthCheck> healthChecks() {
+        return List.copyOf(healthChecks.values());
+    }
+
+    /** Returns a warning about the Services that do not fully work on this node, or null. */
+    public @Nullable String warning() {
+        var first = warnings.firstEntry();
+        return first == null
+                ? null
+                : "Service %s: %s%s"
+                        .formatted(
+                                first.getKey(),
+                                first.getValue(),
+                                warnings.size() == 1
+                                        ? ""
+                                        : " (other Services with warnings: %s)"
+                                                .formatted(
+                                                        warnings.keySet().stream()
+                                                                .skip(1)
+                                                                .limit(10)
+                                                                .toList()));
+    }
+
     /** Passes every frontend to the consumer. Must be called once before {@link #next}. */
     public void forEach(Consumer<ServiceFrontend> consumer) {
         hostPorts.clear();
+        healthChecks.clear();
+        warnings.clear();
         services.names().forEach(service -> plan(service).forEach(consumer));
         hostPortFrontends().forEach(consumer);
     }
@@ -182,6 +213,9 @@ public final class ServiceFrontendPlanner {
         } else {
             hostPorts.put(service, ports);
         }
+        healthChecks.compute(service, (_, _) -> planner == null ? null : planner.healthCheck());
+        var found = planner == null ? List.<String>of() : planner.warnings();
+        warnings.compute(service, (_, _) -> found.isEmpty() ? null : found.getFirst());
         return planner == null ? List.of() : planner.frontends();
     }
 

@@ -5,6 +5,7 @@ package io.selvedge.plan.service;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.LocalPods;
+import io.selvedge.model.ServiceExposure;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.Subject;
 import io.selvedge.plan.service.ServiceFrontend.Backend;
@@ -12,15 +13,19 @@ import io.selvedge.plan.service.ServiceFrontend.Kind;
 import io.selvedge.plan.service.ServiceFrontend.MatchKey;
 import io.selvedge.plan.service.ServiceFrontend.Protocol;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Computes the frontends and DNS endpoints of one Service on one node. */
 public final class ServicePlanner {
     private final ServiceSpec spec;
     private final List<EndpointCandidate> candidates;
+    private final ApiServerAccess access;
     private final EndpointLocality locality;
 
     /**
@@ -34,6 +39,7 @@ public final class ServicePlanner {
             EndpointLocality locality) {
         this.spec = spec;
         this.candidates = EndpointCandidate.of(spec, claims, locality);
+        this.access = ApiServerAccess.of(spec, candidates, locality);
         this.locality = locality;
     }
 
@@ -57,37 +63,49 @@ public final class ServicePlanner {
     }
 
     /**
-     * Returns the endpoint selection for each frontend. A headless Service has no frontends, and IP
-     * families that the node's pods do not use are skipped.
+     * Returns the endpoint selection for each frontend. A headless Service and a Service of another
+     * proxy have no selections, and IP families that the node's pods do not use are skipped.
+     * Frontends with the same eligible endpoints share one selector.
      */
     public List<Selection> selections() {
         var all = new ArrayList<Selection>();
+        if (spec.options().otherProxy()) {
+            return all;
+        }
         for (var address : spec.clusterIps()) {
             var gateway = Cidr.gatewayFor(address, locality.baseConfig().pods()).orElse(null);
+            var externals =
+                    spec.exposure().addresses().stream()
+                            .filter(each ->
+                                    each.isV6() == address.isV6() && !locality.isReserved(each))
+                            .toList();
+            var selectors = new HashMap<Eligibility, EndpointSelector>();
             for (var port : spec.ports()) {
                 var protocol = Protocol.named(port.protocol());
                 if (gateway == null || protocol == null) {
                     continue;
                 }
-                var eligible =
-                        candidates.stream()
-                                .filter(each ->
-                                        each.address().isV6() == address.isV6()
-                                                && each.pod().target(port) != 0)
-                                .toList();
-                all.add(
-                        new Selection(
-                                new MatchKey(Kind.CLUSTER_IP, address, protocol, port.port()),
-                                port,
-                                new EndpointSelector(
-                                        spec, eligible, spec.options().internalLocal(), locality)));
+                var eligible = eligible(address.isV6(), port);
+                var entries = new ArrayList<MatchKey>();
+                entries.add(new MatchKey(Kind.CLUSTER_IP, address, protocol, port.port()));
                 for (var kind : nodePorts(port)) {
-                    all.add(
-                            new Selection(
-                                    new MatchKey(kind, gateway, protocol, port.nodePort()),
-                                    port,
-                                    new EndpointSelector(
-                                            spec, eligible, kind != Kind.NODE_PORT, locality)));
+                    entries.add(new MatchKey(kind, gateway, protocol, port.nodePort()));
+                }
+                for (var external : externals) {
+                    if (!spec.exposure()
+                            .skipped()
+                            .contains(ServiceExposure.key(external, port.protocol(), port.port()))) {
+                        for (var kind : List.of(Kind.EXTERNAL_FROM_NODE, Kind.EXTERNAL)) {
+                            entries.add(new MatchKey(kind, external, protocol, port.port()));
+                        }
+                    }
+                }
+                for (var entry : entries) {
+                    var selector =
+                            selectors.computeIfAbsent(
+                                    new Eligibility(eligible, isLocal(entry.kind())),
+                                    this::select);
+                    all.add(new Selection(entry, port, selector));
                 }
             }
         }
@@ -95,10 +113,127 @@ public final class ServicePlanner {
     }
 
     /**
+     * The inputs of an endpoint selection.
+     *
+     * @param endpoints the indexes of the endpoints that have the right IP family and port
+     * @param local whether only endpoints on this node may be selected
+     */
+    private record Eligibility(BitSet endpoints, boolean local) {}
+
+    private BitSet eligible(boolean v6, ServiceSpec.Port port) {
+        var eligible = new BitSet();
+        for (int i = 0; i < access.candidates().size(); i++) {
+            var each = access.candidates().get(i);
+            eligible.set(i, each.address().isV6() == v6 && each.pod().target(port) != 0);
+        }
+        return eligible;
+    }
+
+    private EndpointSelector select(Eligibility inputs) {
+        var eligible = inputs.endpoints().stream().mapToObj(access.candidates()::get).toList();
+        return new EndpointSelector(spec, eligible, inputs.local(), locality);
+    }
+
+    private boolean isLocal(Kind kind) {
+        return switch (kind) {
+            case CLUSTER_IP, OTHER_PROXY -> spec.options().internalLocal();
+            case EXTERNAL -> spec.options().externalLocal();
+            case NODE_PORT, EXTERNAL_FROM_NODE -> false;
+            case NODE_PORT_FROM_TUNNEL, NODE_PORT_EXTERNAL, HOST_PORT -> true;
+        };
+    }
+
+    /**
+     * Returns whether connections from this node to an external address are left to the network.
+     * That is the case if the Service has a ready endpoint, but this node can use none. The load
+     * balancer may still reach that endpoint, and the node is then a client like any other.
+     */
+    public static boolean isLeftToNetwork(Selection selection) {
+        var all = selection.selector().evaluations();
+        return selection.entry().kind() == Kind.EXTERNAL_FROM_NODE
+                && all.stream().noneMatch(each -> each.verdict() == EndpointSelector.Verdict.CHOSEN)
+                && all.stream().anyMatch(ServicePlanner::isReady);
+    }
+
+    private static boolean isReady(EndpointSelector.Evaluation each) {
+        return each.candidate().pod().traits().condition() == ServiceSpec.Condition.READY;
+    }
+
+    /**
+     * The response to a load balancer's health checks of this node.
+     *
+     * @param service the Service, as {@code namespace/name}
+     * @param localEndpoints the number of ready endpoints on this node; terminating endpoints are
+     *     not counted, so that the load balancer drains the node
+     */
+    public record HealthCheck(String service, int port, int localEndpoints) {}
+
+    /** Returns the health check of the Service, or null if this node serves none. */
+    public @Nullable HealthCheck healthCheck() {
+        int port = spec.exposure().healthCheckNodePort();
+        if (port == 0
+                || spec.options().otherProxy()
+                || spec.clusterIps().isEmpty()
+                || locality.baseConfig().reservedPorts().contains(port)) {
+            return null;
+        }
+        long local =
+                new EndpointSelector(spec, candidates, true, locality)
+                        .evaluations().stream()
+                                .filter(each ->
+                                        each.verdict() == EndpointSelector.Verdict.CHOSEN
+                                                && isReady(each))
+                                .map(each ->
+                                        each.candidate().pod().name().isEmpty()
+                                                ? each.to().toString()
+                                                : each.candidate().pod().name())
+                                .distinct()
+                                .count();
+        return new HealthCheck(spec.id(), port, (int) local);
+    }
+
+    /** Returns the explanation of how this node reaches the API server, or null if none applies. */
+    public @Nullable String relayNote() {
+        return access.note();
+    }
+
+    /** Returns the parts of the Service that do not work on this node, each with its fix. */
+    public List<String> warnings() {
+        if (spec.options().otherProxy()) {
+            return List.of();
+        }
+        var warnings = new ArrayList<>(Stream.ofNullable(access.warning()).toList());
+        for (var port : spec.ports()) {
+            if (hasReservedNodePort(port)) {
+                warnings.add(reservedPortWarning("nodePort", port.nodePort()));
+            }
+        }
+        int healthPort = spec.exposure().healthCheckNodePort();
+        if (healthPort != 0 && locality.baseConfig().reservedPorts().contains(healthPort)) {
+            warnings.add(reservedPortWarning("healthCheckNodePort", healthPort));
+        }
+        for (var address : spec.exposure().addresses()) {
+            if (locality.isReserved(address)) {
+                warnings.add(
+                        ("external address %s is not served because Selvedge uses it for the"
+                                        + " fabric or for DNS: choose another address")
+                                .formatted(address));
+            }
+        }
+        return warnings;
+    }
+
+    private static String reservedPortWarning(String field, int port) {
+        return ("%s %d is not served because the node itself needs that port: use a port from"
+                        + " 30000 to 32767")
+                .formatted(field, port);
+    }
+
+    /**
      * Returns whether the port's NodePort is not served because the node itself listens on that
      * port number.
      */
-    public boolean hasReservedNodePort(ServiceSpec.Port port) {
+    private boolean hasReservedNodePort(ServiceSpec.Port port) {
         return port.nodePort() != 0
                 && locality.baseConfig().reservedPorts().contains(port.nodePort());
     }
@@ -119,7 +254,40 @@ public final class ServicePlanner {
     }
 
     List<ServiceFrontend> frontends() {
-        return selections().stream().map(this::frontend).toList();
+        return spec.options().otherProxy()
+                ? otherProxyFrontends()
+                : selections().stream()
+                        .filter(each -> !isLeftToNetwork(each))
+                        .map(this::frontend)
+                        .toList();
+    }
+
+    private List<ServiceFrontend> otherProxyFrontends() {
+        var all = new ArrayList<ServiceFrontend>();
+        for (var address : spec.clusterIps()) {
+            for (var port : spec.ports()) {
+                var protocol = Protocol.named(port.protocol());
+                if (protocol != null) {
+                    var entry = new MatchKey(Kind.OTHER_PROXY, address, protocol, port.port());
+                    all.add(
+                            new ServiceFrontend(
+                                    spec.id(), entry, List.of(), List.of(), 0, List.of()));
+                }
+            }
+        }
+        return all;
+    }
+
+    /** Returns the only clients that may connect to a frontend, or null if all clients may. */
+    private @Nullable List<Cidr> sources(MatchKey entry) {
+        var exposure = spec.exposure();
+        return entry.kind() != Kind.EXTERNAL
+                        || exposure.sourceRanges().isEmpty()
+                        || !exposure.loadBalancerIps().contains(entry.address())
+                ? null
+                : exposure.sourceRanges().stream()
+                        .filter(range -> range.isV6() == entry.address().isV6())
+                        .toList();
     }
 
     private ServiceFrontend frontend(Selection selection) {
@@ -130,7 +298,9 @@ public final class ServicePlanner {
             var backend = new Backend(each.to(), each.candidate().pod().target(selection.port()));
             if (each.verdict() == EndpointSelector.Verdict.CHOSEN) {
                 backends.add(backend);
-                if (selection.entry().kind() == Kind.CLUSTER_IP && locality.isOwnPod(each.to())) {
+                var kind = selection.entry().kind();
+                if ((kind == Kind.CLUSTER_IP || kind == Kind.EXTERNAL_FROM_NODE)
+                        && locality.isOwnPod(each.to())) {
                     hairpins.add(each.to());
                 }
             } else if (each.verdict().keepsExistingFlows()
@@ -144,7 +314,8 @@ public final class ServicePlanner {
                 List.copyOf(backends),
                 List.copyOf(lingering),
                 spec.affinitySeconds(),
-                List.copyOf(hairpins));
+                List.copyOf(hairpins),
+                sources(selection.entry()));
     }
 
     /**

@@ -3,6 +3,7 @@
 package io.selvedge.plan.service;
 
 import io.selvedge.model.Cidr;
+import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.FilterResource;
 import io.selvedge.plan.IkeWorkerDaemon;
@@ -37,10 +38,10 @@ public record ServiceRulesNodeConfig(
 
     /**
      * The ports that are always reserved: those for IKE, NAT traversal and DNS, and the default
-     * ports for the {@code global} zone, LAN discovery and enrollment.
+     * ports for the {@code global} zone, LAN discovery, enrollment and the API server relay.
      */
     private static final List<Integer> ALWAYS_RESERVED =
-            List.of(500, 3478, 4500, 4501, 4502, 53, 1053, 7947, 7949);
+            List.of(500, 3478, 4500, 4501, 4502, 53, 1053, 7947, 7949, CloudNetwork.API_RELAY_PORT);
 
     public ServiceRulesNodeConfig {
         ranges = Collections.unmodifiableSortedSet(Cidr.merged(ranges));

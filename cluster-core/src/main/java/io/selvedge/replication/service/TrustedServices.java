@@ -54,7 +54,7 @@ public final class TrustedServices {
     }
 
     /**
-     * A trusted service with the pods from all its parts.
+     * A trusted service with the pods and ports from all its parts.
      *
      * @param version increases whenever the version of any part increases
      */
@@ -172,9 +172,19 @@ public final class TrustedServices {
         var spec = first.spec();
         long sequence = first.sequence();
         var others = new TreeSet<ServiceSpec.Pod>();
+        var ports = new TreeSet<ServiceSpec.Port>();
         for (at++; at < shard.size() && shard.get(at).name().startsWith(service + "#"); at++) {
-            others.addAll(shard.get(at).spec().pods());
+            var part = shard.get(at).spec();
+            others.addAll(part.pods());
+            // The parts with pods from earlier releases repeat the ports, which may be outdated.
+            if (part.pods().isEmpty()) {
+                ports.addAll(part.ports());
+            }
             sequence += shard.get(at).sequence();
+        }
+        if (!ports.isEmpty()) {
+            ports.addAll(spec.ports());
+            spec = spec.withFrontend(spec.clusterIps(), ports);
         }
         return new TrustedService(
                 others.isEmpty()

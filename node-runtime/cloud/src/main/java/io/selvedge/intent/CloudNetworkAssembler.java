@@ -10,8 +10,10 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.CloudNetwork.Cni;
 import io.selvedge.model.CloudToEdgePolicy;
+import io.selvedge.model.Intent.ServiceIntent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Role;
+import io.selvedge.model.ServiceSpec;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -38,6 +40,8 @@ final class CloudNetworkAssembler {
      * bytes.
      */
     private static final int ENTRY_OVERHEAD = 7;
+
+    private static final int MAX_API_SERVERS = 16;
 
     private final EffectiveManifestObjects objects;
     private final OfFabric fabric;
@@ -93,7 +97,38 @@ final class CloudNetworkAssembler {
                 : CloudToEdgePolicy.PODS_ONLY;
     }
 
-    CloudNetwork network() {
+    /**
+     * Returns the ports of the ready API servers outside the pod network, by address. Connectors
+     * forward connections from edges to these endpoints and to no others.
+     */
+    static SortedMap<IpAddress, Integer> apiServers(
+            OfFabric fabric, Map<String, ServiceIntent> services) {
+        var servers = new TreeMap<IpAddress, Integer>();
+        var service = services.get(ServiceSpec.API_SERVER);
+        if (service == null || service.spec().ports().size() != 1) {
+            return servers;
+        }
+        var port = service.spec().ports().first();
+        var overlay =
+                Stream.of(fabric.clusterCidrs(), fabric.serviceCidrs())
+                        .flatMap(List::stream)
+                        .map(ValueWithLocation::value)
+                        .toList();
+        for (var pod : service.podsByNode().values().stream().flatMap(Set::stream).toList()) {
+            var address = pod.address();
+            if (address != null
+                    && !contains(overlay, address)
+                    && pod.traits().condition() == ServiceSpec.Condition.READY
+                    && port.protocol().equals("TCP")
+                    && pod.target(port) != 0
+                    && servers.size() < MAX_API_SERVERS) {
+                servers.put(address, pod.target(port));
+            }
+        }
+        return servers;
+    }
+
+    CloudNetwork network(SortedMap<IpAddress, Integer> apiServers) {
         var pods = new ArrayList<>(pools());
         var hosts = new TreeMap<IpAddress, IpAddress>();
         for (var node : nodes) {
@@ -121,7 +156,7 @@ final class CloudNetworkAssembler {
                 Cidr.gatewayFor(address, own).ifPresent(gateway -> hosts.put(address, gateway));
             }
         }
-        return truncateToFit(Cidr.merged(pods), hosts);
+        return truncateToFit(Cidr.merged(pods), hosts, apiServers);
     }
 
     /**
@@ -168,7 +203,9 @@ final class CloudNetworkAssembler {
     }
 
     private CloudNetwork truncateToFit(
-            SortedSet<Cidr> pods, SortedMap<IpAddress, IpAddress> hosts) {
+            SortedSet<Cidr> pods,
+            SortedMap<IpAddress, IpAddress> hosts,
+            SortedMap<IpAddress, Integer> apiServers) {
         int size =
                 pods.stream().mapToInt(cidr -> size(cidr.base())).sum()
                         + 2 * hosts.keySet().stream().mapToInt(CloudNetworkAssembler::size).sum();
@@ -193,7 +230,7 @@ final class CloudNetworkAssembler {
                             ? size(pods.removeLast().base())
                             : 2 * size(hosts.pollLastEntry().getKey());
         }
-        return new CloudNetwork(fabric.cni(), pods, hosts);
+        return new CloudNetwork(fabric.cni(), pods, hosts, apiServers);
     }
 
     private static int size(IpAddress address) {

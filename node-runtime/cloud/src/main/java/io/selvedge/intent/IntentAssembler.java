@@ -23,6 +23,7 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -260,6 +261,13 @@ public final class IntentAssembler {
             communities.put(community.name(), new CommunityIntent(community.name(), members));
         }
         var services = services(fabric);
+        var apiServers = CloudNetworkAssembler.apiServers(fabric, services);
+        var known = new ArrayList<>(nodes.values());
+        objects.all(OfNode.class).forEach(node -> known.add(node.node()));
+        new ServiceExposureCheck(fabric, known, connectors, apiServers)
+                .apply(services, this::report);
+        services.replaceAll(
+                (id, service) -> ServiceSizeLimit.apply(service, finding -> report(id, finding)));
         if (connectors.isEmpty() || objects.get(EffectiveManifestObjects.FABRIC) == null) {
             return new IntentResult.Rejected(objects.errors());
         }
@@ -272,7 +280,7 @@ public final class IntentAssembler {
                                 connectors,
                                 ValueWithLocation.values(fabric.podPools()),
                                 fabric.fabricCidr() == null ? null : fabric.fabricCidr().value(),
-                                cloud.network(),
+                                cloud.network(apiServers),
                                 fabric.ports()),
                         nodes,
                         communities,
@@ -314,6 +322,15 @@ public final class IntentAssembler {
         }
         cache.services.retain(services.keySet());
         return services;
+    }
+
+    private void report(String service, ServiceExposureCheck.Finding finding) {
+        var at =
+                Objects.requireNonNull(objects.get(DeclaredObject.key("Service", service)))
+                        .location();
+        objects.report(
+                new SourceLocation(at.file(), at.line(), at.column(), finding.field())
+                        .error("Service " + service + ": " + finding.problem(), finding.fix()));
     }
 
     /**

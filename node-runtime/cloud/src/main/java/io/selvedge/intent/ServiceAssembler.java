@@ -8,10 +8,12 @@ import io.selvedge.model.Intent.ServiceIntent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.MemoizingCache;
 import io.selvedge.model.ServiceSpec.Pod;
+import io.selvedge.model.ServiceSpec.PodAttributes;
 import io.selvedge.model.ServiceSpec.Port;
 import io.selvedge.model.ServiceSpec.TopologyLevel;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -24,6 +26,9 @@ import java.util.stream.Collectors;
 
 /** Combines each service with the pods that its EndpointSlices list. */
 final class ServiceAssembler {
+    /** The number of ports above which a pod's target ports could overflow a record. */
+    private static final int MANY_PORTS = 100;
+
     private final Map<String, List<OfEndpoints>> slices;
     private final UnaryOperator<String> zones;
     private final MemoizingCache<Inputs, ServiceIntent> memo;
@@ -95,14 +100,43 @@ final class ServiceAssembler {
                         : service.prefers();
         var pods = new TreeMap<String, SortedSet<Pod>>();
         for (var slice : own) {
-            var targets = targets(slice, ports);
+            var targets = targets(slice.ports(), ports);
             slice.podsByNode()
                     .forEach((node, all) ->
                             all.forEach(pod ->
                                     pods.computeIfAbsent(node, _ -> new TreeSet<>())
                                             .add(withTraits(pod, node, targets, prefers))));
         }
+        if (ports.size() > MANY_PORTS) {
+            pods.replaceAll((_, all) -> compact(all, ports));
+        }
         return new ServiceIntent(service.spec().withFrontend(addresses, ports), pods);
+    }
+
+    /**
+     * Shortens the target ports of the pods of a service with many ports. A pod whose ports are
+     * spread over several slices is listed once, and a pod that serves few ports lists only those.
+     */
+    private static SortedSet<Pod> compact(SortedSet<Pod> pods, SortedSet<Port> ports) {
+        var compacted = new TreeSet<Pod>();
+        var served = new HashMap<Pod, SortedMap<String, Integer>>();
+        for (var pod : pods) {
+            var targets =
+                    served.computeIfAbsent(withTargets(pod, new TreeMap<>()), _ -> new TreeMap<>());
+            ports.stream()
+                    .filter(port -> pod.target(port) != 0)
+                    .forEach(port -> targets.putIfAbsent(port.name(), pod.target(port)));
+        }
+        served.forEach((pod, targets) -> {
+            var overrides = targets(targets, ports);
+            targets.put(PodAttributes.OTHER_PORTS, 0);
+            compacted.add(withTargets(pod, targets.size() < overrides.size() ? targets : overrides));
+        });
+        return compacted;
+    }
+
+    private static Pod withTargets(Pod pod, SortedMap<String, Integer> targets) {
+        return new Pod(null, pod.name(), pod.address(), pod.traits().withTargets(targets));
     }
 
     /**
@@ -110,10 +144,11 @@ final class ServiceAssembler {
      * name. A port that the slice does not list is mapped to 0, which means that the slice's pods
      * do not serve it.
      */
-    private static SortedMap<String, Integer> targets(OfEndpoints slice, Collection<Port> ports) {
+    private static SortedMap<String, Integer> targets(
+            Map<String, Integer> listed, Collection<Port> ports) {
         var others = new TreeMap<String, Integer>();
         for (var port : ports) {
-            int target = slice.ports().getOrDefault(port.name(), 0);
+            int target = listed.getOrDefault(port.name(), 0);
             if (target != port.targetPort()) {
                 others.put(port.name(), target);
             }

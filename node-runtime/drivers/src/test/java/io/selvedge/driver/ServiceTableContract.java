@@ -28,7 +28,7 @@ public abstract class ServiceTableContract {
                     cidrs("10.244.1.0/24", "fd44:0:0:1::/64"),
                     new TreeSet<>(List.of("ipsec0", "ipsec1")),
                     "cni0",
-                    new TreeSet<>());
+                    new TreeSet<>(List.of(53, 4500)));
 
     private static final ServiceFrontend IPV4_FRONTEND =
             tcp("10.96.0.5", "10.244.1.10", "10.244.2.10");
@@ -85,6 +85,45 @@ public abstract class ServiceTableContract {
     }
 
     @Test
+    void changesSourceRangesOfExternalAddressInBothFamilies() throws IOException {
+        var narrow =
+                List.of(
+                        restricted("203.0.113.7", "10.244.1.10", "192.0.2.2/32", "10.0.0.0/8"),
+                        restricted("2001:db8:7::7", "fd44:0:0:1::10", "2001:db8::/64"));
+        var wide =
+                List.of(
+                        restricted("203.0.113.7", "10.244.1.11", "0.0.0.0/0"),
+                        restricted("2001:db8:7::7", "fd44:0:0:1::11", "2001:db8::/32"));
+        table().sync(BASE_CONFIG, narrow::forEach);
+        assertThat(table().sync(BASE_CONFIG, narrow::forEach)).isZero();
+        assertThat(table().change(narrow, wide)).isPositive();
+        assertThat(table().sync(BASE_CONFIG, wide::forEach)).isZero();
+        assertThat(syncAll(wide.getFirst(), narrow.getFirst(), wide.getLast()))
+                .as("changes while a second Service has the same address")
+                .isZero();
+    }
+
+    /** Returns the frontend of a load balancer address that only some clients may use. */
+    protected static ServiceFrontend restricted(String address, String backend, String... sources) {
+        var open =
+                frontend(
+                        ServiceFrontend.Kind.EXTERNAL,
+                        address,
+                        ServiceFrontend.Protocol.TCP,
+                        80,
+                        0,
+                        backend);
+        return new ServiceFrontend(
+                open.service(),
+                open.entry(),
+                open.backends(),
+                List.of(),
+                0,
+                List.of(),
+                List.copyOf(cidrs(sources)));
+    }
+
+    @Test
     void removeDeletesEverythingAndIsIdempotent() throws IOException {
         syncAll(IPV4_FRONTEND);
         assertThat(table().remove()).isPositive();
@@ -123,7 +162,8 @@ public abstract class ServiceTableContract {
                 affinity,
                 all.stream()
                         .filter(each ->
-                                kind == ServiceFrontend.Kind.CLUSTER_IP
+                                (kind == ServiceFrontend.Kind.CLUSTER_IP
+                                                || kind == ServiceFrontend.Kind.EXTERNAL_FROM_NODE)
                                         && BASE_CONFIG.pods().stream()
                                                 .anyMatch(own -> own.contains(each)))
                         .toList());

@@ -193,8 +193,10 @@ final class ApiSession implements AutoCloseable {
             metadata.put("namespace", object.getMetadata().getNamespace());
         }
         var manifest = new LinkedHashMap<>(object.getAdditionalProperties());
-        // The status is the largest part of a Node, and only its addresses are used.
-        if (manifest.remove("status") instanceof Map<?, ?> status
+        // The status is the largest part of a Node, and only its addresses are used. The status of
+        // a Service contains its load balancer addresses.
+        if (kind != IntentKind.SERVICE
+                && manifest.remove("status") instanceof Map<?, ?> status
                 && status.get("addresses") instanceof List<?> addresses) {
             manifest.put("status", Map.of("addresses", addresses));
         }

@@ -91,8 +91,11 @@ public final class ManifestReader {
         var type = object.type();
         return switch (type.apiVersion().text() + " " + type.kind().text()) {
             case "v1 Node" -> NodeManifestParser.read(fields, onIgnored);
-            case "v1 Service" -> ServiceManifestParser.service(fields);
-            case "discovery.k8s.io/v1 EndpointSlice" -> ServiceManifestParser.endpoints(fields);
+            case "v1 Service" -> ServiceManifestParser.service(fields, onIgnored);
+            case "discovery.k8s.io/v1 EndpointSlice" -> {
+                UnsupportedServiceFields.checkEndpointSlice(fields, onIgnored);
+                yield ServiceManifestParser.endpoints(fields);
+            }
             case "fabedge.io/v1alpha1 Community" -> CustomResourceParser.community(fields);
             case "fabedge.io/v1alpha1 Cluster" -> CustomResourceParser.cluster(fields);
             case "selvedge.io/v1alpha1 Fabric" -> CustomResourceParser.fabric(fields, onIgnored);

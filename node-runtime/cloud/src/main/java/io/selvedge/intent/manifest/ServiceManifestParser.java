@@ -3,6 +3,7 @@
 package io.selvedge.intent.manifest;
 
 import io.selvedge.intent.DeclaredObject;
+import io.selvedge.intent.ManifestError;
 import io.selvedge.intent.ValueWithLocation;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.ServiceSpec;
@@ -18,6 +19,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -42,9 +44,15 @@ final class ServiceManifestParser {
     /** FabEdge's label for a Service that has DNS names in the {@code global} zone. */
     static final String GLOBAL = "fabedge.io/global-service";
 
+    /** The label of a Service that a proxy other than the default proxy serves. */
+    static final String PROXY_NAME = "service.kubernetes.io/service-proxy-name";
+
+    /** A label that also makes kube-proxy skip a Service, even if it has a cluster IP. */
+    private static final String HEADLESS_LABEL = "service.kubernetes.io/headless";
+
     private static final int DEFAULT_AFFINITY_SECONDS = 10_800;
     private static final int AFFINITY_SECONDS_MAX = 86_400;
-    private static final int PORT_MAX = 0xffff;
+    static final int PORT_MAX = 0xffff;
 
     private ServiceManifestParser() {}
 
@@ -57,7 +65,8 @@ final class ServiceManifestParser {
                 ManifestValueParser.name(name), name.location(), ManifestValueParser.cidrs(cidrs));
     }
 
-    static DeclaredObject service(YamlField document) throws ManifestException {
+    static DeclaredObject service(YamlField document, Consumer<ManifestError> onIgnored)
+            throws ManifestException {
         var metadata = document.get("metadata", "metadata: { namespace: shop, name: till }");
         var name = metadata.get("name", "name: till");
         var spec = document.get("spec", "spec: { clusterIP: 10.96.0.5, ports: [{ port: 80 }] }");
@@ -73,6 +82,11 @@ final class ServiceManifestParser {
         }
         var addresses = clusterIps(spec);
         var nearness = nearness(metadata);
+        if (nearness.isEmpty()) {
+            nearness = FrameworkTopologyParser.levels(metadata, onIgnored);
+        }
+        UnsupportedServiceFields.checkService(spec, onIgnored);
+        var labels = metadata.texts("labels");
         var selector = new TreeMap<String, String>();
         spec.texts("selector").forEach((label, value) -> selector.put(label, value.value()));
         var options =
@@ -85,7 +99,10 @@ final class ServiceManifestParser {
                         spec.text("type").equals("ExternalName")
                                 ? spec.get("externalName", "externalName: db.example.org").text()
                                 : "",
-                        isGlobal(metadata));
+                        isGlobal(metadata),
+                        labels.containsKey(PROXY_NAME)
+                                || (labels.containsKey(HEADLESS_LABEL) && !addresses.isEmpty()),
+                        ServiceExposureParser.read(document, metadata, spec, onIgnored));
         return new DeclaredObject.OfService(
                 new ServiceSpec(
                         ManifestObject.namespace(metadata),
@@ -99,11 +116,25 @@ final class ServiceManifestParser {
                 name.location(),
                 addresses,
                 // The Kubernetes API specifies that unknown values are ignored.
-                switch (spec.text("trafficDistribution")) {
+                switch (hasAutomaticHints(metadata) ? "" : spec.text("trafficDistribution")) {
                     case "PreferSameNode" -> TopologyLevel.NODE;
                     case "PreferSameZone", "PreferClose" -> TopologyLevel.ZONE;
                     default -> TopologyLevel.ALL;
                 });
+    }
+
+    /**
+     * Returns whether the Service asks the EndpointSlice controller for topology hints, which takes
+     * precedence over {@code trafficDistribution}.
+     */
+    private static boolean hasAutomaticHints(YamlField metadata) throws ManifestException {
+        var annotations = metadata.find("annotations");
+        if (annotations == null) {
+            return false;
+        }
+        var legacy = annotations.text("service.kubernetes.io/topology-aware-hints");
+        return (legacy.isEmpty() ? annotations.text("service.kubernetes.io/topology-mode") : legacy)
+                .equalsIgnoreCase("auto");
     }
 
     private static boolean isGlobal(YamlField metadata) throws ManifestException {
@@ -303,7 +334,7 @@ final class ServiceManifestParser {
         return names;
     }
 
-    private static int number(YamlField field, int max) throws ManifestException {
+    static int number(YamlField field, int max) throws ManifestException {
         int number = field.number();
         if (number < 1 || number > max) {
             throw field.fault(number + " is out of range", "use a number from 1 to " + max);

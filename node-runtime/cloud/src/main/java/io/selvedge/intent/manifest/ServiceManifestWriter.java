@@ -5,10 +5,12 @@ package io.selvedge.intent.manifest;
 import io.selvedge.intent.DeclaredObject.OfEndpoints;
 import io.selvedge.intent.DeclaredObject.OfService;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.ServiceExposure;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.ServiceSpec.Condition;
 import io.selvedge.model.ServiceSpec.Port;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -63,10 +65,36 @@ final class ServiceManifestWriter {
                                     .map(String::valueOf)
                                     .collect(Collectors.joining(","))));
         }
-        if (options.global()) {
-            metadata.put("labels", Map.of(ServiceManifestParser.GLOBAL, "true"));
+        var labels = new TreeMap<String, Object>();
+        put(labels, ServiceManifestParser.GLOBAL, options.global() ? "true" : "");
+        put(labels, ServiceManifestParser.PROXY_NAME, options.otherProxy() ? "other" : "");
+        put(metadata, "labels", labels);
+        var status = exposure(service.exposure(), spec);
+        var object = new LinkedHashMap<>(ManifestWriter.object("v1", "Service", metadata, spec));
+        put(object, "status", status);
+        return object;
+    }
+
+    /** Adds the external addresses and their settings to a spec, and returns the status. */
+    private static Map<String, Object> exposure(
+            ServiceExposure exposure, Map<String, Object> spec) {
+        put(spec, "externalIPs", exposure.externalIps().stream().map(String::valueOf).toList());
+        var balancer = new TreeMap<String, Object>();
+        put(
+                balancer,
+                "loadBalancerSourceRanges",
+                exposure.sourceRanges().stream().map(String::valueOf).toList());
+        put(balancer, "healthCheckNodePort", exposure.healthCheckNodePort());
+        var ingress = new ArrayList<Map<String, Object>>();
+        exposure.loadBalancerIps().forEach(ip -> ingress.add(Map.of("ip", ip.toString())));
+        exposure.proxyIps()
+                .forEach(ip ->
+                        ingress.add(new TreeMap<>(Map.of("ip", ip.toString(), "ipMode", "Proxy"))));
+        if (!balancer.isEmpty() || !ingress.isEmpty()) {
+            spec.put("type", "LoadBalancer");
+            spec.putAll(balancer);
         }
-        return ManifestWriter.object("v1", "Service", metadata, spec);
+        return ingress.isEmpty() ? Map.of() : Map.of("loadBalancer", Map.of("ingress", ingress));
     }
 
     private static Map<String, Object> port(Port port) {

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.nft;
 
+import io.selvedge.model.CloudNetwork;
 import io.selvedge.plan.FilterResource;
 import io.selvedge.plan.HostNetworkSettings;
 import java.nio.file.Files;
@@ -114,6 +115,8 @@ final class NftRules {
         if (skeleton.limitsTcpRate()) {
             input.add("jump others");
         }
+        // Another Service proxy may listen at a cluster IP that it has assigned to the host.
+        addForBothFamilies("IP saddr @ownN IP daddr @servicesN accept", input);
         input.addAll(TcpRateLimit.SEGMENTS.rules(skeleton));
         input.addAll(TcpRateLimit.OCTETS.rules(skeleton));
         input.add("jump judge");
@@ -135,6 +138,7 @@ final class NftRules {
         output.add("oifname != " + internalDevices + " jump near");
         output.add("ct status dnat jump host");
         addForBothFamilies("IP saddr @servicesN IP daddr @ownN tcp flags rst accept", output);
+        addForBothFamilies("IP saddr @servicesN IP daddr @ownN ct direction reply accept", output);
         addForBothFamilies("IP daddr @openN " + unprotected("saddr") + " accept", output);
         output.addAll(TcpRateLimit.CONNECTIONS.rules(skeleton));
         output.add("jump judge");
@@ -198,8 +202,19 @@ final class NftRules {
                         + unprotected("saddr").replace("IP", "ct reply IP")
                         + " accept",
                 lines);
+        // A connector forwards this port to the API servers, which are outside the fabric.
+        addForBothFamilies(
+                "meta l4proto tcp ct original proto-dst %d %s jump host"
+                        .formatted(
+                                CloudNetwork.API_RELAY_PORT,
+                                unprotected("saddr").replace("IP", "ct reply IP")),
+                lines);
         lines.add("ct status confirmed return");
         addForBothFamilies("ct original IP daddr @servicesN fib saddr type local accept", lines);
+        // The host connects to an external address of a Service. Forwarded packets have an input
+        // device, and must not be accepted here.
+        addForBothFamilies(
+                "iif 0 " + unprotected("daddr").replace("IP", "ct original IP") + " accept", lines);
         addForBothFamilies(
                 "iifname != %s oifname %1$s %s accept".formatted(tunnels, unprotected("saddr")),
                 lines);
@@ -343,7 +358,9 @@ final class NftRules {
      */
     private void cleartextGuardChain() {
         var lines = fastPathRules("", "daddr");
-        addForBothFamilies("IP daddr @servicesN counter name \"service_dropped\" drop", lines);
+        addForBothFamilies(
+                "IP daddr @servicesN oifname != \"lo\" counter name \"service_dropped\" drop",
+                lines);
         lines.addAll(rulePerDevice("oifname", skeleton.localDevices(), "accept"));
         if (HAS_XFRM) {
             lines.add(

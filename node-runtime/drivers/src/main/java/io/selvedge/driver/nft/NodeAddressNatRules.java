@@ -2,7 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.nft;
 
+import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.Digests;
+import io.selvedge.model.IpAddress;
 import io.selvedge.plan.HostNat;
 import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.HostResource;
@@ -84,6 +86,12 @@ public record NodeAddressNatRules(String script) implements HostResource {
     private static String family(HostNat hosts, String tunnels, boolean v6) {
         var ip = v6 ? "ip6" : "ip";
         var dnatRules = new StringBuilder();
+        var snatRules = new StringBuilder();
+        for (var gateway : hosts.apiRelay().gateways()) {
+            if (gateway.isV6() == v6) {
+                addApiRelay(gateway, hosts.apiRelay().servers(), dnatRules, snatRules);
+            }
+        }
         hosts.localGateways()
                 .forEach((address, gateway) -> {
                     if (address.isV6() == v6) {
@@ -92,7 +100,6 @@ public record NodeAddressNatRules(String script) implements HostResource {
                                         .formatted(ip, gateway, address));
                     }
                 });
-        var snatRules = new StringBuilder();
         var forwardChains = new StringBuilder();
         for (var sender : hosts.senders()) {
             if (sender.isV6() == v6) {
@@ -139,6 +146,34 @@ chain leaving_%1$s { type nat hook postrouting priority srcnat - 5; %7$s }
                         dnatRules,
                         snatRules,
                         forwardChains);
+    }
+
+    /**
+     * Adds the rules that forward connections from edges to a random API server. The connections
+     * are masqueraded, because an API server on another host has no route to the edges.
+     */
+    private static void addApiRelay(
+            IpAddress gateway,
+            SortedMap<IpAddress, Integer> all,
+            StringBuilder dnatRules,
+            StringBuilder snatRules) {
+        var ip = gateway.isV6() ? "ip6" : "ip";
+        var servers = all.keySet().stream().filter(each -> each.isV6() == gateway.isV6()).toList();
+        for (int i = 0; i < servers.size(); i++) {
+            var server = servers.get(i);
+            dnatRules.append(
+                    "%s saddr @far_%1$s %1$s daddr %s tcp dport %d numgen random mod %d 0 dnat %1$s to %s:%d;"
+                            .formatted(
+                                    ip,
+                                    gateway,
+                                    CloudNetwork.API_RELAY_PORT,
+                                    servers.size() - i,
+                                    server.isV6() ? "[" + server + "]" : server,
+                                    all.get(server)));
+        }
+        snatRules.append(
+                "ct status dnat meta l4proto tcp ct original %s daddr %s ct original proto-dst %d masquerade;"
+                        .formatted(ip, gateway, CloudNetwork.API_RELAY_PORT));
     }
 
     private static String elements(Stream<?> all) {

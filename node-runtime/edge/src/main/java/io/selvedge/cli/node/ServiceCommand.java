@@ -71,7 +71,7 @@ public final class ServiceCommand implements Callable<Integer> {
 
     /**
      * Returns whether a service port has no usable endpoint. Always returns false for external
-     * traffic to a NodePort, because with a Local traffic policy most nodes are expected to have no
+     * traffic to a NodePort or external address, because with a Local traffic policy most nodes are expected to have no
      * endpoint for that traffic.
      */
     private static boolean lacksEndpoint(JsonFieldReader port) {
@@ -119,6 +119,8 @@ public final class ServiceCommand implements Callable<Integer> {
         return switch (word) {
             case "refused" -> "rejects connections: no endpoint is usable";
             case "kube-proxy" -> "is left to kube-proxy: Selvedge has no usable endpoint";
+            case "untranslated" ->
+                    "is left to the network, because this node can use no endpoint directly";
             case "all" -> "is balanced across all usable endpoints";
             case "local-policy" ->
                     "uses only endpoints on this node, because the traffic policy is Local";

@@ -22,10 +22,14 @@ import io.selvedge.replication.service.TrustedServices;
 import io.selvedge.replication.trust.View;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -39,6 +43,12 @@ final class ServiceDiagnostics {
      * are listed first.
      */
     private static final int ENDPOINTS_MAX = 100;
+
+    /** The maximum number of addresses and ports in a response. */
+    private static final int PORTS_MAX = 40;
+
+    /** The maximum number of notes of one kind in a response. */
+    private static final int NOTES_MAX = 10;
 
     private final View view;
     private final boolean hasKubeProxy;
@@ -139,12 +149,21 @@ final class ServiceDiagnostics {
                                     .warnings()
                                     .active()
                                     .containsKey(ServiceController.COMPONENT));
-            planner.selections().stream()
-                    .filter(each ->
-                            each.entry().kind() != ServiceFrontend.Kind.NODE_PORT_FROM_TUNNEL)
-                    .forEach(each -> ports.add(diagnostics.port(each)));
-            trusted.spec().ports().forEach(port -> notes.addAll(notes(planner, port)));
-            if (ports.isEmpty()) {
+            var all = planner.selections().stream().filter(ServiceDiagnostics::isShown).toList();
+            var shown = all.size() <= PORTS_MAX ? all : representatives(all);
+            shown.forEach(each -> ports.add(diagnostics.port(each)));
+            if (shown.size() < all.size()) {
+                notes.add(
+                        "%d more combinations of address and port are not listed"
+                                .formatted(all.size() - shown.size()));
+            }
+            notes.addAll(notes(planner));
+            if (trusted.spec().options().otherProxy()) {
+                notes.add(
+                        "the service is left to another proxy, because it has the label"
+                                + " service.kubernetes.io/service-proxy-name or"
+                                + " service.kubernetes.io/headless");
+            } else if (ports.isEmpty()) {
                 notes.add(
                         trusted.spec().clusterIps().isEmpty()
                                 ? "the service is headless: it has DNS records, but"
@@ -161,21 +180,70 @@ final class ServiceDiagnostics {
         return fields;
     }
 
-    private static List<String> notes(ServicePlanner planner, ServiceSpec.Port port) {
-        var notes = new ArrayList<String>();
-        if (planner.hasReservedNodePort(port)) {
+    private static boolean isShown(ServicePlanner.Selection selection) {
+        return selection.entry().kind() != ServiceFrontend.Kind.NODE_PORT_FROM_TUNNEL;
+    }
+
+    /**
+     * Returns one port for each address and distinct selection of endpoints. Ports without a usable
+     * endpoint come first, so that the limit does not hide them.
+     */
+    private static List<ServicePlanner.Selection> representatives(
+            List<ServicePlanner.Selection> all) {
+        var seen = new HashSet<List<Object>>();
+        return all.stream()
+                .filter(each ->
+                        seen.add(
+                                List.of(
+                                        each.entry().kind(),
+                                        each.entry().address(),
+                                        each.selector())))
+                .sorted(
+                        Comparator.comparing(each ->
+                                hasEndpoint(each)
+                                        || each.entry().kind() != ServiceFrontend.Kind.CLUSTER_IP))
+                .limit(PORTS_MAX)
+                .toList();
+    }
+
+    private static boolean hasEndpoint(ServicePlanner.Selection selection) {
+        var judged = selection.selector().evaluations();
+        return !judged.isEmpty() && judged.getFirst().verdict() == EndpointSelector.Verdict.CHOSEN;
+    }
+
+    private static List<String> notes(ServicePlanner planner) {
+        var exposure = planner.spec().exposure();
+        var notes = new ArrayList<>(Stream.ofNullable(planner.relayNote()).toList());
+        addList(notes, "external IPs", exposure.externalIps());
+        addList(notes, "load balancer addresses", exposure.loadBalancerIps());
+        addList(notes, "only these clients may use the load balancer", exposure.sourceRanges());
+        addList(notes, "left to the load balancer (ipMode: Proxy)", exposure.proxyIps());
+        var health = planner.healthCheck();
+        if (health != null) {
             notes.add(
-                    ("nodePort %d is not served because the node itself needs that"
-                                    + " port: use a port from 30000 to 32767")
-                            .formatted(port.nodePort()));
+                    "healthCheckNodePort %d reports %d ready endpoints on this node"
+                            .formatted(health.port(), health.localEndpoints()));
         }
-        if (planner.isUnmatched(port)) {
-            notes.add(
-                    ("no EndpointSlice has a port named '%s': use the same port name"
-                                    + " as in the Service")
-                            .formatted(port.name()));
-        }
+        notes.addAll(exposure.notes());
+        planner.warnings().stream().limit(NOTES_MAX).forEach(notes::add);
+        planner.spec().ports().stream()
+                .filter(planner::isUnmatched)
+                .limit(NOTES_MAX)
+                .forEach(port ->
+                        notes.add(
+                                ("no EndpointSlice has a port named '%s': use the same port name"
+                                                + " as in the Service")
+                                        .formatted(port.name())));
         return notes;
+    }
+
+    private static void addList(List<String> notes, String title, Collection<?> values) {
+        if (!values.isEmpty()) {
+            notes.add(
+                    values.stream()
+                            .map(String::valueOf)
+                            .collect(Collectors.joining(", ", title + ": ", "")));
+        }
     }
 
     /** Copies the fields of a service explanation from another node's reply, in sanitized form. */
@@ -212,12 +280,15 @@ final class ServiceDiagnostics {
         fields.put(
                 "at",
                 switch (entry.kind()) {
-                    case CLUSTER_IP, HOST_PORT ->
-                            "%s/%s"
+                    case CLUSTER_IP, HOST_PORT, OTHER_PROXY, EXTERNAL, EXTERNAL_FROM_NODE ->
+                            "%s/%s%s"
                                     .formatted(
                                             new ServiceFrontend.Backend(
                                                     entry.address(), entry.port()),
-                                            entry.protocol());
+                                            entry.protocol(),
+                                            entry.kind() == ServiceFrontend.Kind.EXTERNAL
+                                                    ? " from outside"
+                                                    : "");
                     case NODE_PORT, NODE_PORT_FROM_TUNNEL, NODE_PORT_EXTERNAL ->
                             "NodePort %d/%s%s%s"
                                     .formatted(
@@ -228,9 +299,11 @@ final class ServiceDiagnostics {
                                                     ? ""
                                                     : " from outside");
                 });
-        boolean none =
-                judged.isEmpty() || judged.getFirst().verdict() != EndpointSelector.Verdict.CHOSEN;
-        var otherwise = hasKubeProxy ? "kube-proxy" : "refused";
+        boolean none = !hasEndpoint(chosen);
+        var otherwise =
+                ServicePlanner.isLeftToNetwork(chosen)
+                        ? "untranslated"
+                        : hasKubeProxy ? "kube-proxy" : "refused";
         fields.put("rule", none ? otherwise : kebab(chosen.selector().rule()));
         fields.put("more", judged.size() - shown.size());
         fields.put(

@@ -21,11 +21,13 @@ import io.selvedge.plan.service.FlapDamping;
 import io.selvedge.plan.service.LocalPodReporter;
 import io.selvedge.plan.service.ServiceDnsSnapshot;
 import io.selvedge.plan.service.ServiceFrontendPlanner;
+import io.selvedge.plan.service.ServicePlanner.HealthCheck;
 import io.selvedge.replication.service.TrustedServices;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
@@ -45,6 +47,9 @@ import org.slf4j.LoggerFactory;
 public final class ServiceController {
     /** The component name under which service faults and operations are reported. */
     public static final String COMPONENT = "services";
+
+    /** The component name of the warning about Services that do not fully work on this node. */
+    private static final String UNSERVED = "service-addresses";
 
     private static final Logger LOG = LoggerFactory.getLogger(ServiceController.class);
     private static final long CONFLICT_CHECK_MILLIS = 30_000;
@@ -181,6 +186,12 @@ public final class ServiceController {
                         ? null
                         : EndpointLocality.of(now.view(), now.plan(), peerLinks, previous);
         long due = Math.min(links.due(millis), reconcileRules(now.services(), locality, millis));
+        var warning = frontends == null ? null : frontends.warning();
+        if (warning == null) {
+            deps.statusRegistry().warnings().clear(UNSERVED);
+        } else {
+            deps.statusRegistry().warnings().raise(UNSERVED, warning);
+        }
         if (locality != null) {
             due =
                     Math.min(
@@ -194,6 +205,19 @@ public final class ServiceController {
                         new StatusRegistry.ServiceState(
                                 now.services(), locality, pods == null ? "" : pods.source()));
         return Math.clamp(due - millis, 1, CONFLICT_CHECK_MILLIS);
+    }
+
+    /**
+     * Returns the responses to the health checks of load balancers. While the rules cannot be
+     * applied, the node reports no endpoints, so that it receives no traffic.
+     */
+    List<HealthCheck> healthChecks() {
+        var planned = frontends == null ? List.<HealthCheck>of() : frontends.healthChecks();
+        return rulesState == RulesState.UNKNOWN
+                ? planned.stream()
+                        .map(each -> new HealthCheck(each.service(), each.port(), 0))
+                        .toList()
+                : planned;
     }
 
     private long reconcileRules(

@@ -83,6 +83,7 @@ public final class ServicesActor extends AbstractBehavior<ServicesActor.Command>
     private final Dependencies deps;
     private final ServiceTable table;
     private final ServiceController controller;
+    private final HealthCheckServer healthChecks;
     private final AtomicBoolean touched = new AtomicBoolean();
     private @Nullable PodWatch watch;
     private boolean scheduled;
@@ -93,6 +94,7 @@ public final class ServicesActor extends AbstractBehavior<ServicesActor.Command>
         super(context);
         this.timers = timers;
         this.deps = deps;
+        this.healthChecks = new HealthCheckServer(deps.statusRegistry().warnings());
         var self = context.getSelf();
         this.table =
                 deps.tables()
@@ -159,6 +161,7 @@ public final class ServicesActor extends AbstractBehavior<ServicesActor.Command>
         scheduled = false;
         deps.statusRegistry().heartbeats().beat(ServiceController.COMPONENT);
         timers.startSingleTimer(new Reconcile(), Duration.ofMillis(controller.reconcile()));
+        healthChecks.update(controller.healthChecks());
         deps.statusRegistry().heartbeats().markIdle(ServiceController.COMPONENT);
         if (watch == null && controller.isServing()) {
             var self = getContext().getSelf();
@@ -182,6 +185,7 @@ public final class ServicesActor extends AbstractBehavior<ServicesActor.Command>
 
     private Behavior<Command> stop() {
         table.close();
+        healthChecks.close();
         if (watch != null) {
             watch.close();
         }

@@ -3,17 +3,22 @@
 package io.selvedge.driver.nft.service;
 
 import io.selvedge.model.Bytes;
+import io.selvedge.model.Cidr;
 import io.selvedge.plan.service.ServiceFrontend;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /**
  * An element of a set or map in the Service table, in the kernel's binary encoding. Each field of a
  * concatenation is padded to whole 32-bit words.
  *
- * @param data the value of a map entry; empty for an element of a plain set
+ * @param data the value of a map entry, or the last key of a range in {@link
+ *     NftServiceSet#SOURCES}; empty for an element of another set
  */
 record NftServiceElement(NftServiceSet set, boolean v6, Bytes key, Bytes data) {
     /**
@@ -23,6 +28,33 @@ record NftServiceElement(NftServiceSet set, boolean v6, Bytes key, Bytes data) {
      * for frontends with exactly n backends, and can be shared by all of them.
      */
     static final int MAX_BACKENDS = 10_000;
+
+    /**
+     * The offset of the backend indexes for clients outside the cluster, which may get other
+     * backends at an external address than the node's own clients.
+     */
+    static final int EXTERNAL_INDEXES = 1_000_000_000;
+
+    /** A property of an address and port in {@link NftServiceSet#FLAGS}. */
+    enum Flag {
+        /** The address is an external address. */
+        EXTERNAL(1),
+        /** Connections from outside the cluster have no backend. */
+        EXTERNAL_REJECTED(2),
+        /** Connections from the node and its pods are served. */
+        FROM_NODE(3),
+        /** Connections from the node and its pods have no backend. */
+        FROM_NODE_REJECTED(4),
+        /** Only the clients in {@link NftServiceSet#SOURCES} may connect. */
+        RESTRICTED(5),
+        OTHER_PROXY(6);
+
+        final int number;
+
+        Flag(int number) {
+            this.number = number;
+        }
+    }
 
     /** Passes all set elements of a frontend to a consumer. */
     static void of(ServiceFrontend frontend, Consumer<NftServiceElement> consumer) {
@@ -46,7 +78,26 @@ record NftServiceElement(NftServiceSet set, boolean v6, Bytes key, Bytes data) {
                             bytes(port(fields(), entry)),
                             Bytes.EMPTY));
         }
+        for (var flag : flags(frontend)) {
+            consumer.accept(
+                    new NftServiceElement(
+                            NftServiceSet.FLAGS,
+                            v6,
+                            bytes(number(frontendKey(entry), flag.number)),
+                            Bytes.EMPTY));
+        }
+        for (var range : Objects.requireNonNullElse(frontend.sources(), List.<Cidr>of())) {
+            consumer.accept(
+                    new NftServiceElement(
+                            NftServiceSet.SOURCES,
+                            v6,
+                            bytes(frontendKey(entry).put(range.base().bytes().toArray())),
+                            bytes(frontendKey(entry).put(lastAddress(range)))));
+        }
         int backendCount = backendCount(frontend);
+        int firstIndex =
+                backendCount * MAX_BACKENDS
+                        + (entry.kind() == ServiceFrontend.Kind.EXTERNAL ? EXTERNAL_INDEXES : 0);
         for (int i = 0; i < backendCount; i++) {
             var backend = frontend.backends().get(i);
             consumer.accept(
@@ -56,13 +107,14 @@ record NftServiceElement(NftServiceSet set, boolean v6, Bytes key, Bytes data) {
                             bytes(
                                     number(
                                             address(entry).putInt(entry.port() << Short.SIZE),
-                                            backendCount * MAX_BACKENDS + i)),
+                                            firstIndex + i)),
                             bytes(
                                     fields().put(backend.address().bytes().toArray())
                                             .putInt(backend.port() << Short.SIZE))));
         }
         if (frontend.affinitySeconds() > 0
-                && entry.kind() != ServiceFrontend.Kind.NODE_PORT_FROM_TUNNEL) {
+                && entry.kind() != ServiceFrontend.Kind.NODE_PORT_FROM_TUNNEL
+                && entry.kind() != ServiceFrontend.Kind.EXTERNAL_FROM_NODE) {
             consumer.accept(
                     new NftServiceElement(
                             NftServiceSet.AFFINITY,
@@ -79,6 +131,34 @@ record NftServiceElement(NftServiceSet set, boolean v6, Bytes key, Bytes data) {
                             bytes(frontendKey(entry).put(address).put(address)),
                             Bytes.EMPTY));
         }
+    }
+
+    private static List<Flag> flags(ServiceFrontend frontend) {
+        boolean rejected = frontend.backends().isEmpty();
+        var flags =
+                switch (frontend.entry().kind()) {
+                    case EXTERNAL ->
+                            rejected
+                                    ? List.of(Flag.EXTERNAL, Flag.EXTERNAL_REJECTED)
+                                    : List.of(Flag.EXTERNAL);
+                    case EXTERNAL_FROM_NODE ->
+                            rejected
+                                    ? List.of(Flag.FROM_NODE, Flag.FROM_NODE_REJECTED)
+                                    : List.of(Flag.FROM_NODE);
+                    case OTHER_PROXY -> List.of(Flag.OTHER_PROXY);
+                    default -> List.<Flag>of();
+                };
+        return frontend.sources() == null
+                ? flags
+                : Stream.concat(flags.stream(), Stream.of(Flag.RESTRICTED)).toList();
+    }
+
+    private static byte[] lastAddress(Cidr range) {
+        var address = range.base().bytes().toArray();
+        for (int bit = range.length(); bit < range.base().bits(); bit++) {
+            address[bit / Byte.SIZE] |= (byte) (0x80 >> (bit % Byte.SIZE));
+        }
+        return address;
     }
 
     /**
@@ -105,7 +185,7 @@ record NftServiceElement(NftServiceSet set, boolean v6, Bytes key, Bytes data) {
     private static ByteBuffer address(ServiceFrontend.MatchKey entry) {
         var address = entry.address().bytes().toArray();
         switch (entry.kind()) {
-            case CLUSTER_IP, HOST_PORT -> {}
+            case CLUSTER_IP, HOST_PORT, EXTERNAL, EXTERNAL_FROM_NODE, OTHER_PROXY -> {}
             case NODE_PORT -> Arrays.fill(address, (byte) 0);
             case NODE_PORT_FROM_TUNNEL, NODE_PORT_EXTERNAL -> Arrays.fill(address, (byte) -1);
         }

@@ -20,6 +20,10 @@ enum NftServiceSet {
     NODE_PORTS("set", "type inet_proto . inet_service"),
     /** The NodePorts whose external traffic policy is Local. */
     LOCAL_PORTS("set", "type inet_proto . inet_service"),
+    /** The flags of external addresses and of the cluster IPs that other proxies serve. */
+    FLAGS("set", "typeof IP daddr . meta l4proto . th dport . numgen random mod 1"),
+    /** The ranges of the clients that may connect to a restricted load balancer address. */
+    SOURCES("set", "type ADDRESS . inet_proto . inet_service . ADDRESS; flags interval"),
     /**
      * The combinations of a frontend and a local backend pod, used to detect a pod that connects to
      * itself through a Service.
@@ -40,7 +44,16 @@ enum NftServiceSet {
      * fills the remaining maps as it processes packets.
      */
     static final List<NftServiceSet> PLANNED =
-            List.of(TO_TCP, TO_UDP, TO_SCTP, AFFINITY, NODE_PORTS, LOCAL_PORTS, HAIRPINS);
+            List.of(
+                    TO_TCP,
+                    TO_UDP,
+                    TO_SCTP,
+                    AFFINITY,
+                    NODE_PORTS,
+                    LOCAL_PORTS,
+                    FLAGS,
+                    SOURCES,
+                    HAIRPINS);
 
     private final String kind;
     private final String type;

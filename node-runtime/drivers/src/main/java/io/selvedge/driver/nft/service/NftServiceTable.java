@@ -186,6 +186,7 @@ public final class NftServiceTable implements ServiceTable {
         private final Set<NftServiceElement> surplus = new HashSet<>();
         private final Set<NftServiceElement> keys = new HashSet<>();
         private final List<NftServiceElement> missing = new ArrayList<>();
+        private final Set<ServiceFrontend.MatchKey> externals = new HashSet<>();
         private final StaleFlowFinder stale;
         private boolean hasDuplicateKeys;
 
@@ -200,6 +201,12 @@ public final class NftServiceTable implements ServiceTable {
         }
 
         void addDesired(ServiceFrontend frontend) {
+            // While an address moves between Services, both may have it. Their source ranges must
+            // not be mixed, and the kernel rejects ranges that overlap.
+            if (frontend.entry().kind().isExternalAddress() && !externals.add(frontend.entry())) {
+                hasDuplicateKeys = true;
+                return;
+            }
             count(frontend, 1);
             stale.addFrontend(frontend);
             NftServiceElement.of(
@@ -218,6 +225,9 @@ public final class NftServiceTable implements ServiceTable {
             surplus.stream()
                     .filter(each -> each.set() == NftServiceSet.NODE_PORTS)
                     .forEach(stale::addPreviousNodePort);
+            surplus.stream()
+                    .filter(each -> each.set() == NftServiceSet.FLAGS)
+                    .forEach(stale::addPreviousExternalAddress);
             return transact(surplus, missing);
         }
     }

@@ -31,6 +31,7 @@ record NftSetNetlinkClient(Netlink netlink) {
     private static final int ELEMENT = 1;
     private static final int KEY = 1;
     private static final int DATA = 2;
+    private static final int KEY_END = 10;
     private static final int VALUE = 1;
 
     /** The maximum number of set elements in one netlink message. */
@@ -50,7 +51,7 @@ record NftSetNetlinkClient(Netlink netlink) {
                                         set,
                                         v6,
                                         Bytes.of(each.get(KEY).get(VALUE).bytes()),
-                                        Bytes.of(each.get(DATA).get(VALUE).bytes())));
+                                        Bytes.of(each.get(dataAttribute(set)).get(VALUE).bytes())));
                     }
                 });
     }
@@ -89,14 +90,19 @@ record NftSetNetlinkClient(Netlink netlink) {
                 written = 1;
             }
             request.begin(ELEMENT).begin(KEY).put(VALUE, each.key().toArray()).end();
-            if (type == NEWSETELEM && each.data().size() > 0) {
-                request.begin(DATA).put(VALUE, each.data().toArray()).end();
+            int attribute = dataAttribute(each.set());
+            if (attribute == KEY_END || (type == NEWSETELEM && each.data().size() > 0)) {
+                request.begin(attribute).put(VALUE, each.data().toArray()).end();
             }
             request.end();
         }
         if (first != null) {
             request.end();
         }
+    }
+
+    private static int dataAttribute(NftServiceSet set) {
+        return set == NftServiceSet.SOURCES ? KEY_END : DATA;
     }
 
     private static NetlinkRequest startMessage(

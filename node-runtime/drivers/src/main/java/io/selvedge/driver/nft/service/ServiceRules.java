@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.nft.service;
 
+import io.selvedge.driver.nft.service.NftServiceElement.Flag;
 import io.selvedge.model.Cidr;
 import io.selvedge.plan.service.ServiceRulesNodeConfig;
 import java.util.ArrayList;
@@ -92,6 +93,7 @@ record ServiceRules(
     SequencedMap<String, List<String>> chains() {
         var chains = new LinkedHashMap<String, List<String>>();
         addDnatChains(chains);
+        addExternalChains(chains);
         addSnatChains(chains);
         addRejectChains(chains);
         return chains;
@@ -104,9 +106,9 @@ record ServiceRules(
      * can miss both the old and the new rule.
      */
     private void addDnatChains(Map<String, List<String>> chains) {
-        addBackendChain(chains, "draw", "IP daddr");
-        addBackendChain(chains, "draw_any", "IP daddr & NONE");
-        addBackendChain(chains, "draw_own", "IP daddr | HIGHEST");
+        addBackendChain(chains, "draw", "IP daddr", 0);
+        addBackendChain(chains, "draw_any", "IP daddr & NONE", 0);
+        addBackendChain(chains, "draw_own", "IP daddr | HIGHEST", 0);
         var client = "SHORT(IP saddr) . SHORT(IP daddr) . " + PORT;
         chains.put(
                 "again",
@@ -133,6 +135,7 @@ record ServiceRules(
                 "services",
                 lines(
                         perFamily("IP daddr RANGES goto cluster_ip"),
+                        perFamily(flagged(Flag.EXTERNAL) + " jump external"),
                         List.of(
                                 "ip daddr 127.0.0.0/8 return",
                                 "ip6 daddr ::1 return",
@@ -144,7 +147,76 @@ record ServiceRules(
         chains.put("output", List.of(hook("nat", "output", -110), "jump services"));
     }
 
-    private void addBackendChain(Map<String, List<String>> chains, String name, String address) {
+    /**
+     * Adds the chains that translate and reject connections to external IPs and load balancer
+     * addresses.
+     */
+    private void addExternalChains(Map<String, List<String>> chains) {
+        var fromOutside = "iifname != " + bridge() + " fib saddr type != local ";
+        addBackendChain(chains, "draw_external", "IP daddr", NftServiceElement.EXTERNAL_INDEXES);
+        chains.put(
+                "check_source",
+                lines(
+                        // The host uses an address that is assigned to it as the source address.
+                        List.of("fib saddr type local fib daddr type local return"),
+                        // nft 1.0.6 cannot look up "meta l4proto" in a set of ranges.
+                        perFamily(
+                                flagged(Flag.RESTRICTED)
+                                        + " IP daddr . PROTOCOL . th dport . IP saddr"
+                                        + " != @sourcesN drop")));
+        chains.put(
+                "from_outside",
+                List.of(
+                        "jump check_source",
+                        "jump again",
+                        "jump draw_external",
+                        "goto draw_external"));
+        chains.put("from_node", List.of("jump check_source", "goto cluster_ip"));
+        chains.put(
+                "external",
+                lines(
+                        externalExemptions(),
+                        List.of(fromOutside + "goto from_outside"),
+                        perFamily(flagged(Flag.FROM_NODE) + " goto from_node")));
+        chains.put(
+                "refuse_external",
+                lines(
+                        List.of("ct status dnat return"),
+                        externalExemptions(),
+                        perFamily(fromOutside + flagged(Flag.EXTERNAL_REJECTED) + " goto refuse"),
+                        List.of(fromOutside + "return"),
+                        perFamily(flagged(Flag.FROM_NODE_REJECTED) + " goto refuse")));
+    }
+
+    /**
+     * Returns the rules that exempt packets from the handling of external addresses. Peers translate
+     * these addresses themselves. The node's own control traffic is exempt at any address, because
+     * the authority cannot know every address and port at which a peer behind NAT is reachable.
+     */
+    private List<String> externalExemptions() {
+        var rules = new ArrayList<>(List.of("iifname " + tunnels() + " return"));
+        // The DNS server listens on port 53 only at its own addresses, which no Service may use.
+        var ports =
+                baseConfig.reservedPorts().stream().filter(port -> port > 0 && port != 53).toList();
+        if (!ports.isEmpty()) {
+            rules.add("udp sport " + anonymousSet(ports.stream()) + " fib saddr type local return");
+            rules.add("th dport " + anonymousSet(ports.stream()) + " fib daddr type local return");
+        }
+        return rules;
+    }
+
+    /** Returns the match for packets whose destination address and port have a flag. */
+    private static String flagged(Flag flag) {
+        return flagged("IP daddr", PORT, flag);
+    }
+
+    private static String flagged(String address, String port, Flag flag) {
+        return "%s %s . %s . numgen inc mod 1 offset %d @flagsN"
+                .formatted(TRANSPORTS, address, port, flag.number);
+    }
+
+    private void addBackendChain(
+            Map<String, List<String>> chains, String name, String address, int offset) {
         var rules = new ArrayList<String>();
         for (var protocol : List.of("tcp", "udp", "sctp")) {
             for (int count : counts) {
@@ -155,7 +227,7 @@ record ServiceRules(
                                                 protocol,
                                                 address,
                                                 count,
-                                                count * NftServiceElement.MAX_BACKENDS)));
+                                                offset + count * NftServiceElement.MAX_BACKENDS)));
             }
         }
         chains.put(name, rules);
@@ -207,6 +279,13 @@ record ServiceRules(
                 lines(
                         List.of(hook("nat", "postrouting", 90)),
                         perFamily("ct status dnat ct original IP daddr RANGES goto source"),
+                        perFamily(
+                                "ct status dnat %s goto source"
+                                        .formatted(
+                                                flagged(
+                                                        "ct original IP daddr",
+                                                        ORIGINAL_PORT,
+                                                        Flag.EXTERNAL))),
                         perFamily(nodePortMatch + "jump source"),
                         perFamily(nodePortMatch + "IP saddr PODS IP daddr PODS masquerade")));
         chains.put("input", List.of(hook("nat", "input", 90), "ct status dnat jump remember"));
@@ -246,21 +325,29 @@ record ServiceRules(
                         "meta l4proto tcp reject with tcp reset",
                         "meta l4proto sctp reject with icmp prot-unreachable",
                         "reject with icmpx port-unreachable"));
+        chains.put(
+                "refuse_cluster_ip",
+                lines(
+                        perFamily(flagged(Flag.OTHER_PROXY) + " return"),
+                        List.of("ct direction reply return"),
+                        // Drop invalid TCP segments. They are not translated, and a reset would
+                        // abort their connection.
+                        List.of("meta l4proto tcp ct state invalid drop", "goto refuse")));
+        var clusterIp = "IP daddr RANGES goto refuse_cluster_ip";
+        var external =
+                perFamily("ct state new " + flagged(Flag.EXTERNAL) + " jump refuse_external");
         for (var hook : List.of("forward", "output")) {
             chains.put(
                     "refuse_" + hook,
-                    lines(
-                            List.of(hook("filter", hook, -10)),
-                            // Drop invalid TCP segments. They are not translated, and a reset would
-                            // abort their connection.
-                            perFamily("IP daddr RANGES meta l4proto tcp ct state invalid drop"),
-                            perFamily("IP daddr RANGES goto refuse")));
+                    lines(List.of(hook("filter", hook, -10)), perFamily(clusterIp), external));
         }
         chains.put(
                 "refuse_input",
                 lines(
+                        List.of(hook("filter", "input", -10)),
+                        perFamily("iifname " + bridge() + " " + clusterIp),
+                        external,
                         List.of(
-                                hook("filter", "input", -10),
                                 "ct state != new return",
                                 "ct status dnat return",
                                 "ip daddr 127.0.0.0/8 return",
@@ -284,6 +371,7 @@ record ServiceRules(
                                         "SHORT\\((.*?)\\)",
                                         v6 ? "jhash $1 mod 4294967295 seed 1" : "$1")
                                 .replace("IP", v6 ? "ip6" : "ip")
+                                .replace("PROTOCOL", v6 ? "ip6 nexthdr" : "ip protocol")
                                 .replace("FAMILY", v6 ? "meta nfproto ipv6" : "meta nfproto ipv4")
                                 .replace("NONE", v6 ? "::" : "0.0.0.0")
                                 .replace(

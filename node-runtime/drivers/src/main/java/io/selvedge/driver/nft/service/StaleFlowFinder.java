@@ -43,6 +43,7 @@ final class StaleFlowFinder {
     private final ServiceRulesNodeConfig baseConfig;
     private final Map<MatchKey, Set<Backend>> flows = new HashMap<>();
     private final Map<MatchKey, Set<Backend>> clients = new HashMap<>();
+    private final Set<MatchKey> otherProxies = new HashSet<>();
     private boolean fullSync;
 
     StaleFlowFinder(ServiceRulesNodeConfig baseConfig) {
@@ -87,15 +88,15 @@ final class StaleFlowFinder {
 
     void addFrontend(ServiceFrontend frontend) {
         var entry = frontend.entry();
-        if (entry.kind() != Kind.HOST_PORT) {
-            var key =
+        if (entry.kind() == Kind.OTHER_PROXY) {
+            otherProxies.add(
+                    new MatchKey(Kind.CLUSTER_IP, entry.address(), entry.protocol(), entry.port()));
+        } else if (entry.kind() != Kind.HOST_PORT) {
+            var kind =
                     entry.kind() == Kind.CLUSTER_IP
-                            ? entry
-                            : new MatchKey(
-                                    Kind.NODE_PORT,
-                                    entry.address(),
-                                    entry.protocol(),
-                                    entry.port());
+                            ? Kind.CLUSTER_IP
+                            : entry.kind().isExternalAddress() ? Kind.EXTERNAL : Kind.NODE_PORT;
+            var key = new MatchKey(kind, entry.address(), entry.protocol(), entry.port());
             if (entry.protocol() == Protocol.UDP) {
                 var validBackends = flows.computeIfAbsent(key, _ -> new HashSet<>());
                 validBackends.addAll(frontend.backends());
@@ -121,6 +122,25 @@ final class StaleFlowFinder {
                                     new MatchKey(
                                             Kind.NODE_PORT, gateway, Protocol.UDP, key.getChar(4)),
                                     Set.of()));
+        }
+    }
+
+    /**
+     * Registers an external address that a previous process served, so that its remaining UDP flows
+     * are deleted.
+     */
+    void addPreviousExternalAddress(NftServiceElement flag) {
+        var key = ByteBuffer.wrap(flag.key().toArray());
+        var bytes = new byte[flag.v6() ? 16 : 4];
+        key.get(bytes);
+        if (key.get(bytes.length) == Protocol.UDP.number()) {
+            flows.putIfAbsent(
+                    new MatchKey(
+                            Kind.EXTERNAL,
+                            IpAddress.of(bytes),
+                            Protocol.UDP,
+                            key.getChar(bytes.length + 4)),
+                    Set.of());
         }
     }
 
@@ -220,7 +240,7 @@ final class StaleFlowFinder {
         }
         var validBackends = flows.get(entry);
         return validBackends == null
-                ? fullSync && entry.kind() == Kind.CLUSTER_IP
+                ? fullSync && entry.kind() == Kind.CLUSTER_IP && !otherProxies.contains(entry)
                 : !validBackends.contains(
                         new Backend(
                                 IpAddress.of(reply.get(1).attributes().getFirst().bytes()),
@@ -237,8 +257,12 @@ final class StaleFlowFinder {
         if (protocol == null || gateway == null) {
             return null;
         }
-        return baseConfig.ranges().stream().anyMatch(range -> range.contains(to))
-                ? new MatchKey(Kind.CLUSTER_IP, to, protocol, port)
+        if (baseConfig.ranges().stream().anyMatch(range -> range.contains(to))) {
+            return new MatchKey(Kind.CLUSTER_IP, to, protocol, port);
+        }
+        var external = new MatchKey(Kind.EXTERNAL, to, protocol, port);
+        return flows.containsKey(external) || clients.containsKey(external)
+                ? external
                 : new MatchKey(Kind.NODE_PORT, gateway, protocol, port);
     }
 

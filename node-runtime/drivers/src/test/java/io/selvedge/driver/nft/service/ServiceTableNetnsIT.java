@@ -5,10 +5,13 @@ package io.selvedge.driver.nft.service;
 import static io.selvedge.driver.testing.EchoServer.REFUSED;
 import static io.selvedge.driver.testing.EchoServer.TIMED_OUT;
 import static io.selvedge.plan.service.ServiceFrontend.Kind.CLUSTER_IP;
+import static io.selvedge.plan.service.ServiceFrontend.Kind.EXTERNAL;
+import static io.selvedge.plan.service.ServiceFrontend.Kind.EXTERNAL_FROM_NODE;
 import static io.selvedge.plan.service.ServiceFrontend.Kind.HOST_PORT;
 import static io.selvedge.plan.service.ServiceFrontend.Kind.NODE_PORT;
 import static io.selvedge.plan.service.ServiceFrontend.Kind.NODE_PORT_EXTERNAL;
 import static io.selvedge.plan.service.ServiceFrontend.Kind.NODE_PORT_FROM_TUNNEL;
+import static io.selvedge.plan.service.ServiceFrontend.Kind.OTHER_PROXY;
 import static io.selvedge.plan.service.ServiceFrontend.Protocol.SCTP;
 import static io.selvedge.plan.service.ServiceFrontend.Protocol.TCP;
 import static io.selvedge.plan.service.ServiceFrontend.Protocol.UDP;
@@ -17,8 +20,16 @@ import static org.awaitility.Awaitility.await;
 
 import io.selvedge.driver.ServiceTable;
 import io.selvedge.driver.ServiceTableContract;
+import io.selvedge.driver.nft.NodeAddressNatRules;
 import io.selvedge.driver.testing.EchoServer;
 import io.selvedge.driver.testing.NetworkNamespace;
+import io.selvedge.model.Cidr;
+import io.selvedge.model.CloudNetwork;
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.Subject;
+import io.selvedge.plan.CloudPlan;
+import io.selvedge.plan.HostNat;
+import io.selvedge.plan.Plan;
 import io.selvedge.plan.service.ServiceFrontend;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -31,10 +42,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.AfterEach;
@@ -53,6 +66,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("kernel")
 class ServiceTableNetnsIT extends ServiceTableContract {
     private static final String VIP = "10.96.0.5";
+    private static final String BALANCER = "203.0.113.7";
     private static final String GATEWAY = "10.244.1.1";
 
     private final ServiceTestTopology host = new ServiceTestTopology();
@@ -162,6 +176,198 @@ class ServiceTableNetnsIT extends ServiceTableContract {
                     .map(response -> response.split(" ", -1)[0])
                     .containsExactlyInAnyOrder("10.244.1.11", "10.244.2.10");
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "203.0.113.7, 10.244.1.10, 10.244.2.10, 10.244.1.1, 192.0.2.2",
+        "192.0.2.1, 10.244.1.10, 10.244.2.10, 10.244.1.1, 192.0.2.2",
+        "2001:db8:7::7, fd44:0:0:1::10, fd44:0:0:2::10, fd44:0:0:1::1, 2001:db8::2"
+    })
+    void externalAddressServesPodsHostAndLanByTrafficPolicy(
+            String address, String local, String remote, String gateway, String client)
+            throws IOException {
+        var fromNode = frontend(EXTERNAL_FROM_NODE, address, TCP, 80, 0, local, remote);
+        var cluster = frontend(EXTERNAL, address, TCP, 80, 0, local, remote);
+        syncAll(fromNode, cluster);
+        assertThat(calls(host.lan, address, 80, 30))
+                .containsOnlyKeys(local + " sees " + client, remote + " sees " + gateway);
+
+        var localOnly = frontend(EXTERNAL, address, TCP, 80, 0, local);
+        table.change(List.of(cluster), List.of(localOnly));
+        assertThat(calls(host.lan, address, 80, 20)).containsOnlyKeys(local + " sees " + client);
+
+        var none = frontend(EXTERNAL, address, TCP, 80, 0);
+        table.change(List.of(localOnly), List.of(none));
+        assertThat(calls(host.lan, address, 80, 1)).containsOnlyKeys(REFUSED);
+        assertThat(calls(host.pod, address, 80, 30))
+                .containsOnlyKeys(local + " sees " + gateway, remote + " sees " + local);
+        assertThat(calls(host.node, address, 80, 30))
+                .containsOnlyKeys(local + " sees " + gateway, remote + " sees " + gateway);
+
+        table.change(List.of(fromNode), List.of(frontend(EXTERNAL_FROM_NODE, address, TCP, 80, 0)));
+        for (var inside : List.of(host.pod, host.node)) {
+            assertThat(calls(inside, address, 80, 1)).containsOnlyKeys(REFUSED);
+        }
+    }
+
+    @Test
+    void sourceRangesDropOtherClientsIncludingPods() throws IOException {
+        var lanOnly = restricted(BALANCER, "10.244.1.11", "192.0.2.2/31");
+        syncAll(
+                lanOnly,
+                frontend(EXTERNAL_FROM_NODE, BALANCER, TCP, 80, 0, "10.244.1.11"),
+                restricted("2001:db8:7::7", "fd44:0:0:1::11"));
+        assertThat(calls(host.lan, BALANCER, 80, 1)).containsOnlyKeys("10.244.1.11 sees 192.0.2.2");
+        assertThat(calls(host.pod, BALANCER, 80, 1)).containsOnlyKeys(TIMED_OUT);
+        assertThat(calls(host.lan, "2001:db8:7::7", 80, 1)).containsOnlyKeys(TIMED_OUT);
+
+        table.change(
+                List.of(lanOnly),
+                List.of(restricted(BALANCER, "10.244.1.11", "10.244.1.0/24", "192.0.2.0/31")));
+        assertThat(calls(host.lan, BALANCER, 80, 1)).containsOnlyKeys(TIMED_OUT);
+        assertThat(calls(host.pod, BALANCER, 80, 1))
+                .containsOnlyKeys("10.244.1.11 sees 10.244.1.10");
+        assertThat(calls(host.node, BALANCER, 80, 1))
+                .containsOnlyKeys("10.244.1.11 sees 10.244.1.1");
+    }
+
+    @Test
+    void nodeAddressServesHostNetworkEndpointAtSamePort() throws IOException {
+        syncAll(
+                frontend(EXTERNAL, "192.0.2.1", TCP, 8080, 0, "192.0.2.1"),
+                frontend(EXTERNAL_FROM_NODE, "192.0.2.1", TCP, 8080, 0, "192.0.2.1"));
+        for (var client : List.of(host.lan, host.pod, host.node)) {
+            assertThat(calls(client, "192.0.2.1", 8080, 1).keySet())
+                    .allMatch(response -> response.startsWith("192.0.2.1 sees"));
+        }
+    }
+
+    @Test
+    void leavesExternalAddressToNetworkWithoutFrontendForNode() throws IOException {
+        syncAll(frontend(EXTERNAL, "192.0.2.2", TCP, 8080, 0));
+        for (var inside : List.of(host.pod, host.node)) {
+            assertThat(calls(inside, "192.0.2.2", 8080, 1))
+                    .containsOnlyKeys("192.0.2.2 sees 192.0.2.1");
+        }
+    }
+
+    @Test
+    void externalAddressCapturesNeitherIkeNorTunnelTraffic() throws IOException {
+        host.peer.exec("ip route add 203.0.113.0/24 via 10.244.1.1 dev ipsec0 onlink");
+        syncAll(
+                frontend(EXTERNAL, "192.0.2.2", UDP, 8080, 0, "10.244.1.11"),
+                frontend(EXTERNAL_FROM_NODE, "192.0.2.2", UDP, 8080, 0, "10.244.1.11"),
+                frontend(EXTERNAL, "192.0.2.1", TCP, 4500, 0, "10.244.1.11"),
+                frontend(EXTERNAL, BALANCER, TCP, 80, 0, "10.244.1.11"));
+        try (var other = host.node.inside(() -> EchoServer.udpFlow("192.0.2.2", 8080))) {
+            assertThat(EchoServer.query(other)).startsWith("10.244.1.11 sees");
+        }
+        var request = Files.writeString(state.resolve("request"), "x");
+        assertThat(
+                        host.node.exec(
+                                "socat -T1 OPEN:%s,rdonly!!STDOUT UDP:192.0.2.2:8080,sourceport=4500"
+                                        .formatted(request)))
+                .startsWith("192.0.2.2 sees");
+        assertThat(calls(host.lan, "192.0.2.1", 4500, 1)).containsOnlyKeys(REFUSED);
+        assertThat(calls(host.peer, BALANCER, 80, 1)).containsOnlyKeys(TIMED_OUT);
+    }
+
+    @Test
+    void externalAddressKeepsAffinityAndMovesUdpFlows() throws IOException {
+        var first = frontend(EXTERNAL, BALANCER, UDP, 53, 0, "10.244.2.10");
+        var sticky = frontend(EXTERNAL, BALANCER, TCP, 80, 600, "10.244.1.10", "10.244.2.10");
+        syncAll(first, sticky);
+        var chosen = calls(host.lan, BALANCER, 80, 20);
+        assertThat(chosen).hasSize(1).doesNotContainKeys(REFUSED, TIMED_OUT);
+        assertThat(syncAll(first, sticky)).isZero();
+        try (var flow = host.lan.inside(() -> EchoServer.udpFlow(BALANCER, 53))) {
+            assertThat(EchoServer.query(flow)).startsWith("10.244.2.10");
+            table.change(
+                    List.of(first, sticky),
+                    List.of(
+                            frontend(EXTERNAL, BALANCER, UDP, 53, 0, "10.244.2.11"),
+                            frontend(EXTERNAL, BALANCER, TCP, 80, 600, "10.244.2.11")));
+            assertThat(EchoServer.query(flow)).startsWith("10.244.2.11");
+            assertThat(calls(host.lan, BALANCER, 80, 1))
+                    .containsOnlyKeys("10.244.2.11 sees 10.244.1.1");
+            syncAll();
+            assertThat(EchoServer.query(flow)).doesNotContain(" sees ");
+        }
+    }
+
+    @Test
+    void anotherProxyCanListenAtItsClusterIp() throws IOException {
+        host.node.exec("ip address add 10.96.0.7/32 dev lo");
+        host.startEchoServers(host.node, "10.96.0.7");
+        var other = frontend(OTHER_PROXY, "10.96.0.7", TCP, 8080, 0);
+        syncAll(other);
+        assertThat(calls(host.pod, "10.96.0.7", 8080, 1))
+                .containsOnlyKeys("10.96.0.7 sees 10.244.1.10");
+        assertThat(calls(host.node, "10.96.0.7", 8080, 1))
+                .containsOnlyKeys("10.96.0.7 sees 10.96.0.7");
+
+        table.change(List.of(other), List.of());
+        assertThat(calls(host.pod, "10.96.0.7", 8080, 1)).containsOnlyKeys(REFUSED);
+    }
+
+    @Test
+    void connectorForwardsOnlyRelayPortToApiServers() throws IOException {
+        syncAll(tcp(VIP));
+        var servers = new TreeMap<IpAddress, Integer>();
+        Stream.of("192.0.2.1", "192.0.2.2", "2001:db8::2")
+                .forEach(server -> servers.put(IpAddress.parse(server), 8080));
+        host.startEchoServers(host.lan, "2001:db8::2");
+        var hosts =
+                new HostNat(
+                        BASE_CONFIG.pods(),
+                        new TreeSet<>(
+                                List.of(Cidr.parse("10.244.2.0/23"), Cidr.parse("fd44:0:0:2::/64"))),
+                        new TreeMap<>(),
+                        new TreeMap<>(),
+                        List.of(),
+                        new HostNat.ApiRelay(BASE_CONFIG.gateways(), servers));
+        var plan =
+                new Plan(
+                        new Subject("beijing", "cloud1"),
+                        null,
+                        new TreeMap<>(),
+                        new TreeMap<>(),
+                        new TreeMap<>(),
+                        new TreeMap<>(),
+                        new TreeMap<>(),
+                        new TreeMap<>(),
+                        new CloudPlan(List.of(), List.of(), new TreeMap<>(), hosts));
+        host.node.exec(
+                "nft -f -", NodeAddressNatRules.of(plan).firstEntry().getValue().resource().script());
+        host.peer.exec("ip route add 192.0.2.0/24 via 10.244.1.1 dev ipsec0 onlink");
+
+        int port = CloudNetwork.API_RELAY_PORT;
+        assertThat(calls(host.peer, GATEWAY, port, 30))
+                .containsOnlyKeys("192.0.2.1 sees 10.244.2.10", "192.0.2.2 sees 192.0.2.1");
+        assertThat(calls(host.peer, "fd44:0:0:1::1", port, 1))
+                .containsOnlyKeys("2001:db8::2 sees 2001:db8::1");
+        assertThat(calls(host.peer, "192.0.2.2", 8080, 1)).containsOnlyKeys(TIMED_OUT);
+        assertThat(host.peer.inside(() -> EchoServer.connect("10.244.3.10", GATEWAY, port)))
+                .as("from a node without an allowed pair")
+                .isEqualTo(TIMED_OUT);
+    }
+
+    @Test
+    void servesThousandPortsWithNodePortsAndFiftyEndpoints() throws IOException {
+        var all = new ArrayList<ServiceFrontend>();
+        var backends =
+                IntStream.range(10, 60).mapToObj(i -> "10.244.2." + i).toArray(String[]::new);
+        for (int port = 30_000; port < 31_000; port++) {
+            var some = port == 30_999 ? new String[] {"10.244.2.10"} : backends;
+            all.add(frontend(CLUSTER_IP, VIP, TCP, port, 0, some));
+            all.add(frontend(NODE_PORT, GATEWAY, TCP, port, 0, some));
+        }
+        assertThat(table.sync(BASE_CONFIG, all::forEach)).isGreaterThan(100_000);
+        assertThat(calls(host.pod, VIP, 30_999, 1))
+                .containsOnlyKeys("10.244.2.10 sees 10.244.1.10");
+        assertThat(calls(host.lan, "192.0.2.1", 30_999, 1))
+                .containsOnlyKeys("10.244.2.10 sees 10.244.1.1");
     }
 
     @Test
@@ -424,7 +630,11 @@ class ServiceTableNetnsIT extends ServiceTableContract {
     @Test
     void worksAfterTableIsSavedAndRestored() throws IOException {
         var sticky = frontend(CLUSTER_IP, VIP, TCP, 80, 600, "10.244.1.10", "10.244.2.10");
-        syncAll(sticky, udp("10.244.2.10").getLast(), tcp("fd96::5", "fd44:0:0:1::10"));
+        syncAll(
+                sticky,
+                udp("10.244.2.10").getLast(),
+                tcp("fd96::5", "fd44:0:0:1::10"),
+                restricted(BALANCER, "10.244.1.10", "192.0.2.0/24"));
         calls(host.pod, VIP, 80, 1);
         var saved = host.node.exec("nft list table " + NftServiceTable.TABLE);
         host.node.exec("nft -f -", "delete table " + NftServiceTable.TABLE + "\n" + saved);

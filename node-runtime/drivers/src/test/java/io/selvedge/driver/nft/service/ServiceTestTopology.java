@@ -20,7 +20,8 @@ import java.util.stream.Stream;
 /**
  * A test topology for services, built around a node that runs the real nftables filter. The node
  * has two pods on its bridge, a peer's pods on a veth that is named like a tunnel device, and a
- * LAN. The pods, the LAN host and the node itself run echo servers.
+ * LAN. The pods, the LAN host and the node itself run echo servers. The node and the LAN host route
+ * the prefixes for external addresses to each other.
  */
 final class ServiceTestTopology implements AutoCloseable {
     final NetworkNamespace node = NetworkNamespace.create("machine-s");
@@ -62,6 +63,8 @@ final class ServiceTestTopology implements AutoCloseable {
                 route add 10.244.2.0/23 via 10.244.2.1 dev ipsec0 onlink
                 route add fd44:0:0:2::/64 via fe80::2 dev ipsec0
                 address add fe80::1/64 dev ipsec0
+                route add 203.0.113.0/24 via 192.0.2.2
+                route add 2001:db8:7::/64 via 2001:db8::2
                 """);
         for (int host = 10; host <= 11; host++) {
             ip(
@@ -86,7 +89,14 @@ final class ServiceTestTopology implements AutoCloseable {
                 route add 10.244.1.0/24 via 10.244.1.1 dev ipsec0 onlink src 10.244.2.10
                 route add fd44:0:0:1::/64 via fe80::1 dev ipsec0
                 """);
-        ip(lan, "address add 192.0.2.2/24 dev eth0\naddress add 2001:db8::2/64 dev eth0\n");
+        ip(
+                lan,
+                """
+                address add 192.0.2.2/24 dev eth0
+                address add 2001:db8::2/64 dev eth0
+                route add 203.0.113.0/24 via 192.0.2.1
+                route add 2001:db8:7::/64 via 2001:db8::1
+                """);
         startEchoServers(pod, "10.244.1.10", "fd44:0:0:1::10");
         startEchoServers(secondPod, "10.244.1.11", "fd44:0:0:1::11");
         startEchoServers(peer, "10.244.2.10", "10.244.2.11", "10.244.3.10", "fd44:0:0:2::10");
@@ -138,7 +148,7 @@ final class ServiceTestTopology implements AutoCloseable {
                                         .toList()));
     }
 
-    private void startEchoServers(NetworkNamespace namespace, String... addresses) {
+    void startEchoServers(NetworkNamespace namespace, String... addresses) {
         Stream.of(addresses)
                 .forEach(address -> servers.add(namespace.inside(() -> new EchoServer(address))));
     }
