@@ -20,13 +20,20 @@ import io.selvedge.actors.node.NodeEvent;
 import io.selvedge.actors.resource.ResourceEvent;
 import io.selvedge.actors.resource.ResourceState;
 import io.selvedge.actors.tunnel.TunnelEvent;
+import io.selvedge.model.CloudNetwork;
+import io.selvedge.model.IpAddress;
 import io.selvedge.model.Report;
+import io.selvedge.model.ServiceExposure;
+import io.selvedge.model.ServiceSpec;
 import java.io.IOException;
 import java.io.NotSerializableException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
@@ -120,6 +127,36 @@ class GoldenEventsTest {
     @MethodSource("events")
     void roundTripsEventsThroughJournalSerializer(Golden golden) {
         assertThat(roundTrip(golden.event())).isEqualTo(golden.event());
+    }
+
+    @Test
+    void roundTripsExternalAddressesAndApiServers() throws IOException {
+        var address = IpAddress.parse("2001:db8::7");
+        var one = new TreeSet<>(List.of(address));
+        var exposure =
+                new ServiceExposure(
+                        one,
+                        one,
+                        one,
+                        new TreeSet<>(List.of(address.asCidr())),
+                        31_000,
+                        new TreeSet<>(List.of("skipped")),
+                        List.of("note"));
+        var options =
+                new ServiceSpec.Options(
+                        new TreeMap<>(), List.of(), false, false, false, "", false, true, exposure);
+        var cloud =
+                new CloudNetwork(
+                        CloudNetwork.Cni.CALICO,
+                        new TreeSet<>(),
+                        new TreeMap<>(),
+                        new TreeMap<>(Map.of(address, 6443)));
+        for (var value : List.of(options, cloud, ServiceSpec.Options.DEFAULT, CloudNetwork.NONE)) {
+            assertThat(JSON.readValue(JSON.writeValueAsString(value), value.getClass()))
+                    .isEqualTo(value);
+        }
+        assertThat(JSON.writeValueAsString(List.of(ServiceSpec.Options.DEFAULT, CloudNetwork.NONE)))
+                .doesNotContain("otherProxy", "exposure", "apiServers");
     }
 
     /**

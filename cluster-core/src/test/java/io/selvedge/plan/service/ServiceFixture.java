@@ -6,6 +6,7 @@ import static io.selvedge.replication.gossip.TestRecords.FABRIC;
 import static io.selvedge.replication.gossip.TestRecords.FIRST;
 import static io.selvedge.replication.gossip.TestRecords.node;
 
+import io.selvedge.model.CloudToEdgePolicy;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.LocalPods;
 import io.selvedge.model.Payload;
@@ -38,7 +39,7 @@ public final class ServiceFixture {
     static final String TILL = "shop/till";
     static final List<Integer> NODES = List.of(0, 1, 2, 3, 16, 17, 18);
 
-    private static final HostNetworkSettings DEFAULTS =
+    static final HostNetworkSettings DEFAULTS =
             new HostNetworkSettings(
                     "ipsec0",
                     "ipsec1",
@@ -50,7 +51,7 @@ public final class ServiceFixture {
                     0,
                     true,
                     false,
-                    List.of());
+                    List.of(IpAddress.parse("192.0.2.53")));
 
     final Map<Subject, PeerLink> links = new HashMap<>();
     TrustedServices services = TrustedServices.NONE;
@@ -58,6 +59,11 @@ public final class ServiceFixture {
     private long sequence;
 
     public ServiceFixture() {
+        this(TestRecords.settings("beijing"), CloudToEdgePolicy.PODS_ONLY);
+    }
+
+    /** Creates the fixture with other settings, and with the given cloud access for node 1. */
+    ServiceFixture(Payload.FabricSettings settings, CloudToEdgePolicy access) {
         var records =
                 new ArrayList<>(
                         List.of(
@@ -66,13 +72,16 @@ public final class ServiceFixture {
                                         FIRST,
                                         new Subject("beijing", "settings"),
                                         FABRIC,
-                                        TestRecords.settings("beijing"))));
-        NODES.forEach(number -> records.add(TestRecords.granted(FIRST, number, grant(number))));
+                                        settings)));
+        for (int number : NODES) {
+            var grant = grant(number, number == 1 ? access : CloudToEdgePolicy.PODS_ONLY);
+            records.add(TestRecords.granted(FIRST, number, grant));
+        }
         view = View.of(records, TestRecords.ROOT);
         community(1, 2, 16, 17, 18);
     }
 
-    private static Payload.NodeGrant grant(int number) {
+    private static Payload.NodeGrant grant(int number, CloudToEdgePolicy access) {
         var plain = TestRecords.grant(number);
         return new Payload.NodeGrant(
                 plain.name(),
@@ -86,7 +95,10 @@ public final class ServiceFixture {
                 plain.communities(),
                 plain.backbone(),
                 plain.recordKey(),
-                plain.ikeKey());
+                plain.ikeKey(),
+                plain.possession(),
+                access,
+                plain.publicPort());
     }
 
     void community(Integer... members) {

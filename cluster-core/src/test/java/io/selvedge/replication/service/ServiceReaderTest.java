@@ -17,6 +17,7 @@ import io.selvedge.replication.index.RecordSet;
 import io.selvedge.replication.record.RecordSigner;
 import io.selvedge.replication.trust.TrustedAuthorities;
 import io.selvedge.testing.TestKeys;
+import io.selvedge.wire.RecordCodec;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -96,7 +97,34 @@ class ServiceReaderTest {
                 .hasSize(2);
     }
 
+    @Test
+    void splitsManyPortsAndPodsIntoRecordsThatFitAndJoinsThem() {
+        var ports = new TreeSet<ServiceSpec.Port>();
+        for (int port = 10_000; port < 11_000; port++) {
+            ports.add(new ServiceSpec.Port("p".repeat(58) + port, "UDP", port, port, 2 * port));
+        }
+        var whole = till(0).withFrontend(till(0).clusterIps(), ports);
+        parts(whole, 0, 5_000)
+                .forEach((name, part) -> {
+                    var spec =
+                            part.spec()
+                                    .withPods(
+                                            part.podsByNode().values().stream()
+                                                    .flatMap(Set::stream)
+                                                    .toList());
+                    assertThat(RecordCodec.payload(spec).size()).as(name).isLessThan(12 * 1024);
+                    store(AUTHORITY, name, spec);
+                });
+        assertThat(Objects.requireNonNull(read().get(TILL)).spec())
+                .isEqualTo(whole.withPods(till(5_000).pods()));
+    }
+
     private static SortedMap<String, Intent.ServiceIntent> parts(int from, int to) {
+        return parts(till(0), from, to);
+    }
+
+    private static SortedMap<String, Intent.ServiceIntent> parts(
+            ServiceSpec spec, int from, int to) {
         var pods = new TreeMap<String, SortedSet<ServiceSpec.Pod>>();
         IntStream.range(from, to)
                 .forEach(i -> pods.put("node%04d".formatted(i), new TreeSet<>(List.of(pod(i)))));
@@ -107,7 +135,7 @@ class ServiceReaderTest {
                         fabric,
                         new TreeMap<>(),
                         new TreeMap<>(),
-                        new TreeMap<>(Map.of(TILL, new Intent.ServiceIntent(till(0), pods))))
+                        new TreeMap<>(Map.of(TILL, new Intent.ServiceIntent(spec, pods))))
                 .withSplitServices()
                 .services();
     }

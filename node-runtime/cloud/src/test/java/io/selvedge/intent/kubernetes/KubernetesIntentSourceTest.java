@@ -52,6 +52,7 @@ class KubernetesIntentSourceTest {
     private final HttpServer server;
     private volatile Duration heartbeatDelay = Duration.ZERO;
     private volatile String denied = "none";
+    private volatile String services = "[]";
     private volatile int errorStatus = 403;
     @TempDir private Path directory = Path.of("");
 
@@ -88,7 +89,8 @@ class KubernetesIntentSourceTest {
             }
             exchange.sendResponseHeaders(200, 0);
             var body = exchange.getResponseBody();
-            body.write((watches ? BOOKMARK : LIST).getBytes(StandardCharsets.UTF_8));
+            var items = exchange.getRequestURI().getPath().endsWith("/services") ? services : "[]";
+            body.write((watches ? BOOKMARK : LIST.replace("[]", items)).getBytes(StandardCharsets.UTF_8));
             body.flush();
             if (watches) {
                 testFinished.await();
@@ -161,6 +163,22 @@ class KubernetesIntentSourceTest {
                 .isInstanceOf(DeclaredObjects.Snapshot.class)
                 .asString()
                 .contains("no permission to list and watch clusters.fabedge.io");
+    }
+
+    @Test
+    void readsLoadBalancerAddressFromServiceStatus() throws IOException {
+        services =
+                """
+                [{"apiVersion": "v1", "kind": "Service",
+                  "metadata": {"namespace": "shop", "name": "till", "resourceVersion": "6"},
+                  "spec": {"type": "LoadBalancer", "clusterIP": "10.96.0.5", "ports": [{"port": 80}]},
+                  "status": {"loadBalancer": {"ingress": [{"ip": "203.0.113.7"}]}}}]
+                """;
+        try (var source = source()) {
+            source.start(updates::add);
+            await().atMost(Duration.ofSeconds(20)).until(() -> !updates.isEmpty());
+        }
+        assertThat(updates.getFirst()).asString().contains("loadBalancerIps=[203.0.113.7]");
     }
 
     @Test
