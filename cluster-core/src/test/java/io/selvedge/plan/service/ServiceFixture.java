@@ -6,6 +6,7 @@ import static io.selvedge.replication.gossip.TestRecords.FABRIC;
 import static io.selvedge.replication.gossip.TestRecords.FIRST;
 import static io.selvedge.replication.gossip.TestRecords.node;
 
+import io.selvedge.model.CloudToEdgePolicy;
 import io.selvedge.model.FabricDns;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.LocalPods;
@@ -39,7 +40,7 @@ public final class ServiceFixture {
     static final String TILL = "shop/till";
     static final List<Integer> NODES = List.of(0, 1, 2, 3, 16, 17, 18);
 
-    private static final HostNetworkSettings DEFAULTS =
+    static final HostNetworkSettings DEFAULTS =
             new HostNetworkSettings(
                     "ipsec0",
                     "ipsec1",
@@ -51,7 +52,7 @@ public final class ServiceFixture {
                     0,
                     true,
                     false,
-                    List.of());
+                    List.of(IpAddress.parse("192.0.2.53")));
 
     final Map<Subject, PeerLink> links = new HashMap<>();
     TrustedServices services = TrustedServices.NONE;
@@ -59,6 +60,11 @@ public final class ServiceFixture {
     private long sequence;
 
     public ServiceFixture() {
+        this(TestRecords.settings("beijing"), CloudToEdgePolicy.PODS_ONLY);
+    }
+
+    /** Creates the fixture with other settings, and with the given cloud access for node 1. */
+    ServiceFixture(Payload.FabricSettings settings, CloudToEdgePolicy access) {
         var records =
                 new ArrayList<>(
                         List.of(
@@ -67,13 +73,16 @@ public final class ServiceFixture {
                                         FIRST,
                                         new Subject("beijing", "settings"),
                                         FABRIC,
-                                        TestRecords.settings("beijing"))));
-        NODES.forEach(number -> records.add(TestRecords.granted(FIRST, number, grant(number))));
+                                        settings)));
+        for (int number : NODES) {
+            var grant = grant(number, number == 1 ? access : CloudToEdgePolicy.PODS_ONLY);
+            records.add(TestRecords.granted(FIRST, number, grant));
+        }
         view = View.of(records, TestRecords.ROOT);
         community(1, 2, 16, 17, 18);
     }
 
-    private static Payload.NodeGrant grant(int number) {
+    private static Payload.NodeGrant grant(int number, CloudToEdgePolicy access) {
         var plain = TestRecords.grant(number);
         return new Payload.NodeGrant(
                 plain.name(),
@@ -87,7 +96,10 @@ public final class ServiceFixture {
                 plain.communities(),
                 plain.backbone(),
                 plain.recordKey(),
-                plain.ikeKey());
+                plain.ikeKey(),
+                plain.possession(),
+                access,
+                plain.publicPort());
     }
 
     /** Replaces the DNS settings of the fabric. */

@@ -210,7 +210,10 @@ final class ApiSession implements AutoCloseable {
         }
         var manifest = new LinkedHashMap<>(object.getAdditionalProperties());
         // The status is the largest part of a Node, and only its addresses and readiness are used.
-        if (manifest.remove("status") instanceof Map<?, ?> status && kind == IntentKind.NODE) {
+        // The status of a Service contains its load balancer addresses.
+        if (kind != IntentKind.SERVICE
+                && manifest.remove("status") instanceof Map<?, ?> status
+                && kind == IntentKind.NODE) {
             manifest.put("status", usedNodeStatus(status));
         }
         manifest.put("apiVersion", kind.apiVersion());
