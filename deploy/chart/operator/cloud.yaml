@@ -67,9 +67,9 @@ spec:
         - { name: cgroups, mountPath: /host/cgroup }
         - { name: strongswan, mountPath: /usr/lib/ipsec }
         - { name: tmp, mountPath: /tmp }
-      volumes:
-      - { name: strongswan, emptyDir: {} }
-      - { name: tmp, emptyDir: {} }
+      volumes: # only hostPath, because each start of KubeEdge's EdgeCore empties all other volumes
+      - { name: strongswan, hostPath: { path: /var/lib/selvedge-pod/strongswan, type: DirectoryOrCreate } }
+      - { name: tmp, hostPath: { path: /var/lib/selvedge-pod/tmp, type: DirectoryOrCreate } }
       - { name: settings, hostPath: { path: /etc/selvedge, type: DirectoryOrCreate } }
       - { name: state, hostPath: { path: /var/lib/selvedge, type: DirectoryOrCreate } }
       - { name: boot, hostPath: { path: /run/selvedge, type: DirectoryOrCreate } }

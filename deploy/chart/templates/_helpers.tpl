@@ -18,6 +18,13 @@
 {{- toYaml $set }}
 {{- end }}
 
+{{/* Returns the environment variables that direct a pod on the connector to cluster.apiServer, as a YAML list. */}}
+{{- define "selvedge.apiServerEnv" -}}
+[{{ with .Values.cluster.apiServer -}}
+{ name: KUBERNETES_SERVICE_HOST, value: {{ regexReplaceAll ":[0-9]+$" . "" | trimAll "[]" | quote }} }, { name: KUBERNETES_SERVICE_PORT, value: {{ regexFind "[0-9]+$" . | quote }} }
+{{- end }}]
+{{- end }}
+
 {{/* Lists the FabEdge values that are set but ignored, one per line. */}}
 {{- define "selvedge.ignored" -}}
 {{- range $part, $names := dict

@@ -13,10 +13,7 @@
 {{- $env := append $node.env (dict "name" "SELVEDGE_SETTINGS" "value" (printf
   "selvedge.log=%s selvedge.node.reconcile.interval=%s selvedge.node.authority.certificate-lifetime=%dd"
   (ternary "DEBUG" "INFO" (ge (int .Values.connector.logLevel) 4)) .Values.connector.syncPeriod (int .Values.operator.certValidityPeriod))) }}
-{{- with .Values.cluster.apiServer }}
-{{- $env = append $env (dict "name" "KUBERNETES_SERVICE_HOST" "value" (regexReplaceAll ":[0-9]+$" . "" | trimAll "[]")) }}
-{{- $env = append $env (dict "name" "KUBERNETES_SERVICE_PORT" "value" (regexFind "[0-9]+$" .)) }}
-{{- end }}
+{{- $env = concat $env (include "selvedge.apiServerEnv" . | fromYamlArray) }}
 {{- $_ = set $node "env" $env }}
 
 {{- /* The operator replaces pods with a different hash once the Fabric specifies this release's agent image. */}}

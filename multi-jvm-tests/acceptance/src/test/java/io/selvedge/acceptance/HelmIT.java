@@ -12,6 +12,7 @@ import io.selvedge.lab.ClearTextCounters;
 import io.selvedge.lab.DigResult;
 import io.selvedge.lab.HelmInstaller;
 import io.selvedge.lab.JvmCommand;
+import io.selvedge.lab.KubeletFaults;
 import io.selvedge.lab.Lab;
 import io.selvedge.lab.LabSession;
 import io.selvedge.lab.NetworkPartition;
@@ -19,6 +20,7 @@ import io.selvedge.lab.NodeStatusReply;
 import io.selvedge.lab.Pinger;
 import io.selvedge.lab.ProcessRunner;
 import io.selvedge.lab.ProgressPrinter;
+import io.selvedge.lab.ServiceConnectionTester;
 import io.selvedge.node.testing.JsonSchemas;
 import io.selvedge.socket.LineClient;
 import java.io.IOException;
@@ -33,6 +35,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -85,7 +88,9 @@ class HelmIT {
         checkKubectlPlugin();
         checkRollingUpdateLosesNoPackets();
         checkEdgeDoesNotDependOnMetaServer();
+        checkServicesAndAgentSurviveKubeEdgeFaults();
         checkRestoreAfterConnectorDiskLoss();
+        checkReinstallNeedsNoManualSteps();
         checkMigrationFromFabEdgeAndBack();
         checkUninstallRestoresHosts();
     }
@@ -175,6 +180,7 @@ class HelmIT {
                 .doesNotContain("edge3");
         assertThat(sh("kubectl selvedge images -o json | jq -r '.pods[].node'"))
                 .isEqualTo("cloud1\nedge1\nedge2\n");
+        assertThat(sh("kubectl selvedge --node edge1 status")).containsPattern("cloud1 +healthy");
         assertThat(sh("kubectl selvedge --node cloud1 swanctl -- --list-sas"))
                 .contains("ESTABLISHED");
         assertThat(
@@ -302,6 +308,79 @@ class HelmIT {
     }
 
     /**
+     * Blocks the kubelets of both edges until Kubernetes considers their endpoints not ready. While
+     * it is blocked, edge1 also loses its volumes, its IKE daemon and its agent.
+     */
+    private void checkServicesAndAgentSurviveKubeEdgeFaults() {
+        sh(
+                "kubectl label pod edge2-a role=till && kubectl expose pod edge2-a --name=till"
+                        + " --selector=role=till --cluster-ip=10.96.0.78 --port=80 --target-port=8080");
+        var local = new ServiceConnectionTester(lab().netns("edge2-a"), "10.96.0.78", 80);
+        var remote = new ServiceConnectionTester(lab().netns("edge1-a"), "10.96.0.78", 80);
+        Runnable callBoth =
+                () -> assertThat(List.of(local.once(), remote.once())).containsOnly("edge2-a");
+        var readiness =
+                "kubectl get endpointslices -l kubernetes.io/service-name=till -o jsonpath={..conditions.ready}";
+        await().atMost(TIMEOUT).until(() -> sh(readiness).equals("true"));
+        await().atMost(TIMEOUT).untilAsserted(callBoth::run);
+        var kubelets = List.of(lab().kubelet("edge1"), lab().kubelet("edge2"));
+        try {
+            kubelets.forEach(KubeletFaults::block);
+            kubelets.getFirst().wipeVolumes();
+            runOnHost("edge1", "kill -KILL $(cat /var/lib/selvedge/node/charon/charon.pid)");
+            lab().process("edge1").kill();
+            repeatUntil(
+                    () -> assertThat(local.once()).isEqualTo("edge2-a"),
+                    () -> isHealthy(lab(), "edge1") && remote.once().equals("edge2-a"));
+            repeatUntil(callBoth, () -> sh(readiness).equals("false"));
+            assertThat(sh("kubectl get node edge2 -o jsonpath={.spec.taints}")).contains("unreachable");
+            var end = Instant.now().plusSeconds(10);
+            repeatUntil(callBoth, () -> Instant.now().isAfter(end));
+        } finally {
+            kubelets.forEach(KubeletFaults::unblock);
+        }
+        repeatUntil(callBoth, () -> sh(readiness).equals("true"));
+        sh("kubectl wait --for=condition=Ready node/edge1 node/edge2 --timeout=2m");
+    }
+
+    /** Repeats a check, which must never fail, until the condition is true. */
+    private static void repeatUntil(Runnable check, BooleanSupplier condition) {
+        await().pollInSameThread()
+                .pollInterval(Duration.ofMillis(500))
+                .atMost(TIMEOUT)
+                .until(() -> {
+                    check.run();
+                    return condition.getAsBoolean();
+                });
+    }
+
+    /**
+     * Installs again with the same authority. The uninstall deletes the keys of edge1, while edge2
+     * misses the uninstall and keeps its keys.
+     */
+    private void checkReinstallNeedsNoManualSteps() {
+        var address = lab().podAddress("edge1-a");
+        sh("helm get values selvedge -n selvedge -o yaml >installed.yaml");
+        lab().kubelet("edge2").block();
+        sh("helm uninstall selvedge -n selvedge");
+        assertThat(sh("kubectl get nodes -o jsonpath={..conditions[*].type}"))
+                .doesNotContain("Selvedge");
+        awaitOriginalState("edge1");
+        sh("helm install selvedge deploy/chart -n selvedge --values installed.yaml");
+        long previousAgent = lab().process("edge2").pid().orElseThrow();
+        lab().kubelet("edge2").unblock();
+        await().atMost(TIMEOUT)
+                .until(() -> lab().process("edge2").pid().orElse(previousAgent) != previousAgent);
+        awaitHealthy("cloud1", "edge1", "edge2");
+        sh("kubectl selvedge rollout");
+        awaitHealthy("cloud1", "edge1", "edge2");
+        try (var pinger = ping("edge2", "edge1")) {
+            LabUnderTest.awaitAnswered(List.of(pinger), TIMEOUT);
+        }
+        runOnHost("edge1", "test -e /var/lib/cni/networks/selvedge/" + address);
+    }
+
+    /**
      * Deletes the connector's files and restores them from a backup. The saved sysctl values are
      * kept, because the host does not reboot and its kernel still has the changed values.
      */
@@ -389,7 +468,7 @@ class HelmIT {
     }
 
     private List<String> state(String node) {
-        var root = Path.of("/proc", kubelet(node), "root");
+        var root = Path.of("/proc", lab().kubelet(node).pid(), "root");
         return HostState.of(
                 lab().netns(node),
                 Stream.of(
@@ -398,22 +477,10 @@ class HelmIT {
                                 "run/selvedge",
                                 "run/netns/selvedge-probe",
                                 "var/lib/selvedge",
+                                "var/lib/selvedge-pod",
                                 "var/lib/cni/networks")
                         .map(root::resolve)
                         .toList());
-    }
-
-    private String kubelet(String node) {
-        return ProcessRunner.runOrThrow(
-                        List.of(
-                                "sh",
-                                "-c",
-                                "for pid in $(ip netns pids $0); do ! grep -qsx kubelet /proc/$pid/comm || echo $pid; done",
-                                lab().netns(node).name()),
-                        "")
-                .lines()
-                .findFirst()
-                .orElseThrow();
     }
 
     private void runOnHost(String node, String line) {
@@ -423,7 +490,7 @@ class HelmIT {
                         "--mount",
                         "--net",
                         "--pid",
-                        "--target=" + kubelet(node),
+                        "--target=" + lab().kubelet(node).pid(),
                         "bash",
                         "-c",
                         line),

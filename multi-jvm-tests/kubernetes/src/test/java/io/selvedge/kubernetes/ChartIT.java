@@ -12,8 +12,10 @@ import io.selvedge.lab.kubernetes.KubernetesBinaries;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Executors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -96,7 +98,7 @@ class ChartIT {
             helmOrFail(program, "rollback", "selvedge", "1", kubeconfig);
             assertThat(hash(cluster)).isEqualTo(first);
 
-            helmOrFail(program, "uninstall", "selvedge", kubeconfig);
+            uninstall(program, cluster);
             assertThat(workloads(cluster)).containsExactly("daemonset.apps/uninstall");
             assertThat(
                             helmOrFail(
@@ -180,6 +182,42 @@ class ChartIT {
         assertThat(Path.of("pom.xml"))
                 .content()
                 .contains("<version>%s</version>".formatted(version));
+    }
+
+    /** Uninstalls the release, and completes the pod of its cleanup Job as a kubelet would. */
+    private static void uninstall(String program, ControlPlane cluster) throws Exception {
+        try (var threads = Executors.newSingleThreadExecutor()) {
+            var kubeconfig = "--kubeconfig=" + cluster.kubeconfig();
+            var helm = threads.submit(() -> helmOrFail(program, "uninstall", "selvedge", kubeconfig));
+            var pod =
+                    await().atMost(Duration.ofMinutes(2))
+                            .until(
+                                    () ->
+                                            cluster.kubectl(
+                                                    "get",
+                                                    "pods",
+                                                    "--namespace=selvedge",
+                                                    "--selector=job-name=clean-nodes",
+                                                    "--output=name"),
+                                    name -> !name.isBlank());
+            cluster.kubectl(
+                    "auth",
+                    "can-i",
+                    "patch",
+                    "nodes",
+                    "--subresource=status",
+                    "--all-namespaces",
+                    "--as=system:serviceaccount:selvedge:clean-nodes");
+            cluster.kubectl(
+                    "patch",
+                    pod.strip(),
+                    "--namespace=selvedge",
+                    "--subresource=status",
+                    "--patch=status: { phase: Succeeded }");
+            helm.get();
+        }
+        assertThat(cluster.kubectl("get", "clusterroles,clusterrolebindings", "--output=name"))
+                .doesNotContain("selvedge");
     }
 
     private static List<String> workloads(ControlPlane cluster) throws IOException {

@@ -175,7 +175,7 @@ public final class ControlPlane implements AutoCloseable {
     }
 
     private void startControllers() throws IOException {
-        controllers.add(start(commands.controllers()));
+        controllers.add(start(commands.controllers(/* nodeLifecycle= */ false)));
         controllers.add(start(commands.scheduler()));
     }
 

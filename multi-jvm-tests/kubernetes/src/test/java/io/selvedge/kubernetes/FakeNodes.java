@@ -149,7 +149,15 @@ final class FakeNodes implements Operator.Host {
                 "selvedge.io/beijing",
                 edges.stream()
                         .filter(edge -> !joined.contains(edge))
-                        .collect(Collectors.toMap(edge -> edge, edge -> "for " + edge)));
+                        .collect(Collectors.toMap(edge -> edge, edge -> "for " + edge)),
+                "id",
+                List.of("stolen"));
+    }
+
+    @Override
+    public void recoverFromReinstall(
+            String fabricUid, Set<String> running, Set<String> withoutKeys) {
+        joined.removeAll(withoutKeys);
     }
 
     @Override

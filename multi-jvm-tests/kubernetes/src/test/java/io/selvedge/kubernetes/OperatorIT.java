@@ -6,23 +6,27 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientBuilder;
 import io.selvedge.intent.IntentKind;
 import io.selvedge.intent.kubernetes.ClusterVersionFile;
 import io.selvedge.intent.kubernetes.KubernetesIntentSource;
+import io.selvedge.kube.client.KubeApiClient;
 import io.selvedge.kube.client.KubeApiConnectionConfig;
 import io.selvedge.kube.model.KubeWriteRequest;
 import io.selvedge.kube.operator.ClusterObjects;
 import io.selvedge.kube.operator.Operator;
 import io.selvedge.kube.resource.KubeResourceClient;
+import io.selvedge.kube.setup.NodeCleanup;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -102,10 +106,12 @@ class OperatorIT {
                         objects)) {
             source.start(nodes::onIntent);
             checkInitialInstall();
+            checkUnsuitablePlacementIsReported();
             checkBrokenImagePausesRolloutAtFirstNode();
             checkArgumentChangeRestartsOnlyItsNode();
             checkSwitchBetweenDaemonSetAndBarePods();
             checkLoopFixesDriftAndThenIdles();
+            checkCleanupRemovesOnlyOwnFields();
         }
         RbacAssertions.assertLeastPrivilege(kubernetes, "selvedge-operator");
         System.out.printf(
@@ -125,6 +131,39 @@ class OperatorIT {
                 .isEqualTo("Fabric");
         assertThat(get("daemonsets,pods,configmaps,ippools", "{.items[*].metadata.finalizers}"))
                 .isEmpty();
+        assertThat(get("configmap/revoked", "{.data.nodes}{.metadata.ownerReferences}"))
+                .as("the list of revoked nodes outlives the Fabric")
+                .isEqualTo("stolen");
+    }
+
+    private void checkUnsuitablePlacementIsReported() throws IOException {
+        kubernetes.kubectl(
+                "patch",
+                "node/edge1",
+                "--subresource=status",
+                "-p",
+                "status: { nodeInfo: { kubeletVersion: v1.32.10-kubeedge-v1.23.1 } }");
+        settle(() -> get("configmap/operator", "{.data.notes}").contains("KubeEdge"));
+        assertThat(get("configmap/operator", "{.data.state}")).contains("nodes need attention");
+        assertThat(get("configmap/operator", "{.data.notes}").lines())
+                .satisfiesExactly(
+                        edge -> assertThat(edge).contains("node edge1", "agent.placement=Pods"),
+                        worker -> assertThat(worker).contains("label node worker9", "cloud-agent"));
+    }
+
+    private void checkCleanupRemovesOnlyOwnFields() throws IOException {
+        kubernetes.kubectl("annotate", "node/edge8", "fabedge.io/subnets=10.245.8.0/24");
+        try (var api = new KubeApiClient(access)) {
+            var condition = Map.of("type", "SelvedgeReady", "status", "True");
+            api.applyStatus(
+                    IntentKind.NODE,
+                    "selvedge",
+                    new ObjectMetaBuilder().withName("edge8").build(),
+                    Map.of("status", Map.of("conditions", List.of(condition))));
+            assertThat(new NodeCleanup(api).run()).isEqualTo(4);
+        }
+        assertThat(get("nodes", "{..annotations.fabedge\\.io/subnets}")).isEqualTo("10.245.8.0/24");
+        assertThat(get("node/edge8", "{.status.conditions[*].type}")).isEqualTo("Ready");
     }
 
     private void checkBrokenImagePausesRolloutAtFirstNode() throws IOException {
@@ -189,7 +228,8 @@ class OperatorIT {
                                                 .list()))
                 .as("edge pods reference no other API objects")
                 .contains("edge3")
-                .doesNotContain("KeyRef", "projected", "secret", "configMap");
+                .doesNotContain("KeyRef", "projected", "secret", "configMap", "emptyDir");
+        assertThat(get("configmap/operator", "{.data.notes}")).doesNotContain("KubeEdge");
         patchWorkloads("edges: DaemonSet");
         settle(() -> owners().endsWith("edge1=[DaemonSet], edge2=[DaemonSet], edge3=[DaemonSet]}"));
     }

@@ -11,6 +11,8 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -26,23 +28,32 @@ import java.util.stream.Stream;
  */
 final class FakeKubelet {
     private static final String READY =
-            "status: { conditions: [{ type: Ready, status: 'True' }], allocatable: { pods: 9, cpu: 2, memory: 2Gi } }";
+            "status: { conditions: [{ type: Ready, status: 'True', reason: KubeletReady, message: '' }], allocatable: { pods: 9, cpu: 2, memory: 2Gi } }";
+
+    private static final String LEASE =
+            """
+            apiVersion: coordination.k8s.io/v1
+            kind: Lease
+            metadata: { name: %1$s }
+            spec: { holderIdentity: %1$s, leaseDurationSeconds: 40, renewTime: "%2$s.000000Z" }
+            """;
+    private static final Duration HEARTBEAT_INTERVAL = Duration.ofSeconds(10);
 
     private final LabPaths paths;
     private final Lab lab;
     private final String node;
     private final List<String> kubectl;
     private String runningPod = "";
-    private String reportedStatus = "";
 
     private record Pod(
             String name,
             boolean deleted,
             String audience,
             String invitation,
-            List<String> arguments) {
+            List<String> arguments,
+            String ready) {
         static final String JSONPATH =
-                "{.metadata.name}|{.metadata.deletionTimestamp}|{.spec..audience}|{.spec..secretKeyRef.name}|{.spec.containers[0].args[*]}{'\\n'}";
+                "{.metadata.name}|{.metadata.deletionTimestamp}|{.spec..audience}|{.spec..secretKeyRef.name}|{.spec.containers[0].args[*]}|{.status.conditions[?(@.type=='Ready')].status}{'\\n'}";
 
         static Pod of(String line) {
             var field = line.split("\\|", -1);
@@ -51,7 +62,8 @@ final class FakeKubelet {
                     !field[1].isEmpty(),
                     field[2],
                     field[3],
-                    List.of(field[4].split(" ", -1)));
+                    List.of(field[4].split(" ", -1)),
+                    field[5]);
         }
     }
 
@@ -107,15 +119,42 @@ final class FakeKubelet {
         Lab.fabric(paths)
                 .members()
                 .keySet()
-                .forEach(node -> Thread.ofPlatform().start(new FakeKubelet(paths, node)::run));
+                .forEach(node -> {
+                    var kubelet = new FakeKubelet(paths, node);
+                    Thread.ofPlatform().start(kubelet::sendHeartbeats);
+                    Thread.ofPlatform().start(kubelet::run);
+                });
+    }
+
+    /**
+     * Renews the Node's lease and its Ready condition for as long as the lab exists. Patching an
+     * unchanged condition has no effect.
+     */
+    private void sendHeartbeats() {
+        while (Files.exists(paths.fabric())) {
+            try {
+                ProcessRunner.runOrThrow(
+                        kubectl(
+                                "apply",
+                                "--namespace=kube-node-lease",
+                                "--server-side",
+                                "--validate=false",
+                                "--filename=-"),
+                        LEASE.formatted(
+                                node,
+                                Instant.now().truncatedTo(ChronoUnit.SECONDS).toString().replace("Z", "")));
+                runKubectl("patch", "node", node, "--subresource=status", "-p", READY);
+                Await.sleep(HEARTBEAT_INTERVAL);
+            } catch (LabException failed) {
+                System.err.println(node + ": " + failed.getMessage());
+                Await.sleep(Duration.ofSeconds(1));
+            }
+        }
     }
 
     private void run() {
         while (Files.exists(paths.fabric())) {
             try {
-                if (reportedStatus.isEmpty()) {
-                    runKubectl("patch", "node", node, "--subresource=status", "-p", READY);
-                }
                 watch();
             } catch (IOException | LabException failed) {
                 System.err.println(node + ": " + failed.getMessage());
@@ -175,7 +214,7 @@ final class FakeKubelet {
         }
         var status = lab.status(node);
         boolean ready = status != null && status.isHealthy();
-        if (!reportedStatus.equals(runningPod + ready)) {
+        if (!pod.ready().equals(ready ? "True" : "False")) {
             runKubectl(
                     "patch",
                     "pod",
@@ -184,7 +223,6 @@ final class FakeKubelet {
                     "-p",
                     "status: { phase: Running, conditions: [{ type: Ready, status: '%s' }], containerStatuses: [{ name: node, ready: %s, state: { running: {} } }] }"
                             .formatted(ready ? "True" : "False", ready));
-            reportedStatus = runningPod + ready;
         }
     }
 

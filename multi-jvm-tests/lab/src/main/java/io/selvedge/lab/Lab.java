@@ -178,6 +178,11 @@ public final class Lab {
                 .orElseThrow();
     }
 
+    /** Returns the faults that can be injected into the kubelet of a host. */
+    public KubeletFaults kubelet(String node) {
+        return new KubeletFaults(paths, this, node);
+    }
+
     /** Returns the fault injector that restarts the lab's pods and reboots its hosts. */
     public LabFaultInjector faultInjector() {
         return new LabFaultInjector(paths, this);

@@ -31,7 +31,11 @@ import picocli.CommandLine.Spec;
  */
 @Command(
         name = "lab",
-        subcommands = {LabFaultCommands.Restart.class, LabFaultCommands.Reboot.class},
+        subcommands = {
+            LabFaultCommands.Restart.class,
+            LabFaultCommands.Reboot.class,
+            LabFaultCommands.Kubelet.class
+        },
         description = "Run a test fabric in network namespaces on this host. Requires root.",
         footer = {
             "  selvedge lab up -f examples/demo",

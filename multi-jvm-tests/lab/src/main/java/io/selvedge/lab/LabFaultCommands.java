@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.lab;
 
+import io.selvedge.cli.support.ExitCode;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -11,7 +12,7 @@ import picocli.CommandLine.ParentCommand;
 
 /**
  * The {@code selvedge lab} subcommands that restart pods and reboot hosts through {@link
- * LabFaultInjector}.
+ * LabFaultInjector}, and that disturb kubelets through {@link KubeletFaults}.
  */
 final class LabFaultCommands {
     private LabFaultCommands() {}
@@ -48,6 +49,48 @@ final class LabFaultCommands {
                     "restarted pod %s with address %s".formatted(pod, lab.podAddress(pod)),
                     "to check whether a node has seen the change: selvedge service"
                             + " NAME --from NODE");
+        }
+    }
+
+    /** Implements {@code selvedge lab kubelet}, which imitates the faults of KubeEdge. */
+    @Command(
+            name = "kubelet",
+            description =
+                    "Block a node's kubelet from the API server while its tunnels stay up, or"
+                            + " empty its pods' volumes as KubeEdge does.",
+            footer = {
+                "  selvedge lab kubelet block edge1",
+                "  selvedge lab kubelet unblock edge1",
+                "  selvedge lab kubelet wipe-volumes edge1"
+            })
+    static final class Kubelet implements Callable<Integer> {
+        @ParentCommand private LabCommand parent = new LabCommand();
+
+        @Parameters(
+                index = "0",
+                paramLabel = "ACTION",
+                description = "One of block, unblock and wipe-volumes.")
+        private String action = "";
+
+        @Parameters(index = "1", paramLabel = "NODE", description = "Name of the node.")
+        private String node = "";
+
+        @Override
+        public Integer call() {
+            var kubelet = parent.lab().kubelet(node);
+            switch (action) {
+                case "block" -> kubelet.block();
+                case "unblock" -> kubelet.unblock();
+                case "wipe-volumes" -> kubelet.wipeVolumes();
+                default ->
+                        throw new LabException(
+                                ExitCode.USAGE,
+                                "unknown action '%s'; use block, unblock or wipe-volumes"
+                                        .formatted(action));
+            }
+            return parent.printSummary(
+                    "applied '%s' to the kubelet of %s".formatted(action, node),
+                    "to see the effect: selvedge lab kubectl -- get nodes,pods -A");
         }
     }
 

@@ -85,6 +85,9 @@ metadata: { name: %s, namespace: default, labels: { app: lab } }
 spec:
   nodeName: %s
   automountServiceAccountToken: false
+  tolerations:
+  - { key: node.kubernetes.io/unreachable, operator: Exists }
+  - { key: node.kubernetes.io/not-ready, operator: Exists }
   containers: [{ name: idle, image: "localhost/pause:1", args: [%s] }]
 """
                             .formatted(pod.name(), pod.node(), paths.netns(pod.name()).name()));

@@ -148,7 +148,7 @@ final class LabKubernetes {
     }
 
     private void startControllers() throws IOException {
-        start(commands.controllers());
+        start(commands.controllers(/* nodeLifecycle= */ true));
         start(commands.scheduler());
         var getServiceAccount = kubectl(List.of("get", "serviceaccount", "default"));
         if (!Await.until(

@@ -24,6 +24,7 @@ public final class Selvedge {
             List.of(
                     "apply",
                     "authority",
+                    "clean-nodes",
                     "cluster-info",
                     "completion",
                     "convergence",
@@ -100,6 +101,7 @@ public final class Selvedge {
         return switch (name) {
             case "apply" -> new AbstractRolloutCommand.Apply();
             case "authority" -> new AuthorityCommand();
+            case "clean-nodes" -> new CleanNodesCommand();
             case "cluster-info" -> new ClusterInfoCommand();
             case "man" -> new ManPageCommand();
             case "migrate" -> new MigrateCommand();

@@ -75,6 +75,15 @@ class SelvedgeTest {
                 .doesNotContain("Configuration Commands:");
     }
 
+    @Test
+    void edgeHasStatusAndExplainsWhereCloudCommandsRun() {
+        var err = new StringWriter();
+        var edge = NodeMain.commandLine(LazySubcommands.NONE).setErr(new PrintWriter(err));
+        assertThat(edge.getSubcommands()).containsKey("status");
+        edge.execute("history", "edge1");
+        assertThat(err.toString()).contains("available only on cloud nodes");
+    }
+
     private static void assertHelpOmitsLabs(CommandLine command) {
         assertThat(command.getUsageMessage()).doesNotContain("--lab", "selvedge lab");
         command.getSubcommands().values().forEach(SelvedgeTest::assertHelpOmitsLabs);

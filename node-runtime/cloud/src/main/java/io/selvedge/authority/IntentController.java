@@ -87,6 +87,8 @@ final class IntentController implements AutoCloseable {
     private final EffectiveIntentBuilder effectiveIntent;
     private final Consumer<Progress> listener;
     private final @Nullable KubeStatusWriter status;
+    private final ObjectListener objects;
+    private volatile Map<String, String> nodeProblems = Map.of();
     private volatile @Nullable DeclaredObjects declared;
     private volatile RegistrationStore.@Nullable Snapshot keys;
     private @Nullable DirectoryWatcher watch;
@@ -142,6 +144,7 @@ final class IntentController implements AutoCloseable {
             ObjectListener objects,
             Consumer<Progress> listener) {
         this.status = status;
+        this.objects = objects;
         this.cores = cores;
         this.reconciler = new IntentReconciler(entities, cores.cluster(), new SecureRandom());
         this.lossCheck = new JournalLossCheck(reconciler, lookup, cores.signer().key());
@@ -187,6 +190,7 @@ final class IntentController implements AutoCloseable {
                     controller.keys = reading;
                     controller.wakeUps.release();
                 });
+        objects.onNodeProblemsChange(controller.wakeUps::release);
         controller.source.start(now -> {
             controller.declared = now;
             controller.wakeUps.release();
@@ -244,6 +248,10 @@ final class IntentController implements AutoCloseable {
                     ("the keys of %s were revoked; run 'selvedge invite %1$s' to let"
                                     + " a replacement host join")
                             .formatted(node));
+        }
+        var problem = nodeProblems.get(node);
+        if (problem != null) {
+            return Optional.of(problem);
         }
         return declared instanceof DeclaredObjects.Snapshot whole
                         && whole.declarations().stream()
@@ -335,12 +343,26 @@ final class IntentController implements AutoCloseable {
                                 registered.byNode(),
                                 registered.revoked(),
                                 reservedCidrs.withRoutes(UsedHostPrefixes.read())));
+        addNodeProblems(objects.nodeProblems(desired, registered.byNode().keySet()));
         deliveredHash = acceptedHash;
         deliveredId = pendingId;
         if (status != null) {
             status.updateRejections(unfulfilled);
         }
         reportProgress(problems, unfulfilled);
+    }
+
+    /**
+     * Adds the problems with the nodes' agent pods to the unfulfilled parts of the intent. They
+     * replace the advice to invite such a node, because an invitation would not help.
+     */
+    private void addNodeProblems(Map<String, String> problems) {
+        nodeProblems = problems;
+        problems.forEach((node, problem) -> {
+            var notJoined = "node %s has no registered keys".formatted(node);
+            unfulfilled.subSet(notJoined, notJoined + Character.MAX_VALUE).clear();
+            unfulfilled.add(problem);
+        });
     }
 
     /**

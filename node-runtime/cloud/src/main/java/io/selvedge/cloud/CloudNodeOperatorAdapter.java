@@ -4,6 +4,7 @@ package io.selvedge.cloud;
 
 import io.selvedge.authority.CloudAuthority;
 import io.selvedge.enrollment.InvitationIssuer;
+import io.selvedge.enrollment.ReinstallRecovery;
 import io.selvedge.enrollment.TokenSettings;
 import io.selvedge.kube.model.JoinConfig;
 import io.selvedge.kube.operator.Operator;
@@ -18,6 +19,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -59,7 +61,7 @@ record CloudNodeOperatorAdapter(
         var audience = TokenSettings.audience(own.subject().cluster());
         var hosts = InvitationIssuer.hosts(own.grant().name(), Objects.requireNonNull(intent()));
         if (tokens == null || hosts.isEmpty()) {
-            return new JoinConfig(own.root().hex(), "", audience, Map.of());
+            return new JoinConfig(own.root().hex(), "", audience, Map.of(), "", List.of());
         }
         int port = tokens.port();
         var issuer =
@@ -70,7 +72,24 @@ record CloudNodeOperatorAdapter(
         var invitations = new TreeMap<String, String>();
         issuer.ensureInvited(edges, Instant.now())
                 .forEach(each -> invitations.put(each.node(), each.token()));
-        return new JoinConfig(own.root().hex(), issuer.endpoint().text(), audience, invitations);
+        return new JoinConfig(
+                own.root().hex(),
+                issuer.endpoint().text(),
+                audience,
+                invitations,
+                tokens.authority().id(),
+                tokens.authority().deniedNodes());
+    }
+
+    @Override
+    public void recoverFromReinstall(String fabricUid, Set<String> running, Set<String> withoutKeys)
+            throws IOException {
+        if (tokens != null) {
+            var lastSeen = new HashMap<>(host.lastSeen().get());
+            lastSeen.keySet().retainAll(running);
+            new ReinstallRecovery(tokens.authority())
+                    .update(fabricUid, lastSeen, withoutKeys, Instant.now());
+        }
     }
 
     @Override

@@ -36,10 +36,13 @@ import java.security.SecureRandom;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeSet;
+import java.util.UUID;
+import java.util.regex.Pattern;
 
 /**
  * The state directory of an authority. It contains the record signing key, the CA for node
@@ -50,6 +53,8 @@ public record AuthorityDirectory(Path path) {
     private static final String CA_KEY = AuthorityDirectories.CA_KEY;
     private static final String CA_CERTIFICATE = AuthorityDirectories.CA_CERTIFICATE;
     private static final String ROOT_PUBLIC_KEY = "root.pub";
+    private static final String ID_FILE = "id";
+    private static final Pattern NODE_NAME = Pattern.compile("[a-z0-9][a-z0-9.-]*");
 
     /** The subject alternative name type for an IP address (RFC 5280, section 4.2.1.6). */
     private static final Integer SAN_IP_ADDRESS = 7;
@@ -154,6 +159,45 @@ public record AuthorityDirectory(Path path) {
     /** Returns the directory in which the public keys of nodes are registered. */
     public Path registrations() {
         return path.resolve("registrations");
+    }
+
+    /**
+     * Returns the random ID of this authority's state, or an empty string if it has none. Two
+     * authorities that were created from the same keys have different IDs.
+     */
+    public String id() throws IOException {
+        return Files.exists(path.resolve(ID_FILE)) ? text(ID_FILE).strip() : "";
+    }
+
+    /** Gives a new authority its {@linkplain #id ID}. */
+    public void assignId() throws IOException {
+        AtomicFile.write(path.resolve(ID_FILE), UUID.randomUUID() + "\n");
+    }
+
+    /** Returns the names of the nodes that were revoked and may not join automatically, sorted. */
+    public List<String> deniedNodes() throws IOException {
+        var denied = new ArrayList<String>();
+        var policies = TokenPolicy.directory(this);
+        if (Files.isDirectory(policies)) {
+            try (var files = Files.list(policies)) {
+                for (var node : files.map(file -> file.getFileName().toString()).sorted().toList()) {
+                    if (NODE_NAME.matcher(node).matches()
+                            && TokenPolicy.read(this, node).equals(TokenPolicy.DENY_ALL)) {
+                        denied.add(node);
+                    }
+                }
+            }
+        }
+        return denied;
+    }
+
+    /** Prevents the named nodes from joining automatically. Invalid names are skipped. */
+    public void deny(List<String> nodes) throws IOException {
+        for (var node : nodes) {
+            if (NODE_NAME.matcher(node).matches()) {
+                TokenPolicy.DENY_ALL.write(this, node);
+            }
+        }
     }
 
     /** Returns the store of this authority's invitations. */

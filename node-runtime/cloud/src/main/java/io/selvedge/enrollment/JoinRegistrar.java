@@ -51,7 +51,16 @@ public final class JoinRegistrar {
     JoinResponse admit(JoinRequest request) throws IOException {
         invitation(request);
         enrollment.requireDeclared(enrollment.effectiveIntent(), Set.of(request.node()));
-        return grant(request, keys(request));
+        var keys = keys(request);
+        // ReinstallRecovery marks lost keys as revoked, but does not wait for the publication.
+        var authority = enrollment.authority();
+        var registered = new RegistrationStore(authority.registrations()).of(request.node());
+        var previous = registered.isRevocationPending() ? registered.keys() : null;
+        var harmless = TokenPolicy.read(authority, request.node()).harmless();
+        if (previous != null && harmless.contains(previous.recordKey())) {
+            enrollment.awaitRevoked(request.node(), previous.recordKey());
+        }
+        return grant(request, keys);
     }
 
     /**

@@ -96,7 +96,12 @@ record TokenPolicy(Instant notBefore, Set<RecordPublicKey> harmless) {
         return new TokenPolicy(token.issued(), revokedAfter);
     }
 
+    /** Returns the directory that contains one policy file for each node name. */
+    static Path directory(AuthorityDirectory authority) {
+        return authority.path().resolve("token-leave");
+    }
+
     private static Path file(AuthorityDirectory authority, String node) {
-        return authority.path().resolve("token-leave").resolve(node);
+        return directory(authority).resolve(node);
     }
 }

@@ -35,7 +35,9 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -124,6 +126,44 @@ class InvitationJoinTest {
         assertThat(issuer.ensureInvited(edges, Instant.now())).isEmpty();
         issuer.readmit("edge1", Instant.now());
         join(issuer.ensureInvited(edges, Instant.now()).getFirst(), "readmitted");
+    }
+
+    @Test
+    void invitesWipedNodeAfterReinstallUnlessItConnectedOrWasRevoked() throws Exception {
+        var edges = List.of("edge1", "edge2", "edge3", "edge4");
+        var authority = enrollment.authority();
+        var issuer =
+                new InvitationIssuer(
+                        enrollment,
+                        List.copyOf(invite("edge3").addresses()),
+                        NodeIdentity.load(temp.resolve("cloud1")).grant().ikeKey());
+        var recovery = new ReinstallRecovery(authority);
+        var start = Instant.now();
+        recovery.update("first", Map.of(), Set.of(), start);
+        var used = invite("edge1");
+        var before = join(used, "edge1");
+        join(invite("edge2"), "edge2");
+        enrollment.revoke("edge3");
+        join(invite("edge3"), "edge3");
+        recovery.update("first", Map.of(), Set.of("edge1", "edge2", "edge3"), start);
+        assertThat(issuer.ensureInvited(edges, start)).as("without a reinstall").isEmpty();
+
+        recovery.update("second", Map.of("edge1", start.minusSeconds(1)), Set.of(), start);
+        recovery.update("second", Map.of("edge2", start.plusSeconds(1)), Set.of(), start);
+        recovery.update("second", Map.of(), Set.of("edge1", "edge2", "edge3"), start);
+        var invited = issuer.ensureInvited(edges, start);
+
+        assertThat(invited).map(Invitation::node).containsExactly("edge1");
+        assertThatThrownBy(() -> join(used, "thief")).isInstanceOf(JoinRejectedException.class);
+        var after = join(invited.getFirst(), "wiped");
+        assertThat(after.recordKey()).isNotEqualTo(before.recordKey());
+        assertThat(after.fabricAddress()).isEqualTo(before.fabricAddress());
+        recovery.update("second", Map.of(), Set.of("edge1"), start);
+        assertThat(issuer.ensureInvited(edges, start)).as("only once per installation").isEmpty();
+        assertThat(authority.deniedNodes()).containsExactly("edge3");
+        authority.deny(List.of("edge9", "../id"));
+        assertThat(authority.deniedNodes()).containsExactly("edge3", "edge9");
+        assertThat(authority.id()).isEmpty();
     }
 
     @Test

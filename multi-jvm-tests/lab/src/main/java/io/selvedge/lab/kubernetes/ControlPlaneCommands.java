@@ -65,7 +65,13 @@ public record ControlPlaneCommands(
                 "--profiling=false");
     }
 
-    public List<String> controllers() {
+    /**
+     * Returns the command line of the controller manager.
+     *
+     * @param nodeLifecycle whether to run the controllers that mark Nodes without heartbeats as
+     *     Unknown and evict their pods; false for a cluster without kubelets
+     */
+    public List<String> controllers(boolean nodeLifecycle) {
         return command(
                 "kube-controller-manager",
                 "--kubeconfig=" + cluster.kubeconfig(ControlPlaneFiles.CONTROLLERS),
@@ -79,8 +85,9 @@ public record ControlPlaneCommands(
                 "--allocate-node-cidrs=true",
                 "--cluster-cidr=10.244.0.0/16",
                 SERVICE_CIDR_FLAG,
-                // Test nodes send no heartbeats, so these controllers would evict their pods.
-                "--controllers=*,-node-lifecycle-controller,-taint-eviction-controller");
+                nodeLifecycle
+                        ? "--controllers=*"
+                        : "--controllers=*,-node-lifecycle-controller,-taint-eviction-controller");
     }
 
     public List<String> scheduler() {

@@ -5,7 +5,9 @@ package io.selvedge.intent.kubernetes;
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.IntentKind;
+import io.selvedge.model.Intent;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 
 /**
@@ -40,6 +42,19 @@ public interface ObjectListener {
      * been reported individually.
      */
     default void onList(IntentKind kind, Set<String> names) {}
+
+    /**
+     * Returns the problems of nodes that only the raw objects show, by node name. Each message
+     * starts with {@code node NAME}, and a semicolon separates the problem from its fix.
+     *
+     * @param joined the names of the nodes that have keys
+     */
+    default Map<String, String> nodeProblems(Intent intent, Set<String> joined) {
+        return Map.of();
+    }
+
+    /** Sets a callback that runs whenever {@link #nodeProblems} may have a new result. */
+    default void onNodeProblemsChange(Runnable callback) {}
 
     /** Returns a listener that notifies this listener first and then the other. */
     default ObjectListener andThen(ObjectListener other) {

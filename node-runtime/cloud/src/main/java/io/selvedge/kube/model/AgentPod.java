@@ -29,6 +29,9 @@ public record AgentPod(
         String failure) {
     private static final int MAX_FAILURE_LENGTH = 200;
 
+    /** The start of the failure of a pod whose entrypoint found no valid keys on the host. */
+    private static final String NOT_ENROLLED = "exited with code 78:";
+
     /** The lifecycle phase of an agent pod. */
     public enum Phase {
         /** The pod has not been scheduled on a node. */
@@ -115,6 +118,11 @@ public record AgentPod(
                             ? Phase.RUNNING
                             : Phase.WAITING;
         };
+    }
+
+    /** Returns whether the pod is not running because its host is not enrolled. */
+    public boolean lacksKeys() {
+        return phase == Phase.WAITING && failure.startsWith(NOT_ENROLLED);
     }
 
     KubeWriteRequest deletion() {

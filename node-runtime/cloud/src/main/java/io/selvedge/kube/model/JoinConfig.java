@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.model;
 
+import java.util.List;
 import java.util.Map;
 
 /**
@@ -12,9 +13,22 @@ import java.util.Map;
  *     automatic joining is disabled
  * @param audience the audience for which such a token must be issued
  * @param invitations the invitations for nodes that have neither a token nor keys, by node name
+ * @param authorityId identifies the state of the authority; empty if the authority has no ID
+ * @param revoked the names of the nodes that were revoked and may not join automatically
  */
 public record JoinConfig(
-        String root, String joinEndpoint, String audience, Map<String, String> invitations) {
+        String root,
+        String joinEndpoint,
+        String audience,
+        Map<String, String> invitations,
+        String authorityId,
+        List<String> revoked) {
+    /**
+     * The name of the ConfigMap that lists the revoked nodes. It has no owner, so it outlives an
+     * uninstall, and a new authority reads it.
+     */
+    public static final String REVOKED_CONFIG_MAP = "revoked";
+
     @Override
     public String toString() {
         return "JoinConfig" + invitations.keySet();

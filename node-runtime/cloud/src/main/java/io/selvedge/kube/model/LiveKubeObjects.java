@@ -6,6 +6,10 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /**
  * The operator's objects as they currently exist in the Kubernetes cluster. All objects except pods
@@ -13,6 +17,14 @@ import java.util.Map;
  */
 public record LiveKubeObjects(
         Map<ManagedResourceKind, Map<String, JsonNode>> objects, List<AgentPod> pods) {
+
+    /** Returns a new set with the names of the nodes that have a matching pod. */
+    public Set<String> nodesWithPod(Predicate<AgentPod> filter) {
+        return pods.stream()
+                .filter(filter)
+                .map(AgentPod::node)
+                .collect(Collectors.toCollection(TreeSet::new));
+    }
 
     Map<String, JsonNode> of(ManagedResourceKind kind) {
         return objects.getOrDefault(kind, Map.of());

@@ -69,6 +69,7 @@ public record OperatorInputs(
      *     that prefix
      * @param allocatedCidrs the pod CIDRs that were allocated to the node from a pool and are not
      *     yet recorded on the Node
+     * @param problem the message of {@link AgentPlacement#problem}; empty if there is no problem
      */
     public record NodeFacts(
             String name,
@@ -76,9 +77,14 @@ public record OperatorInputs(
             boolean edge,
             boolean kubeletReachable,
             SortedMap<String, String> arguments,
-            List<Cidr> allocatedCidrs) {}
+            List<Cidr> allocatedCidrs,
+            String problem) {}
 
     Cni cni() {
+        return cniOf(fabric);
+    }
+
+    static Cni cniOf(Intent.FabricIntent fabric) {
         return fabric.cloud() == null ? Cni.SELVEDGE : fabric.cloud().cni();
     }
 

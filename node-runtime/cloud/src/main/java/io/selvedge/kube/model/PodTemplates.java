@@ -166,14 +166,21 @@ final class PodTemplates {
     }
 
     /**
-     * Passes the fabric's root public key to the pod in {@code SELVEDGE_ROOT}. The agent uses the
-     * key to detect that its host is enrolled in a different fabric.
+     * Passes the fabric's root public key to the pod in {@code SELVEDGE_ROOT}, and the
+     * authority's ID in {@code SELVEDGE_AUTHORITY}. The entrypoint uses both to detect that its
+     * host has the keys of an earlier installation.
      */
     private static ObjectNode withRootKey(JoinConfig joinConfig, ObjectNode pod) {
         pod.withArray(CONTAINER + "/env")
                 .addObject()
                 .put("name", "SELVEDGE_ROOT")
                 .put("value", joinConfig.root());
+        if (!joinConfig.authorityId().isEmpty()) {
+            pod.withArray(CONTAINER + "/env")
+                    .addObject()
+                    .put("name", "SELVEDGE_AUTHORITY")
+                    .put("value", joinConfig.authorityId());
+        }
         return pod;
     }
 

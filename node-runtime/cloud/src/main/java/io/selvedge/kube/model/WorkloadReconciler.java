@@ -16,7 +16,6 @@ import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Function;
-import java.util.stream.Collectors;
 
 /**
  * Computes one reconcile round for the agent DaemonSets, the pods, and the ConfigMaps and Secrets
@@ -189,7 +188,12 @@ final class WorkloadReconciler {
 
     private List<ObjectNode> configMaps(AgentRollingUpdate.Step step) {
         var maps = new ArrayList<ObjectNode>();
-        var notes = new ArrayList<String>();
+        var problems = nodeProblems();
+        var notes = new ArrayList<>(problems.subList(0, Math.min(problems.size(), NOTES_MAX)));
+        if (!joinConfig.revoked().isEmpty()) {
+            maps.add(ManagedResourceKind.CONFIG_MAP.newObject(JoinConfig.REVOKED_CONFIG_MAP));
+            maps.getLast().putObject("data").put("nodes", String.join("\n", joinConfig.revoked()));
+        }
         if (joinConfig.joinEndpoint().isEmpty()) {
             notes.add(
                     "agents cannot join automatically: the cloud node that reads"
@@ -219,7 +223,11 @@ final class WorkloadReconciler {
         maps.add(facts.ownedByFabric(ManagedResourceKind.CONFIG_MAP.newObject(STATE_CONFIG_MAP)));
         maps.getLast()
                 .putObject("data")
-                .put("state", step.message())
+                .put(
+                        "state",
+                        step.inProgress() || problems.isEmpty()
+                                ? step.message()
+                                : step.message() + ", but some nodes need attention: see the notes")
                 .put(
                         "observed",
                         workloads.generation() + "/" + cloud.at("/metadata/generation").asLong())
@@ -229,12 +237,34 @@ final class WorkloadReconciler {
         return maps;
     }
 
+    /** Returns a message for each node that has no agent pod, an unsuitable pod or a failing pod. */
+    private List<String> nodeProblems() {
+        var problems = new ArrayList<String>();
+        facts.nodes().values().stream()
+                .map(NodeFacts::problem)
+                .filter(problem -> !problem.isEmpty())
+                .forEach(problems::add);
+        for (var pod : live.pods()) {
+            if (pod.phase() != Phase.WAITING || pod.failure().isEmpty() || !isManaged(pod)) {
+                continue;
+            }
+            problems.add(
+                    joinConfig.revoked().contains(pod.node()) && pod.lacksKeys()
+                            ? ("node %s was revoked; to let its host join again, run 'kubectl"
+                                            + " selvedge invite --tokens %1$s'")
+                                    .formatted(pod.node())
+                            : "the pod on node %s is not running (%s)"
+                                    .formatted(pod.node(), pod.failure()));
+        }
+        return problems;
+    }
+
     /**
      * Returns the writes that create pods for bare edges that have none. A terminating pod also
      * blocks the creation, so that a node never has two pods.
      */
     private List<KubeWriteRequest> missingPods() {
-        var nodesWithPods = live.pods().stream().map(AgentPod::node).collect(Collectors.toSet());
+        var nodesWithPods = live.nodesWithPod(_ -> true);
         return facts.bareEdges().stream()
                 .filter(node -> !nodesWithPods.contains(node.name()))
                 .limit(NEW_PODS_MAX)

@@ -10,6 +10,7 @@ import io.selvedge.intent.IntentKind;
 import io.selvedge.intent.ValueWithLocation;
 import io.selvedge.intent.kubernetes.ObjectListener;
 import io.selvedge.intent.manifest.NodeManifestParser;
+import io.selvedge.kube.model.AgentPlacement;
 import io.selvedge.kube.model.OperatorInputs;
 import io.selvedge.kube.model.OperatorInputs.NodeFacts;
 import io.selvedge.model.Cidr;
@@ -46,6 +47,7 @@ public final class ClusterObjects implements ObjectListener {
             boolean kubeletReachable,
             boolean migrationPending,
             boolean hasSubnets,
+            AgentPlacement placement,
             SortedMap<String, String> arguments) {}
 
     private final Map<String, CachedFabric> fabrics = new ConcurrentHashMap<>();
@@ -53,6 +55,7 @@ public final class ClusterObjects implements ObjectListener {
     private final Map<String, List<Cidr>> clusters = new ConcurrentHashMap<>();
     private final Set<IntentKind> listed = ConcurrentHashMap.newKeySet();
     private final Semaphore poolChanges = new Semaphore(0);
+    private volatile Runnable onProblemsChange = () -> {};
 
     @Override
     public void onUpdate(
@@ -67,11 +70,19 @@ public final class ClusterObjects implements ObjectListener {
             return;
         }
         switch (kind) {
-            case FABRIC ->
-                    fabrics.put(
-                            metadata.getName(),
-                            new CachedFabric(metadata.getUid(), workloads(object)));
-            case NODE -> nodes.put(metadata.getName(), node(object));
+            case FABRIC -> {
+                var fabric = new CachedFabric(metadata.getUid(), workloads(object));
+                if (!fabric.equals(fabrics.put(metadata.getName(), fabric))) {
+                    onProblemsChange.run();
+                }
+            }
+            case NODE -> {
+                var node = node(object);
+                var before = nodes.put(metadata.getName(), node);
+                if (before != null && before.placement() != node.placement()) {
+                    onProblemsChange.run();
+                }
+            }
             case CLUSTER ->
                     declared.declarations()
                             .forEach(each -> {
@@ -102,6 +113,29 @@ public final class ClusterObjects implements ObjectListener {
         listed.add(kind);
     }
 
+    @Override
+    public Map<String, String> nodeProblems(Intent intent, Set<String> joined) {
+        var problems = new TreeMap<String, String>();
+        var fabric = fabrics.get(intent.fabric().cluster());
+        var workloads = fabric == null ? null : fabric.workloads();
+        if (workloads != null) {
+            nodes.forEach((name, node) -> {
+                var problem =
+                        node.placement()
+                                .problem(name, intent.fabric(), workloads, joined.contains(name));
+                if (!problem.isEmpty() && intent.nodes().containsKey(name)) {
+                    problems.put(name, problem);
+                }
+            });
+        }
+        return problems;
+    }
+
+    @Override
+    public void onNodeProblemsChange(Runnable callback) {
+        onProblemsChange = callback;
+    }
+
     /** Returns a semaphore that is released whenever an IPPool changes. */
     Semaphore poolChanges() {
         return poolChanges;
@@ -119,6 +153,7 @@ public final class ClusterObjects implements ObjectListener {
             return null;
         }
         var grants = granted.get();
+        var problems = nodeProblems(intent, grants.keySet());
         var facts = new TreeMap<String, NodeFacts>();
         nodes.forEach((name, seen) -> {
             var desired = intent.nodes().get(name);
@@ -137,7 +172,8 @@ public final class ClusterObjects implements ObjectListener {
                                 edge,
                                 seen.kubeletReachable(),
                                 seen.arguments(),
-                                allocatedCidrs));
+                                allocatedCidrs,
+                                problems.getOrDefault(name, "")));
             }
         });
         return new OperatorInputs(
@@ -199,12 +235,15 @@ public final class ClusterObjects implements ObjectListener {
                         value.length() > VALUE_MAX ? "" : value);
             }
         });
+        var labels =
+                Objects.requireNonNullElse(node.getMetadata().getLabels(), Map.<String, String>of());
+        Object kubeletVersion = node.get("status", "nodeInfo", "kubeletVersion");
         return new CachedNode(
                 node.getMetadata().getUid(),
                 kubeletReachable,
-                Objects.requireNonNullElse(node.getMetadata().getLabels(), Map.<String, String>of())
-                        .containsKey(NodeManifestParser.MIGRATION),
+                labels.containsKey(NodeManifestParser.MIGRATION),
                 annotations.containsKey(NodeManifestParser.SUBNETS),
+                AgentPlacement.of(labels.keySet(), String.valueOf(kubeletVersion)),
                 arguments);
     }
 }

@@ -3,6 +3,7 @@
 package io.selvedge.kube.operator;
 
 import io.selvedge.kube.client.KubeApiConnectionConfig;
+import io.selvedge.kube.model.AgentPod;
 import io.selvedge.kube.model.AgentRollingUpdate;
 import io.selvedge.kube.model.JoinConfig;
 import io.selvedge.kube.model.LiveKubeObjects;
@@ -17,6 +18,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,6 +44,16 @@ public record Operator(ClusterObjects objects, Host host)
          * one. Invitations are reused while they are valid.
          */
         JoinConfig joinConfig(List<String> edges) throws IOException;
+
+        /**
+         * Prepares edges that lost their keys in an uninstall to be invited again.
+         *
+         * @param fabricUid the UID of the Fabric object, which is new for each installation
+         * @param running the nodes whose agent pod is running
+         * @param withoutKeys the edges whose bare pod reports that the host is not enrolled
+         */
+        void recoverFromReinstall(String fabricUid, Set<String> running, Set<String> withoutKeys)
+                throws IOException;
 
         /**
          * Polls all nodes over the fabric for their health, and blocks until the results are in.
@@ -70,7 +82,14 @@ public record Operator(ClusterObjects objects, Host host)
 
     @Override
     public OperatorPlan reconcile(OperatorInputs facts, LiveKubeObjects live) throws IOException {
-        var config = host.joinConfig(facts.bareEdges().stream().map(NodeFacts::name).toList());
+        var bareEdges = facts.bareEdges().stream().map(NodeFacts::name).toList();
+        var withoutKeys = live.nodesWithPod(AgentPod::lacksKeys);
+        withoutKeys.retainAll(Set.copyOf(bareEdges));
+        host.recoverFromReinstall(
+                facts.uid(),
+                live.nodesWithPod(pod -> pod.phase() == AgentPod.Phase.RUNNING),
+                withoutKeys);
+        var config = host.joinConfig(bareEdges);
         var pollCache = new ArrayList<Map<String, NodePollResult.NodeReport>>(1);
         return OperatorPlan.of(
                 facts,

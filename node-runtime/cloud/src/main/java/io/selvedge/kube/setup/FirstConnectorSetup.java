@@ -13,6 +13,7 @@ import io.selvedge.enrollment.NodeEnrollment;
 import io.selvedge.enrollment.OfflineGrantAwaiter;
 import io.selvedge.intent.IntentKind;
 import io.selvedge.kube.client.KubeApiClient;
+import io.selvedge.kube.model.JoinConfig;
 import io.selvedge.node.install.HostInstaller;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -38,6 +39,9 @@ import org.jspecify.annotations.Nullable;
  */
 public record FirstConnectorSetup(KubeApiClient cluster, String node, Path config, Path state) {
     private static final String SECRETS = "/api/v1/namespaces/selvedge/secrets";
+    private static final String REVOKED_NODES =
+            "/api/v1/namespaces/selvedge/configmaps?fieldSelector=metadata.name%3D"
+                    + JoinConfig.REVOKED_CONFIG_MAP;
     private static final List<String> FILES =
             List.of(
                     AuthorityDirectories.KEY_FILE,
@@ -78,6 +82,10 @@ public record FirstConnectorSetup(KubeApiClient cluster, String node, Path confi
         var enrollment = config.resolveSibling("enrolment");
         if (Files.notExists(enrollment)) {
             enroll(new AuthorityDirectory(directory), fabrics, enrollment);
+        }
+        // Nodes that an earlier authority revoked must not join this authority automatically.
+        for (var revoked : cluster.list(REVOKED_NODES)) {
+            new AuthorityDirectory(directory).deny(revoked.at("/data/nodes").asText().lines().toList());
         }
         cluster.send("DELETE", SECRETS + "/authority", null);
         AtomicFile.write(
@@ -120,6 +128,7 @@ public record FirstConnectorSetup(KubeApiClient cluster, String node, Path confi
                     "belongs to the fabric %s, but cluster.name is %s"
                             .formatted(secretFabric, fabric));
         }
+        new AuthorityDirectory(staged.stagingDir()).assignId();
         staged.finish();
         return true;
     }

@@ -291,7 +291,7 @@ record StatusCalculator(
         return new StatusCondition(
                 Status.FALSE,
                 "NotJoined",
-                "no host has joined as %s; run 'selvedge invite' to invite one"
+                "no host has joined as %s; run 'selvedge doctor' to see the next step"
                         .formatted(abbreviate(nodes)),
                 tunnels);
     }

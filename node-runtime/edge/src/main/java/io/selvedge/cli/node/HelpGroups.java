@@ -25,7 +25,7 @@ public final class HelpGroups implements IHelpSectionRenderer {
 
     private static final List<Group> PRODUCT =
             List.of(
-                    new Group("Setup", "enroll invite join node migrate"),
+                    new Group("Setup", "enroll invite join node migrate clean-nodes"),
                     new Group("Configuration", "get validate diff plan apply delete"),
                     new Group("Status", "status nodes topology cluster-info convergence history"),
                     new Group(
@@ -47,6 +47,12 @@ public final class HelpGroups implements IHelpSectionRenderer {
         root.getCommandSpec().usageMessage().commandListHeading("");
         root.getHelpSectionMap()
                 .put(UsageMessageSpec.SECTION_KEY_COMMAND_LIST, new HelpGroups(groups));
+    }
+
+    /** Returns whether the full command line has a command with this name in one of its groups. */
+    static boolean isProductCommand(String name) {
+        return PRODUCT.stream()
+                .anyMatch(group -> List.of(group.commands().split(" ", -1)).contains(name));
     }
 
     @Override

@@ -39,6 +39,7 @@ public final class NodeMain extends CommandGroup {
                     "cert",
                     "swanctl",
                     "support-bundle",
+                    "status",
                     "convergence",
                     "doctor",
                     "explain",
@@ -159,6 +160,7 @@ public final class NodeMain extends CommandGroup {
             case "cert" -> new CertCommand();
             case "swanctl" -> new SwanctlCommand();
             case "support-bundle" -> new SupportBundleCommand();
+            case "status" -> new LocalStatusCommand();
             case "convergence" -> new ConvergenceCommand(new NodeSocketClient());
             case "doctor" -> new DoctorCommand(new NodeSocketClient());
             case "explain" -> new ExplainCommand(new NodeSocketClient());

@@ -76,14 +76,16 @@ public final class NodeSocketClient implements FabricQueryClient {
     @Override
     public Map<?, ?> query(String name, SequencedMap<String, String> parameters)
             throws IOException {
-        var path =
-                path().orElseThrow(() ->
-                        new CommandException(
-                                ExitCode.USAGE,
-                                ("%s does not exist: specify the node's"
-                                                + " configuration file with --config")
-                                        .formatted(defaultConfig)));
-        return query(path, name, parameters);
+        return query(requirePath(), name, parameters);
+    }
+
+    /** Returns the node's socket like {@link #path}, but fails if no node is installed. */
+    Path requirePath() {
+        return path().orElseThrow(() ->
+                new CommandException(
+                        ExitCode.USAGE,
+                        "%s does not exist: specify the node's configuration file with --config"
+                                .formatted(defaultConfig)));
     }
 
     /**
@@ -113,14 +115,19 @@ public final class NodeSocketClient implements FabricQueryClient {
      *     200
      */
     public static Map<?, ?> line(Path socket, String line) throws IOException {
+        var answer = JSON.std.mapFrom(request(socket, line));
+        if (answer.get("status") instanceof Integer status
+                && answer.get("body") instanceof Map<?, ?> body) {
+            return FabricQueryClient.body(status, body);
+        }
+        throw new CommandException(
+                ExitCode.REFUSED, "%s: %s".formatted(socket, answer.get("error")));
+    }
+
+    /** Sends a request line and returns the unparsed response. */
+    static byte[] request(Path socket, String line) throws IOException {
         try {
-            var answer = JSON.std.mapFrom(new LineClient(socket, TIMEOUT).request(line));
-            if (answer.get("status") instanceof Integer status
-                    && answer.get("body") instanceof Map<?, ?> body) {
-                return FabricQueryClient.body(status, body);
-            }
-            throw new CommandException(
-                    ExitCode.REFUSED, "%s: %s".formatted(socket, answer.get("error")));
+            return new LineClient(socket, TIMEOUT).request(line);
         } catch (ConnectException unreachable) {
             throw new CommandException(
                     ExitCode.UNREACHABLE,

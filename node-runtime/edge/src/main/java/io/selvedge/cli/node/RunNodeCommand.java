@@ -81,6 +81,9 @@ public final class RunNodeCommand implements Callable<Integer> {
         // Disable jar caching to save memory: a cached jar stays open, and its manifest stays on
         // the heap.
         URLConnection.setDefaultUseCaches("jar", false);
+        var started = new CompletableFuture<Node>();
+        var shutdownHook = new Thread(() -> shutDown(started), "end");
+        Runtime.getRuntime().addShutdownHook(shutdownHook);
         try {
             var warmedUp =
                     CompletableFuture.runAsync(
@@ -90,8 +93,7 @@ public final class RunNodeCommand implements Callable<Integer> {
             warmedUp.join(); // Two threads that initialize logging concurrently would cause SLF4J
             // warnings.
             var node = Node.start(settings);
-            var shutdownHook = new Thread(() -> shutDown(node), "end");
-            Runtime.getRuntime().addShutdownHook(shutdownHook);
+            started.complete(node);
             Watchdog.haltOnUncaughtException();
             var watchdog = new Watchdog(node);
             var heap = new HeapTrimmer();
@@ -127,9 +129,21 @@ public final class RunNodeCommand implements Callable<Integer> {
         }
     }
 
-    private static void shutDown(Node node) {
+    /**
+     * Closes the node agent if it has started. After SIGTERM and a clean shutdown, the process
+     * exits with 0 instead of the JVM's 143, which Kubernetes would show as an error.
+     */
+    private static void shutDown(CompletableFuture<Node> started) {
         try {
-            node.close();
+            if (started.isDone()) {
+                started.join().close();
+            }
+            // The JVM starts the shutdown on a thread with this name. Other causes of a shutdown
+            // keep their exit codes.
+            if (Thread.getAllStackTraces().keySet().stream()
+                    .anyMatch(thread -> thread.getName().equals("SIGTERM handler"))) {
+                Runtime.getRuntime().halt(ExitCode.DONE.code());
+            }
         } catch (IOException unclean) {
             LoggerFactory.getLogger(RunNodeCommand.class)
                     .warn("failed to shut down the node agent cleanly", unclean);

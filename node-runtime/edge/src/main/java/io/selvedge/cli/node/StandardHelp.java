@@ -95,6 +95,13 @@ final class StandardHelp {
         if (wrapsCommand) {
             return "; put -- before the command that you want to run";
         }
+        var command = error.getCommandLine();
+        if (command.getParent() == null
+                && unmatched.getUnmatched().stream().noneMatch(command.getSubcommands()::containsKey)
+                && unmatched.getUnmatched().stream().limit(1).anyMatch(HelpGroups::isProductCommand)) {
+            return "; this command is available only on cloud nodes, so run it there, or run"
+                    + " 'kubectl selvedge' without --node";
+        }
         return unmatched.getSuggestions().isEmpty()
                 ? ""
                 : "; did you mean %s?".formatted(unmatched.getSuggestions().getFirst());

@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.cli;
+
+import io.selvedge.cli.support.CommandResultPrinter;
+import io.selvedge.cli.support.ExitCode;
+import io.selvedge.kube.client.KubeApiClient;
+import io.selvedge.kube.client.KubeApiConnectionConfig;
+import io.selvedge.kube.setup.NodeCleanup;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/** Implements {@code selvedge clean-nodes}, which the Helm chart runs after an uninstall. */
+@Command(
+        name = "clean-nodes",
+        description = {
+            "Remove Selvedge's conditions and annotations from all Kubernetes Nodes.",
+            "'helm uninstall' runs this command automatically. A running installation writes"
+                    + " the conditions and annotations again."
+        },
+        footer = "  selvedge clean-nodes")
+final class CleanNodesCommand implements Callable<Integer> {
+    @Option(
+            names = "--kubeconfig",
+            paramLabel = "FILE",
+            description =
+                    "Path to the cluster's kubeconfig file (default: the file that kubectl uses).")
+    private @Nullable Path kubeconfig;
+
+    @Spec private CommandSpec spec = CommandSpec.create();
+
+    @Override
+    public Integer call() throws IOException {
+        try (var cluster = new KubeApiClient(new KubeApiConnectionConfig(kubeconfig))) {
+            CommandResultPrinter.print(
+                    spec.commandLine().getOut(),
+                    "removed Selvedge's conditions and annotations from %d Nodes"
+                            .formatted(new NodeCleanup(cluster).run()));
+        }
+        return ExitCode.DONE.code();
+    }
+}

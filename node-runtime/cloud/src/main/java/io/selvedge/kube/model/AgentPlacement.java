@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.kube.model;
+
+import io.selvedge.intent.IntentAssembler;
+import io.selvedge.intent.manifest.NodeManifestParser;
+import io.selvedge.model.CloudNetwork.Cni;
+import io.selvedge.model.Intent;
+import java.util.Set;
+
+/** The kind of agent pod that a Node's labels and kubelet call for. */
+public enum AgentPlacement {
+    /** The Node has no role label, so no agent pod selects it. */
+    UNLABELED,
+    /** The Node is labeled as a cloud agent, which gets a pod only with Flannel or Calico. */
+    CLOUD_AGENT,
+    /** The Node is a KubeEdge edge, which needs a bare pod to boot offline. */
+    KUBEEDGE,
+    /** The Node gets a suitable pod in every configuration, or FabEdge still manages it. */
+    STANDARD;
+
+    /** Classifies a Node by the keys of its labels and by {@code status.nodeInfo.kubeletVersion}. */
+    public static AgentPlacement of(Set<String> labels, String kubeletVersion) {
+        if (labels.contains(NodeManifestParser.EDGE)) {
+            return kubeletVersion.contains("-kubeedge")
+                            && !labels.contains(NodeManifestParser.MIGRATION)
+                    ? KUBEEDGE
+                    : STANDARD;
+        }
+        if (labels.contains(IntentAssembler.CONNECTOR_LABEL)
+                || labels.contains(NodeManifestParser.AUTHORITY)) {
+            return STANDARD;
+        }
+        return labels.contains(NodeManifestParser.CLOUD_AGENT) ? CLOUD_AGENT : UNLABELED;
+    }
+
+    /**
+     * Returns a message with the fix if the node gets no agent pod or an unsuitable pod, and an
+     * empty string otherwise.
+     *
+     * @param joined whether the node has keys; such a node may run its agent without a pod
+     */
+    public String problem(
+            String node,
+            Intent.FabricIntent fabric,
+            OperatorInputs.Workloads workloads,
+            boolean joined) {
+        if (this == KUBEEDGE && !workloads.usesBarePods()) {
+            return ("node %s runs KubeEdge and cannot boot offline, because its agent pod belongs"
+                            + " to a DaemonSet and mounts a token; set the Helm value"
+                            + " agent.placement=Pods (spec.workloads.edges in the Fabric)")
+                    .formatted(node);
+        }
+        if (joined || this == KUBEEDGE || this == STANDARD) {
+            return "";
+        }
+        if (OperatorInputs.cniOf(fabric) == Cni.SELVEDGE) {
+            return ("node %s gets no Selvedge pod, so its pods cannot reach edges; label it %s= to"
+                            + " let Selvedge attach its pods, or, if it runs Flannel or Calico,"
+                            + " install Selvedge with cluster.cniType set and with the label %s= on"
+                            + " this Node")
+                    .formatted(node, NodeManifestParser.EDGE, NodeManifestParser.CLOUD_AGENT);
+        }
+        return this == CLOUD_AGENT
+                ? ""
+                : ("node %s has no role label and gets no Selvedge pod, so its pods cannot reach"
+                                + " edges; run 'kubectl label node %1$s %s=', or use the label %s="
+                                + " if it is an edge")
+                        .formatted(node, NodeManifestParser.CLOUD_AGENT, NodeManifestParser.EDGE);
+    }
+}
