@@ -180,7 +180,12 @@ class HelmIT {
                 .doesNotContain("edge3");
         assertThat(sh("kubectl selvedge images -o json | jq -r '.pods[].node'"))
                 .isEqualTo("cloud1\nedge1\nedge2\n");
-        assertThat(sh("kubectl selvedge --node edge1 status")).containsPattern("cloud1 +healthy");
+        assertThat(
+                        sh(
+                                "nsenter --all --target=%d /usr/bin/selvedge status"
+                                        .formatted(lab().process("edge1").pid().orElseThrow())))
+                .as("the status in an edge's pod, which the API server cannot reach through NAT")
+                .containsPattern("cloud1 +healthy");
         assertThat(sh("kubectl selvedge --node cloud1 swanctl -- --list-sas"))
                 .contains("ESTABLISHED");
         assertThat(

@@ -55,15 +55,14 @@ public enum AgentPlacement {
             return "";
         }
         if (OperatorInputs.cniOf(fabric) == Cni.SELVEDGE) {
-            return ("node %s gets no Selvedge pod, so its pods cannot reach edges; label it %s= to"
+            return ("node %s gets no agent pod, so its pods cannot reach edges; label it %s= to"
                             + " let Selvedge attach its pods, or, if it runs Flannel or Calico,"
-                            + " install Selvedge with cluster.cniType set and with the label %s= on"
-                            + " this Node")
+                            + " set the Helm value cluster.cniType and label it %s=")
                     .formatted(node, NodeManifestParser.EDGE, NodeManifestParser.CLOUD_AGENT);
         }
         return this == CLOUD_AGENT
                 ? ""
-                : ("node %s has no role label and gets no Selvedge pod, so its pods cannot reach"
+                : ("node %s has no role label and gets no agent pod, so its pods cannot reach"
                                 + " edges; run 'kubectl label node %1$s %s=', or use the label %s="
                                 + " if it is an edge")
                         .formatted(node, NodeManifestParser.CLOUD_AGENT, NodeManifestParser.EDGE);
