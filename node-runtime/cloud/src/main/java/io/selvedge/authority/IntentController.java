@@ -92,6 +92,8 @@ final class IntentController implements AutoCloseable {
     private final EffectiveIntentBuilder effectiveIntent;
     private final Consumer<Progress> listener;
     private final @Nullable KubeStatusWriter status;
+    private final ObjectListener objects;
+    private volatile Map<String, String> nodeProblems = Map.of();
     private volatile @Nullable DeclaredObjects declared;
 
     /** The last snapshot of the source, until it has been assembled into an intent. */
@@ -152,6 +154,7 @@ final class IntentController implements AutoCloseable {
             ObjectListener objects,
             Consumer<Progress> listener) {
         this.status = status;
+        this.objects = objects;
         this.cores = cores;
         this.reconciler = new IntentReconciler(entities, cores.cluster(), new SecureRandom());
         this.lossCheck = new JournalLossCheck(reconciler, lookup, cores.signer().key());
@@ -197,6 +200,7 @@ final class IntentController implements AutoCloseable {
                     controller.keys = reading;
                     controller.wakeUps.release();
                 });
+        objects.onNodeProblemsChange(controller.wakeUps::release);
         controller.source.start(now -> {
             if (now instanceof DeclaredObjects.Snapshot whole) {
                 controller.unprocessed.set(whole);
@@ -257,6 +261,10 @@ final class IntentController implements AutoCloseable {
                     ("the keys of %s were revoked; run 'selvedge invite %1$s' to let"
                                     + " a replacement host join")
                             .formatted(node));
+        }
+        var problem = nodeProblems.get(node);
+        if (problem != null) {
+            return Optional.of(problem);
         }
         return declared instanceof DeclaredObjects.Snapshot whole
                         && whole.declarations().stream()
@@ -348,6 +356,7 @@ final class IntentController implements AutoCloseable {
                                 registered.byNode(),
                                 registered.revoked(),
                                 reservedCidrs.withRoutes(UsedHostPrefixes.read())));
+        addNodeProblems(objects.nodeProblems(desired, registered.byNode().keySet()));
         deliveredHash = acceptedHash;
         deliveredId = pendingId;
         if (status != null) {
@@ -385,6 +394,19 @@ final class IntentController implements AutoCloseable {
 
     private long uptimeMillis() {
         return TimeUnit.NANOSECONDS.toMillis(uptimeNanos());
+    }
+
+    /**
+     * Adds the problems with the nodes' agent pods to the unfulfilled parts of the intent. They
+     * replace the advice to invite such a node, because an invitation would not help.
+     */
+    private void addNodeProblems(Map<String, String> problems) {
+        nodeProblems = problems;
+        problems.forEach((node, problem) -> {
+            var notJoined = "node %s has no registered keys".formatted(node);
+            unfulfilled.subSet(notJoined, notJoined + Character.MAX_VALUE).clear();
+            unfulfilled.add(problem);
+        });
     }
 
     /**
