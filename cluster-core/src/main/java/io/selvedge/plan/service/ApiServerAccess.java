@@ -82,7 +82,8 @@ record ApiServerAccess(
                         new EndpointCandidate(
                                 new ServiceSpec.Pod(connector, "", gateway, traits),
                                 gateway,
-                                null));
+                                null,
+                                false));
             }
         }
         return relays;

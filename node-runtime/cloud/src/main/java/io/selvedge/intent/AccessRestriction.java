@@ -48,7 +48,7 @@ public sealed interface AccessRestriction {
         return switch (declaration) {
             case OfCommunity community ->
                     new Members(ValueWithLocation.values(community.members()));
-            case OfNode(var node, _, _, _, _) ->
+            case OfNode(var node, _, _, _, _, _) ->
                     new NodeLabels(node.cloudAccess().denied(), node.roles().contains(Role.RELAY));
             default -> null;
         };
@@ -94,6 +94,7 @@ public sealed interface AccessRestriction {
                 declared.location(),
                 declared.podCidrs(),
                 declared.publicHosts(),
-                declared.cniMetadata());
+                declared.cniMetadata(),
+                declared.readinessUnknown());
     }
 }

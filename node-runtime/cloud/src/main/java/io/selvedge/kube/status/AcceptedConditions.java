@@ -122,10 +122,10 @@ record AcceptedConditions(ClusterIntent desired) {
                         .collect(Collectors.joining("\n"));
         if (errors.stream().anyMatch(e -> e.category() == ManifestError.Category.UNCONFIRMED)) {
             return new StatusCondition(
-                    Status.FALSE, "ConfirmationRequired", truncate(text, LENGTH_MAX));
+                    Status.FALSE, "ConfirmationRequired", truncate(text));
         }
         if (!kind.isSupported()) {
-            return new StatusCondition(Status.FALSE, "Unsupported", truncate(text, LENGTH_MAX));
+            return new StatusCondition(Status.FALSE, "Unsupported", truncate(text));
         }
         var effect = truncate(effect(kind, location, outcome), LENGTH_MAX / 4);
         return new StatusCondition(
@@ -158,6 +158,11 @@ record AcceptedConditions(ClusterIntent desired) {
         return error.file().equals(location)
                 ? text.substring(location.length() + ": ".length())
                 : text;
+    }
+
+    /** Shortens a text to the maximum length of a condition's message. */
+    static String truncate(String text) {
+        return truncate(text, LENGTH_MAX);
     }
 
     private static String truncate(String text, int length) {

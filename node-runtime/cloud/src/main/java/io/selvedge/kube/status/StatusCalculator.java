@@ -173,7 +173,7 @@ record StatusCalculator(
     private static String describe(List<String> culprits, String fallback) {
         var listed = culprits.stream().limit(MAX_LISTED_CAUSES).collect(Collectors.joining("\n"));
         int more = culprits.size() - MAX_LISTED_CAUSES;
-        return truncate(
+        return AcceptedConditions.truncate(
                 (culprits.isEmpty() ? fallback : listed)
                         + (more > 0 ? "\nand %d more".formatted(more) : "")
                         + "; run 'selvedge doctor' for details");
