@@ -19,9 +19,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Splits a service that has too many pods or ports for one record into parts. The first part has
- * the service's name and all its settings. Further pods are in parts named {@code name#1} and so on,
- * and further ports in parts named {@code name#ports}. A part that is still too large is halved, and
- * its halves get the suffixes {@code .0} and {@code .1}.
+ * the service's name and all its settings. Further pods are in parts named {@code name#1} and so
+ * on, and further ports in parts named {@code name#ports}. A part that is still too large is
+ * halved, and its halves get the suffixes {@code .0} and {@code .1}.
  *
  * <p>Adding or removing a pod or port rarely moves more than one other to another part, so a node
  * that has only some of the updated parts still has a nearly complete service.
@@ -118,8 +118,8 @@ public final class ServiceRecordSplitter {
     private static ServiceIntent part(
             ServiceSpec spec, Collection<Port> ports, List<PlacedPod> pods) {
         var byNode = new TreeMap<String, SortedSet<ServiceSpec.Pod>>();
-        pods.forEach(each ->
-                byNode.computeIfAbsent(each.node(), _ -> new TreeSet<>()).add(each.pod()));
+        pods.forEach(
+                each -> byNode.computeIfAbsent(each.node(), _ -> new TreeSet<>()).add(each.pod()));
         return new ServiceIntent(
                 spec.withFrontend(spec.clusterIps(), new TreeSet<>(ports)), byNode);
     }

@@ -317,7 +317,8 @@ public record ServiceSpec(
         public int target(Port port) {
             var targets = traits().targets();
             return targets.getOrDefault(
-                    port.name(), targets.getOrDefault(PodAttributes.OTHER_PORTS, port.targetPort()));
+                    port.name(),
+                    targets.getOrDefault(PodAttributes.OTHER_PORTS, port.targetPort()));
         }
 
         @Override

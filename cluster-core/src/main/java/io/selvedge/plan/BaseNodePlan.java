@@ -183,7 +183,8 @@ record BaseNodePlan(
         }
         if (own != null) {
             for (var pods : own.payload().podCidrs()) {
-                // Only a single address is Calico's tunnel address. A pod may have any other address.
+                // Only a single address is Calico's tunnel address. A pod may have any other
+                // address.
                 if (settings.payload().cloud().cni() == Cni.FLANNEL
                         || pods.length() == pods.base().bits()) {
                     ip.add(

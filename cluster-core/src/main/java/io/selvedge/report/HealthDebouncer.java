@@ -39,7 +39,9 @@ public final class HealthDebouncer {
     private final TokenBucket reports = new TokenBucket(RATE, Instant.EPOCH);
     private boolean starting = true;
 
-    /** The last reported health, or null if the audit log may have a health from before a restart. */
+    /**
+     * The last reported health, or null if the audit log may have a health from before a restart.
+     */
     private @Nullable Observation reported;
 
     private @Nullable Observation current;
@@ -57,9 +59,11 @@ public final class HealthDebouncer {
      * The health at one moment.
      *
      * @param cause the diagnosed cause, or null if the health is good or the cause is not known yet
-     * @param connecting whether the peer may merely not have started yet, which is normal at startup
+     * @param connecting whether the peer may merely not have started yet, which is normal at
+     *     startup
      */
-    public record Observation(HealthChange.Level level, @Nullable String cause, boolean connecting) {
+    public record Observation(
+            HealthChange.Level level, @Nullable String cause, boolean connecting) {
         public static final Observation HEALTHY =
                 new Observation(HealthChange.Level.HEALTHY, null, false);
 
@@ -119,7 +123,8 @@ public final class HealthDebouncer {
         if (last == null || last.isHealthy()) {
             return isOutageDue(next, now) ? List.of(report(next, outageSince, now)) : List.of();
         }
-        boolean changed = next.cause() == null ? next.level() != last.level() : !next.resembles(last);
+        boolean changed =
+                next.cause() == null ? next.level() != last.level() : !next.resembles(last);
         long delay = next.cause() == null ? DIAGNOSIS_TIMEOUT_MILLIS : MIN_DURATION_MILLIS;
         return changed && now - currentSince >= delay && mayReport(now)
                 ? List.of(report(next, currentSince, now))
@@ -190,6 +195,7 @@ public final class HealthDebouncer {
         return new HealthChange(
                 observation.level(),
                 Math.max(1, now - since),
-                Objects.requireNonNullElse(observation.cause(), "the cause has not been diagnosed"));
+                Objects.requireNonNullElse(
+                        observation.cause(), "the cause has not been diagnosed"));
     }
 }

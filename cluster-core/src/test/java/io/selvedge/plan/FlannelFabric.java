@@ -60,9 +60,7 @@ public final class FlannelFabric {
     }
 
     static View view(int edges, Cni cni) {
-        var cloud =
-                new CloudNetwork(
-                        cni, Cidr.merged(List.of(pods(0), pods(1))), new TreeMap<>());
+        var cloud = new CloudNetwork(cni, Cidr.merged(List.of(pods(0), pods(1))), new TreeMap<>());
         var settings =
                 new Payload.FabricSettings(
                         "beijing",

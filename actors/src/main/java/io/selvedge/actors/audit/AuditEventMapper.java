@@ -36,8 +36,7 @@ record AuditEventMapper(
     /**
      * The node that reported an event, and the times at which the event happened and was received.
      */
-    record Origin(
-            String reporter, Instant nodeTime, HybridTimestamp happened, Instant receivedAt) {
+    record Origin(String reporter, Instant nodeTime, HybridTimestamp happened, Instant receivedAt) {
         /** Returns the origin of a health change, which happened before its report was created. */
         Origin backdated(HealthChange change) {
             long age = change.ageMillis();

@@ -26,11 +26,14 @@ public record AuditFactChange(String part, @Nullable AuditFact fact, boolean isF
     /**
      * Returns the change that records the health of a node or tunnel.
      *
-     * @param reporter the id of the node that reports a tunnel's health, or null for a node's health
+     * @param reporter the id of the node that reports a tunnel's health, or null for a node's
+     *     health
      */
     static AuditFactChange ofHealth(@Nullable String reporter, HealthChange change) {
         var cause =
-                change.level() == HealthChange.Level.HEALTHY ? "" : TextSanitizer.of(change.cause());
+                change.level() == HealthChange.Level.HEALTHY
+                        ? ""
+                        : TextSanitizer.of(change.cause());
         return new AuditFactChange(
                 healthPart(reporter), new AuditFact.Problem(cause, change.level(), reporter), true);
     }

@@ -118,7 +118,9 @@ final class FabricStatusBuilder {
                 List.copyOf(services.values()));
     }
 
-    /** Records what each node of a tunnel to a connector shows about the reachability of the other. */
+    /**
+     * Records what each node of a tunnel to a connector shows about the reachability of the other.
+     */
     private void recordReachability(String id, List<End> reports) {
         var ids = List.of(id.split("\\|", 2));
         var nodes = ids.stream().flatMap(each -> Stream.ofNullable(node(each))).toList();

@@ -44,7 +44,9 @@ final class ReportedHealth {
         }
     }
 
-    /** Returns the state of one end of a tunnel, combined with the health that its node reported. */
+    /**
+     * Returns the state of one end of a tunnel, combined with the health that its node reported.
+     */
     FabricStatus.End applyTo(String tunnel, FabricStatus.End path) {
         var health = tunnels.get(List.of(tunnel, path.reporter()));
         if (health == null || notReporting.contains(path.reporter())) {
@@ -73,8 +75,7 @@ final class ReportedHealth {
                         .filter(end -> end.state().compareTo(TunnelHealth.DOWN) <= 0)
                         .filter(end -> end.cause() != null || end.state() == TunnelHealth.LOST)
                         .toList();
-        if (failed.size() == 1
-                && !failed.getFirst().reporter().equals(node)) {
+        if (failed.size() == 1 && !failed.getFirst().reporter().equals(node)) {
             unnoticedFailures.computeIfAbsent(node, _ -> new ArrayList<>()).addAll(failed);
         }
     }

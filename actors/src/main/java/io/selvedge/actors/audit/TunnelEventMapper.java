@@ -69,7 +69,8 @@ final class TunnelEventMapper {
                                     Stream.concat(
                                                     Stream.of(tunnel.id().split("\\|", 2)),
                                                     Stream.of(
-                                                            AuditFactChange.healthPart(end(origin))))
+                                                            AuditFactChange.healthPart(
+                                                                    end(origin))))
                                             .map(part -> new AuditFactChange(part, null))
                                             .toArray(AuditFactChange[]::new));
         };

@@ -20,8 +20,7 @@ import org.jspecify.annotations.Nullable;
  * node's role as the fallback server of other nodes.
  *
  * @param bridge the bridge of the node's pods; empty if the pods use another CNI plugin
- * @param addresses the addresses of the local server, whose queries are dropped instead of
- *     rejected
+ * @param addresses the addresses of the local server, whose queries are dropped instead of rejected
  * @param redirects the fallback servers for those addresses and for the ClusterIPs that the local
  *     server answers
  * @param listeners the addresses on which this node answers other nodes, at {@link #PORT}
@@ -76,7 +75,8 @@ public record DnsFallbackPlan(
         }
         var servers = mode == Mode.DROP ? List.<IpAddress>of() : servers(facts, own, mode);
         var redirects = new ArrayList<Redirect>();
-        for (var address : Stream.concat(path.servers().stream(), path.clusterIps().stream()).toList()) {
+        for (var address :
+                Stream.concat(path.servers().stream(), path.clusterIps().stream()).toList()) {
             var server = servers.stream().filter(each -> each.isV6() == address.isV6()).findFirst();
             var gateway = Cidr.gatewayFor(address, own.podCidrs());
             if (server.isPresent() && gateway.isPresent()) {

@@ -275,8 +275,8 @@ public final class EndpointLocality {
     }
 
     /**
-     * Returns whether Selvedge itself uses an address, so that no Service may have it as an external
-     * address.
+     * Returns whether Selvedge itself uses an address, so that no Service may have it as an
+     * external address.
      */
     boolean isReserved(IpAddress address) {
         var key = "address " + address;

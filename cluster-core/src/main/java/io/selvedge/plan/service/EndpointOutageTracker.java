@@ -48,8 +48,9 @@ public final class EndpointOutageTracker {
     public static final long KUBELET_SYNC_MILLIS = 60_000;
 
     /**
-     * The time after a Node's return within which a second outage is treated as part of the first. A
-     * kubelet that loses contact again before it has reported its pods is noticed only much later.
+     * The time after a Node's return within which a second outage is treated as part of the first.
+     * A kubelet that loses contact again before it has reported its pods is noticed only much
+     * later.
      */
     static final long RELAPSE_MILLIS = 2 * KUBELET_SYNC_MILLIS;
 
@@ -163,7 +164,9 @@ public final class EndpointOutageTracker {
             var before = unready.get(endpoint);
             var state =
                     advance(
-                            before != null ? before : new State(cause(endpoint, podId, pod), millis),
+                            before != null
+                                    ? before
+                                    : new State(cause(endpoint, podId, pod), millis),
                             unknownNodes.contains(node));
             states.put(endpoint, state);
             var traits = pod.traits();

@@ -236,8 +236,8 @@ public final class LocalPodReporter {
 
     /**
      * Returns the pod entries that fit into one record. If there are too many, entries that only
-     * report a pod as running are dropped first, followed by entries with which the Kubernetes
-     * API already agrees.
+     * report a pod as running are dropped first, followed by entries with which the Kubernetes API
+     * already agrees.
      */
     private static SortedSet<Entry> fitting(SortedSet<Entry> all, Set<Entry> confirmed) {
         var fitting = new TreeSet<Entry>();

@@ -66,11 +66,14 @@ public record PodDnsPath(List<Cidr> pods, List<IpAddress> servers, List<IpAddres
         var candidates =
                 service == null
                         ? conventional.stream()
-                                .filter(each -> servicesAt(facts.services(), each).findAny().isEmpty())
+                                .filter(each ->
+                                        servicesAt(facts.services(), each).findAny().isEmpty())
                         : service.clusterIps().stream();
         boolean redirected =
                 facts.fabricDns().redirectKubeDns()
-                        && (grant.payload().isEdge() || service == null || service.pods().isEmpty());
+                        && (grant.payload().isEdge()
+                                || service == null
+                                || service.pods().isEmpty());
         return new PodDnsPath(
                 pods,
                 servers,

@@ -94,7 +94,8 @@ public final class ServicePlanner {
                 for (var external : externals) {
                     if (!spec.exposure()
                             .skipped()
-                            .contains(ServiceExposure.key(external, port.protocol(), port.port()))) {
+                            .contains(
+                                    ServiceExposure.key(external, port.protocol(), port.port()))) {
                         for (var kind : List.of(Kind.EXTERNAL_FROM_NODE, Kind.EXTERNAL)) {
                             entries.add(new MatchKey(kind, external, protocol, port.port()));
                         }
@@ -103,8 +104,7 @@ public final class ServicePlanner {
                 for (var entry : entries) {
                     var selector =
                             selectors.computeIfAbsent(
-                                    new Eligibility(eligible, isLocal(entry.kind())),
-                                    this::select);
+                                    new Eligibility(eligible, isLocal(entry.kind())), this::select);
                     all.add(new Selection(entry, port, selector));
                 }
             }

@@ -41,7 +41,18 @@ public record ServiceRulesNodeConfig(
      * ports for the {@code global} zone, LAN discovery, enrollment and the API server relay.
      */
     private static final List<Integer> ALWAYS_RESERVED =
-            List.of(500, 3478, 4500, 4501, 4502, 53, 1053, DnsFallbackPlan.PORT, 7947, 7949, CloudNetwork.API_RELAY_PORT);
+            List.of(
+                    500,
+                    3478,
+                    4500,
+                    4501,
+                    4502,
+                    53,
+                    1053,
+                    DnsFallbackPlan.PORT,
+                    7947,
+                    7949,
+                    CloudNetwork.API_RELAY_PORT);
 
     public ServiceRulesNodeConfig {
         ranges = Collections.unmodifiableSortedSet(Cidr.merged(ranges));

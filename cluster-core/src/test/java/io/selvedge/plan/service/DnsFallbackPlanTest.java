@@ -13,7 +13,9 @@ import io.selvedge.replication.gossip.TestRecords;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Tests the selection of fallback servers and clients, with the nodes of {@link ServiceFixture}. */
+/**
+ * Tests the selection of fallback servers and clients, with the nodes of {@link ServiceFixture}.
+ */
 class DnsFallbackPlanTest {
     private static final List<IpAddress> DNS = List.of(IpAddress.parse("169.254.25.10"));
 
@@ -80,7 +82,17 @@ class DnsFallbackPlanTest {
     private ServiceDnsSnapshot facts(int node) {
         var host =
                 new HostNetworkSettings(
-                        "ipsec0", "ipsec1", "selvedge0", "cni0", 7946, 7948, 2551, 0, true, false, DNS);
+                        "ipsec0",
+                        "ipsec1",
+                        "selvedge0",
+                        "cni0",
+                        7946,
+                        7948,
+                        2551,
+                        0,
+                        true,
+                        false,
+                        DNS);
         var plan = Planner.plan(TestRecords.node(node), fabric.view, host);
         return new ServiceDnsSnapshot(fabric.services, fabric.view, plan, fabric.links);
     }

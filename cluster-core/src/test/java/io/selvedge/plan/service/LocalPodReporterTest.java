@@ -123,7 +123,9 @@ class LocalPodReporterTest {
         disconnected = true;
         assertThat(after(0) + after(60_000)).doesNotContain("READY");
         reporter = new LocalPodReporter(TestRecords.node(1), LocalPods.NONE, now);
-        assertThat(after(0) + after(60_000)).as("without a record").isEqualTo("demoted 9 RUNNING".repeat(2));
+        assertThat(after(0) + after(60_000))
+                .as("without a record")
+                .isEqualTo("demoted 9 RUNNING".repeat(2));
     }
 
     @Test
@@ -145,7 +147,8 @@ class LocalPodReporterTest {
     void neverAddsPodThatWasRecreatedOnAnotherNode() {
         fixture.putService(till(UNKNOWN));
         after(0);
-        fixture.putService(till(new ServiceSpec.Pod(pod(2).node(), "till-1", pod(2).address(), null)));
+        fixture.putService(
+                till(new ServiceSpec.Pod(pod(2).node(), "till-1", pod(2).address(), null)));
         disconnected = true;
         assertThat(after(0) + after(60_000)).doesNotContain("READY");
     }
@@ -176,7 +179,8 @@ class LocalPodReporterTest {
     @Test
     void reportsFailedHostNetworkPodUnderGatewayAddress() {
         var host = IpAddress.parse("192.168.0.1");
-        fixture.putService(till(new ServiceSpec.Pod(UNKNOWN.node(), "till-1", host, UNKNOWN.more())));
+        fixture.putService(
+                till(new ServiceSpec.Pod(UNKNOWN.node(), "till-1", host, UNKNOWN.more())));
         running = List.of(new RunningPod("shop", "till-1", List.of(), Map.of(), Readiness.UNREADY));
         assertThat(after(0)).isEqualTo("till-1 1 UNREADY");
     }

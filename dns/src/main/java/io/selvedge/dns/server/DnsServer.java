@@ -141,7 +141,8 @@ public final class DnsServer implements AutoCloseable {
     public void repeat(Duration interval, Runnable task) {
         var _ =
                 sockets.loop()
-                        .scheduleWithFixedDelay(task, 0, interval.toMillis(), TimeUnit.MILLISECONDS);
+                        .scheduleWithFixedDelay(
+                                task, 0, interval.toMillis(), TimeUnit.MILLISECONDS);
     }
 
     public DnsCounters counts() {
@@ -162,8 +163,8 @@ public final class DnsServer implements AutoCloseable {
     }
 
     /**
-     * Reads the host's name servers. If the stub resolver of systemd-resolved is listed but does not
-     * listen, the servers that it would forward to are used too. They are not used otherwise,
+     * Reads the host's name servers. If the stub resolver of systemd-resolved is listed but does
+     * not listen, the servers that it would forward to are used too. They are not used otherwise,
      * because only the stub knows which names belong to a VPN.
      */
     private void updateHostServers() {
@@ -173,8 +174,7 @@ public final class DnsServer implements AutoCloseable {
             return;
         }
         var direct =
-                servers.contains(ResolvConfReader.STUB)
-                                && upstreams.isClosed(ResolvConfReader.STUB)
+                servers.contains(ResolvConfReader.STUB) && upstreams.isClosed(ResolvConfReader.STUB)
                         ? ResolvConfReader.read(
                                 settings.hostRoot(), ResolvConfReader.STUB_UPSTREAMS)
                         : null;

@@ -92,7 +92,9 @@ final class SocketResolverIo implements ResolverIo {
                                 : sockets.register(
                                         sockets.udpChannel(upstream, DATAGRAM_MAX), this);
                 channel = opened;
-                opened.connect(upstream, upstream.equals(ResolvConfReader.STUB) ? STUB_CLIENT : null)
+                opened.connect(
+                                upstream,
+                                upstream.equals(ResolvConfReader.STUB) ? STUB_CLIENT : null)
                         .addListener(connected -> {
                             if (connected.isSuccess()) {
                                 send(opened, tcp, query);

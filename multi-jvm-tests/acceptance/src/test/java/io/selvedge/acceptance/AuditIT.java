@@ -254,7 +254,8 @@ class AuditIT {
                                 LONG_TIMEOUT,
                                 () -> eventTypesSince("edge3|edge4", cut).contains("lost")))
                 .isTrue();
-        assertThat(Await.until(
+        assertThat(
+                        Await.until(
                                 LONG_TIMEOUT,
                                 () -> eventTypesSince("edge3|edge4", cut).contains("down")))
                 .as("%s", history("edge3|edge4"))

@@ -343,7 +343,8 @@ class HelmIT {
                     () -> assertThat(local.once()).isEqualTo("edge2-a"),
                     () -> isHealthy(lab(), "edge1") && remote.once().equals("edge2-a"));
             repeatUntil(callBoth, () -> sh(readiness).equals("false"));
-            assertThat(sh("kubectl get node edge2 -o jsonpath={.spec.taints}")).contains("unreachable");
+            assertThat(sh("kubectl get node edge2 -o jsonpath={.spec.taints}"))
+                    .contains("unreachable");
             var end = Instant.now().plusSeconds(10);
             repeatUntil(callBoth, () -> Instant.now().isAfter(end));
         } finally {

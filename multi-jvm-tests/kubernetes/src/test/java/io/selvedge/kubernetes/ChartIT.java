@@ -188,7 +188,8 @@ class ChartIT {
     private static void uninstall(String program, ControlPlane cluster) throws Exception {
         try (var threads = Executors.newSingleThreadExecutor()) {
             var kubeconfig = "--kubeconfig=" + cluster.kubeconfig();
-            var helm = threads.submit(() -> helmOrFail(program, "uninstall", "selvedge", kubeconfig));
+            var helm =
+                    threads.submit(() -> helmOrFail(program, "uninstall", "selvedge", kubeconfig));
             var pod =
                     await().atMost(Duration.ofMinutes(2))
                             .until(

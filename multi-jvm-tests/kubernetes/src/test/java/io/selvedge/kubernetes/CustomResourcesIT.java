@@ -236,7 +236,14 @@ class CustomResourcesIT {
         kubectl("wait", "--for=condition=Ready", "community/line-1", "--timeout=10s");
         assertThat(kubectl("get", "comm").lines().toList().getFirst().split(" +"))
                 .containsExactly(
-                        "NAME", "MEMBERS", "ACCEPTED", "REASON", "READY", "HEALTHY", "PLANNED", "AGE");
+                        "NAME",
+                        "MEMBERS",
+                        "ACCEPTED",
+                        "REASON",
+                        "READY",
+                        "HEALTHY",
+                        "PLANNED",
+                        "AGE");
         assertThat(kubectl("get", "communities", "--field-selector", "status.ready=True"))
                 .contains("line-1");
         apply("apiVersion: fabedge.io/v1alpha1\nkind: Community\nmetadata: { name: line-1 }\n");

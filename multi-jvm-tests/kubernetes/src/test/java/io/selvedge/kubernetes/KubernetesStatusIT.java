@@ -189,7 +189,14 @@ class KubernetesStatusIT {
     @Test
     void writesStatusConditionsToObjects() throws IOException {
         assertThat(kubectl("get", "communities", "--no-headers").split(" +"))
-                .startsWith("line-1", "[\"beijing.node1\",\"beijing.node2\"]", "True", "Accepted", "True", "1", "1");
+                .startsWith(
+                        "line-1",
+                        "[\"beijing.node1\",\"beijing.node2\"]",
+                        "True",
+                        "Accepted",
+                        "True",
+                        "1",
+                        "1");
         kubectl("wait", "--for=condition=Ready", "fabric/beijing", "--timeout=60s");
         kubectl("wait", "--for=condition=Accepted=False", "cluster/shanghai", "--timeout=60s");
         kubectl("wait", "--for=condition=SelvedgeReady", "node", "--all", "--timeout=60s");
@@ -209,7 +216,13 @@ class KubernetesStatusIT {
         kubectl("wait", "--for=condition=Ready", "fabric/beijing", "--timeout=60s");
         // The Ready conditions of unsupported objects are written last, after a delay.
         kubectl("wait", "--for=condition=Ready=False", "cluster/shanghai", "--timeout=60s");
-        kubectl("wait", "--for=condition=Ready=False", "gsvc/web", "-n", "selvedge", "--timeout=60s");
+        kubectl(
+                "wait",
+                "--for=condition=Ready=False",
+                "gsvc/web",
+                "-n",
+                "selvedge",
+                "--timeout=60s");
         long written = writes();
         int before = polls.get();
         kubectl("annotate", "--overwrite", "nodes", "--all", "note=" + before);
@@ -255,7 +268,9 @@ class KubernetesStatusIT {
     void reportsPartlyAcceptedAndUnsupportedObjects() throws IOException {
         KUBERNETES.get().apply(OBJECTS_WITHOUT_STATUS);
         patch("community/line-1", "spec: { members: [beijing.node1, beijing.node2, wuhan.edge1] }");
-        patch("fabric/beijing", "spec: { workloads: { image: a, arguments: { proxy-mode: ipvs } } }");
+        patch(
+                "fabric/beijing",
+                "spec: { workloads: { image: a, arguments: { proxy-mode: ipvs } } }");
 
         awaitEvent("Warning +PartlyAccepted +community/line-1 .*wuhan.edge1 is ignored");
         awaitEvent("Warning +PartlyAccepted +fabric/beijing .*arguments.proxy-mode: is ignored");

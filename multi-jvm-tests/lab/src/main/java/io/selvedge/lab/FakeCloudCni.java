@@ -20,9 +20,8 @@ import java.util.stream.Stream;
 /**
  * Emulates Flannel or Calico on the lab's cloud nodes, if the Fabric specifies one of these CNIs.
  * It creates the devices, routes, firewall rules and CNI conflist of an IPv4 VXLAN overlay. Like
- * Calico, it routes a borrowed tunnel address without a gateway.
- * Flannel's masquerade rules are used for both CNIs, because they apply source NAT to more traffic
- * and so are the harder case.
+ * Calico, it routes a borrowed tunnel address without a gateway. Flannel's masquerade rules are
+ * used for both CNIs, because they apply source NAT to more traffic and so are the harder case.
  */
 record FakeCloudCni(LabPaths paths, LabTopology topology, Intent intent) {
 
@@ -59,8 +58,9 @@ record FakeCloudCni(LabPaths paths, LabTopology topology, Intent intent) {
     }
 
     /**
-     * Assigns the blocks. With Calico, a block belongs to the node whose tunnel address is lowest in
-     * it. Any other node in that block has borrowed its address, and gets an unused block for pods.
+     * Assigns the blocks. With Calico, a block belongs to the node whose tunnel address is lowest
+     * in it. Any other node in that block has borrowed its address, and gets an unused block for
+     * pods.
      */
     private Map<String, Member> members(Cni cni) {
         var addresses = new TreeMap<Cidr, String>();
@@ -140,7 +140,8 @@ table ip overlay { chain out { type nat hook postrouting priority srcnat
 }; }
 """
                         .formatted(local.block(), pods));
-        // These rules matter only if the chain's policy is changed to DROP. Flannel accepts its whole
+        // These rules matter only if the chain's policy is changed to DROP. Flannel accepts its
+        // whole
         // network, but Calico accepts only the traffic of local pods.
         var accepted =
                 cni == Cni.CALICO

@@ -142,7 +142,10 @@ final class FakeKubelet {
                                 "--filename=-"),
                         LEASE.formatted(
                                 node,
-                                Instant.now().truncatedTo(ChronoUnit.SECONDS).toString().replace("Z", "")));
+                                Instant.now()
+                                        .truncatedTo(ChronoUnit.SECONDS)
+                                        .toString()
+                                        .replace("Z", "")));
                 runKubectl("patch", "node", node, "--subresource=status", "-p", READY);
                 Await.sleep(HEARTBEAT_INTERVAL);
             } catch (LabException failed) {

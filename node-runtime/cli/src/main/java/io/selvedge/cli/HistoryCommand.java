@@ -172,7 +172,8 @@ final class HistoryCommand implements Callable<Integer> {
 
     private static List<String> row(JsonFieldReader entry) {
         // An authority of an earlier release sends no names.
-        var reporter = entry.text(entry.text("reporterName").isEmpty() ? "reporter" : "reporterName");
+        var reporter =
+                entry.text(entry.text("reporterName").isEmpty() ? "reporter" : "reporterName");
         return List.of(
                 entry.time("happened"),
                 reporter.isEmpty() ? "authority" : reporter,

@@ -114,7 +114,9 @@ final class TopologySvgRenderer {
     private static String title(JsonFieldReader link) {
         return "%s, %s: %s"
                 .formatted(
-                        link.text("low"), link.text("high"), PointInTimeQueryCommand.describe(link));
+                        link.text("low"),
+                        link.text("high"),
+                        PointInTimeQueryCommand.describe(link));
     }
 
     private static void place(

@@ -109,7 +109,8 @@ public record ObjectStatus(
             community.members().forEach(member -> locations.add(member.location()));
         }
         return errors.stream()
-                .map(each -> new SourceLocation(each.file(), each.line(), each.column(), each.field()))
+                .map(each ->
+                        new SourceLocation(each.file(), each.line(), each.column(), each.field()))
                 .anyMatch(locations::contains);
     }
 

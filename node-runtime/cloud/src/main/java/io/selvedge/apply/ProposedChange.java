@@ -213,8 +213,8 @@ public record ProposedChange(
     boolean isCauseOf(String problem) {
         return change.put().keySet().stream().anyMatch(file -> problem.startsWith(file + ":"))
                 && proposed.errors().stream()
-                        .noneMatch(error ->
-                                error.isWarning() && problem.startsWith(error.toString()));
+                        .noneMatch(
+                                error -> error.isWarning() && problem.startsWith(error.toString()));
     }
 
     void write() throws IOException {

@@ -180,7 +180,8 @@ public record AuthorityDirectory(Path path) {
         var policies = TokenPolicy.directory(this);
         if (Files.isDirectory(policies)) {
             try (var files = Files.list(policies)) {
-                for (var node : files.map(file -> file.getFileName().toString()).sorted().toList()) {
+                for (var node :
+                        files.map(file -> file.getFileName().toString()).sorted().toList()) {
                     if (NODE_NAME.matcher(node).matches()
                             && TokenPolicy.read(this, node).equals(TokenPolicy.DENY_ALL)) {
                         denied.add(node);

@@ -28,17 +28,22 @@ public record ReinstallRecovery(AuthorityDirectory authority) {
     private static final String FILE = "installation";
 
     /**
-     * Confirms the nodes that have responded, and revokes the keys that unconfirmed nodes have lost.
+     * Confirms the nodes that have responded, and revokes the keys that unconfirmed nodes have
+     * lost.
      *
      * @param installation identifies the current installation
      * @param lastSeen the time of the last reply from each node whose agent is running
      * @param withoutKeys the nodes whose pods report that the host is not enrolled
      */
     public void update(
-            String installation, Map<String, Instant> lastSeen, Set<String> withoutKeys, Instant now)
+            String installation,
+            Map<String, Instant> lastSeen,
+            Set<String> withoutKeys,
+            Instant now)
             throws IOException {
         var file = authority.path().resolve(FILE);
-        var text = Files.exists(file) ? BoundedFileReader.text(file, UsedTokens.MAX_FILE_BYTES) : "";
+        var text =
+                Files.exists(file) ? BoundedFileReader.text(file, UsedTokens.MAX_FILE_BYTES) : "";
         var lines = text.lines().toList();
         boolean isKnown = lines.size() >= 2 && lines.getFirst().equals(installation);
         var since = isKnown ? parse(lines.get(1), now) : now;

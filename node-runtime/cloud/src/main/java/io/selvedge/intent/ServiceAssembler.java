@@ -130,7 +130,8 @@ final class ServiceAssembler {
         served.forEach((pod, targets) -> {
             var overrides = targets(targets, ports);
             targets.put(PodAttributes.OTHER_PORTS, 0);
-            compacted.add(withTargets(pod, targets.size() < overrides.size() ? targets : overrides));
+            compacted.add(
+                    withTargets(pod, targets.size() < overrides.size() ? targets : overrides));
         });
         return compacted;
     }

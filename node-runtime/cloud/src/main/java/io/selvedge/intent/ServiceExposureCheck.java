@@ -26,8 +26,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Removes the external addresses and ports that would capture traffic which the cluster needs
- * (CVE-2020-8554), or that another Service already uses. A node's own address is allowed, except for
- * the ports of Selvedge, the kubelet and the API server.
+ * (CVE-2020-8554), or that another Service already uses. A node's own address is allowed, except
+ * for the ports of Selvedge, the kubelet and the API server.
  */
 final class ServiceExposureCheck {
     private static final int MAX_ADDRESSES = 256;

@@ -166,7 +166,8 @@ public final class SimWorkloads {
     public long catchUpMillis() {
         long now = world.timeline().now();
         return kubelets.values().stream()
-                .filter(each -> each.apiLostUntil > now || each.podsMarked || each.finishedOutages > 0)
+                .filter(each ->
+                        each.apiLostUntil > now || each.podsMarked || each.finishedOutages > 0)
                 .mapToLong(each ->
                         Math.max(0, each.apiLostUntil - now)
                                 + RETURN_SKEW_MILLIS

@@ -23,8 +23,8 @@ import org.slf4j.LoggerFactory;
  * on every update.
  *
  * <p>If nothing is stored yet, an invalid object has no fallback, and omitting it could remove a
- * working node. In that case, no desired state is accepted while the Fabric, a Node or a
- * Community is rejected as a whole.
+ * working node. In that case, no desired state is accepted while the Fabric, a Node or a Community
+ * is rejected as a whole.
  *
  * <p>Not thread-safe. Calls block on DNS and disk access.
  */

@@ -102,7 +102,8 @@ final class FabricDnsManifest {
         try {
             var server = FabricDns.parseServer(text);
             // The JDK also accepts abbreviated IPv4 addresses, such as 10.53, and interface names.
-            return text.matches("(\\d+\\.){3}\\d+(:\\d+)?|[\\[\\]\\p{XDigit}]*(:[\\]\\p{XDigit}]*){2,}")
+            return text.matches(
+                            "(\\d+\\.){3}\\d+(:\\d+)?|[\\[\\]\\p{XDigit}]*(:[\\]\\p{XDigit}]*){2,}")
                     && server.getPort() != 0
                     && !server.getAddress().isAnyLocalAddress()
                     && !server.getAddress().isMulticastAddress();

@@ -18,7 +18,10 @@ import java.util.stream.Collectors;
 final class FrameworkTopologyParser {
     /** The annotations of OpenYurt, SuperEdge and KubeEdge. */
     private static final List<String> ANNOTATIONS =
-            List.of("openyurt.io/topologyKeys", "topologyKeys", "apps.kubeedge.io/service-topology");
+            List.of(
+                    "openyurt.io/topologyKeys",
+                    "topologyKeys",
+                    "apps.kubeedge.io/service-topology");
 
     /** The topology keys that have an exact equivalent. */
     private static final Map<String, TopologyLevel> LEVELS =

@@ -50,7 +50,9 @@ public final class ManifestReader {
             // A blank file may be in the middle of being written, unlike a file with comments.
             rejections.add(
                     new Rejection(
-                            "", error, text.isBlank() ? null : new AccessRestriction.FileComplete()));
+                            "",
+                            error,
+                            text.isBlank() ? null : new AccessRestriction.FileComplete()));
         }
         return new DeclaredObjects.Snapshot(declarations, rejections);
     }

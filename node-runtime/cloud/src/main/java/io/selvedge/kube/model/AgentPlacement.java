@@ -19,7 +19,9 @@ public enum AgentPlacement {
     /** The Node gets a suitable pod in every configuration, or FabEdge still manages it. */
     STANDARD;
 
-    /** Classifies a Node by the keys of its labels and by {@code status.nodeInfo.kubeletVersion}. */
+    /**
+     * Classifies a Node by the keys of its labels and by {@code status.nodeInfo.kubeletVersion}.
+     */
     public static AgentPlacement of(Set<String> labels, String kubeletVersion) {
         if (labels.contains(NodeManifestParser.EDGE)) {
             return kubeletVersion.contains("-kubeedge")

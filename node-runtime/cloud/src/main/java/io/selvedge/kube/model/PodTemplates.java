@@ -166,9 +166,9 @@ final class PodTemplates {
     }
 
     /**
-     * Passes the fabric's root public key to the pod in {@code SELVEDGE_ROOT}, and the
-     * authority's ID in {@code SELVEDGE_AUTHORITY}. The entrypoint uses both to detect that its
-     * host has the keys of an earlier installation.
+     * Passes the fabric's root public key to the pod in {@code SELVEDGE_ROOT}, and the authority's
+     * ID in {@code SELVEDGE_AUTHORITY}. The entrypoint uses both to detect that its host has the
+     * keys of an earlier installation.
      */
     private static ObjectNode withRootKey(JoinConfig joinConfig, ObjectNode pod) {
         pod.withArray(CONTAINER + "/env")

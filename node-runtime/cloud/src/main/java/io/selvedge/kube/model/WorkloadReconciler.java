@@ -237,7 +237,9 @@ final class WorkloadReconciler {
         return maps;
     }
 
-    /** Returns a message for each node that has no agent pod, an unsuitable pod or a failing pod. */
+    /**
+     * Returns a message for each node that has no agent pod, an unsuitable pod or a failing pod.
+     */
     private List<String> nodeProblems() {
         var problems = new ArrayList<String>();
         facts.nodes().values().stream()

@@ -236,7 +236,8 @@ public final class ClusterObjects implements ObjectListener {
             }
         });
         var labels =
-                Objects.requireNonNullElse(node.getMetadata().getLabels(), Map.<String, String>of());
+                Objects.requireNonNullElse(
+                        node.getMetadata().getLabels(), Map.<String, String>of());
         Object kubeletVersion = node.get("status", "nodeInfo", "kubeletVersion");
         return new CachedNode(
                 node.getMetadata().getUid(),

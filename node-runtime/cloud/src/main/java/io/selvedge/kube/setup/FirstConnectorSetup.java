@@ -85,7 +85,8 @@ public record FirstConnectorSetup(KubeApiClient cluster, String node, Path confi
         }
         // Nodes that an earlier authority revoked must not join this authority automatically.
         for (var revoked : cluster.list(REVOKED_NODES)) {
-            new AuthorityDirectory(directory).deny(revoked.at("/data/nodes").asText().lines().toList());
+            new AuthorityDirectory(directory)
+                    .deny(revoked.at("/data/nodes").asText().lines().toList());
         }
         cluster.send("DELETE", SECRETS + "/authority", null);
         AtomicFile.write(

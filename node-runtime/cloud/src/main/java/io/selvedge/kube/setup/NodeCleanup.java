@@ -47,7 +47,8 @@ public record NodeCleanup(KubeApiClient cluster) {
     private void clean(ObjectMeta node) {
         var name = new ObjectMetaBuilder().withName(node.getName()).build();
         try {
-            managers(node).forEach(each -> cluster.applyStatus(IntentKind.NODE, each, name, Map.of()));
+            managers(node)
+                    .forEach(each -> cluster.applyStatus(IntentKind.NODE, each, name, Map.of()));
         } catch (KubernetesClientException failed) {
             if (failed.getCode() != HttpURLConnection.HTTP_NOT_FOUND) {
                 throw failed;

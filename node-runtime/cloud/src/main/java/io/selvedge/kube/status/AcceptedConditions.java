@@ -52,7 +52,9 @@ record AcceptedConditions(ClusterIntent desired) {
                 && object.declared().declarations().isEmpty()
                 && object.declared().rejections().isEmpty()) {
             return new StatusCondition(
-                    Status.FALSE, "Terminating", "the Community is being deleted and has no effect");
+                    Status.FALSE,
+                    "Terminating",
+                    "the Community is being deleted and has no effect");
         }
         boolean isFabric = object.kind() == IntentKind.FABRIC;
         var errors =
@@ -121,8 +123,7 @@ record AcceptedConditions(ClusterIntent desired) {
                         .map(error -> message(error, location))
                         .collect(Collectors.joining("\n"));
         if (errors.stream().anyMatch(e -> e.category() == ManifestError.Category.UNCONFIRMED)) {
-            return new StatusCondition(
-                    Status.FALSE, "ConfirmationRequired", truncate(text));
+            return new StatusCondition(Status.FALSE, "ConfirmationRequired", truncate(text));
         }
         if (!kind.isSupported()) {
             return new StatusCondition(Status.FALSE, "Unsupported", truncate(text));

@@ -84,8 +84,8 @@ record ClusterIntent(
     }
 
     /**
-     * Returns an error for each Community member that is omitted because of a problem with its Node.
-     * The assembly of the intent reports only the problem of the Node.
+     * Returns an error for each Community member that is omitted because of a problem with its
+     * Node. The assembly of the intent reports only the problem of the Node.
      */
     private static List<ManifestError> inactiveMembers(
             DeclaredObjects.Snapshot declared, Intent intent, List<ManifestError> errors) {

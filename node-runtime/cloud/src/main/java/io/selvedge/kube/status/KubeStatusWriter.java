@@ -149,7 +149,9 @@ public final class KubeStatusWriter implements ObjectListener, AutoCloseable {
 
     @Override
     public void onList(IntentKind kind, Set<String> names) {
-        objectsOf(kind).values().removeIf(each -> each.kind() == kind && !names.contains(each.name()));
+        objectsOf(kind)
+                .values()
+                .removeIf(each -> each.kind() == kind && !names.contains(each.name()));
     }
 
     private Map<String, ObservedKubeObject> objectsOf(IntentKind kind) {

@@ -63,6 +63,7 @@ public record NodePollResult(
         boolean isCulprit() {
             return !cause.isEmpty() && !reason.equals("starting");
         }
+
         /**
          * Returns whether the report is conclusive, so that every tunnel not listed as unreachable
          * is healthy.

@@ -149,8 +149,8 @@ final class StatusDebouncer {
             var nextAllowed =
                     limiter.nextAllowed(
                             !Objects.equals(
-                                    next.conditions().get(ConditionType.ACCEPTED),
-                                    object.conditions().get(ConditionType.ACCEPTED))
+                                            next.conditions().get(ConditionType.ACCEPTED),
+                                            object.conditions().get(ConditionType.ACCEPTED))
                                     || awaitsConfiguration(object),
                             // A new message must not use up the write that a recovery needs.
                             readiness(next) == Status.FALSE && readiness(object) == Status.FALSE

@@ -337,8 +337,8 @@ class IntentCacheTest {
         listCluster(10, 1);
         var pools =
                 IntStream.rangeClosed(1, 5)
-                        .mapToObj(i ->
-                                object(IntentKind.POOL, "pool" + i, Map.of("disabled", true)))
+                        .mapToObj(
+                                i -> object(IntentKind.POOL, "pool" + i, Map.of("disabled", true)))
                         .toArray(CachedObject[]::new);
         cache.apply(IntentKind.POOL, list(20, pools), now);
         for (int i = 1; i <= 3; i++) {
@@ -364,7 +364,8 @@ class IntentCacheTest {
 
     private void listOthersWith(IntentKind kind, WatchUpdate.FullList list) {
         EnumSet.complementOf(EnumSet.of(IntentKind.FABRIC, IntentKind.NODE))
-                .forEach(each -> cache.apply(each, each == kind ? list : list(list.version()), now));
+                .forEach(
+                        each -> cache.apply(each, each == kind ? list : list(list.version()), now));
     }
 
     private static CachedObject[] communities(int count) {
@@ -529,7 +530,8 @@ class IntentCacheTest {
     }
 
     private static CachedObject unknown(CachedObject node) {
-        var manifest = new HashMap<>(ManifestWriter.write(node.declared().declarations().getFirst()));
+        var manifest =
+                new HashMap<>(ManifestWriter.write(node.declared().declarations().getFirst()));
         manifest.put(
                 "status",
                 Map.of("conditions", List.of(Map.of("type", "Ready", "status", "Unknown"))));

@@ -90,7 +90,9 @@ class KubernetesIntentSourceTest {
             exchange.sendResponseHeaders(200, 0);
             var body = exchange.getResponseBody();
             var items = exchange.getRequestURI().getPath().endsWith("/services") ? services : "[]";
-            body.write((watches ? BOOKMARK : LIST.replace("[]", items)).getBytes(StandardCharsets.UTF_8));
+            body.write(
+                    (watches ? BOOKMARK : LIST.replace("[]", items))
+                            .getBytes(StandardCharsets.UTF_8));
             body.flush();
             if (watches) {
                 testFinished.await();

@@ -262,7 +262,9 @@ class EffectiveIntentBuilderTest {
 
     @Test
     void clusterIsReportedButPassesValidation() throws IOException {
-        write("c.yaml", "{ apiVersion: fabedge.io/v1alpha1, kind: Cluster, metadata: { name: c } }");
+        write(
+                "c.yaml",
+                "{ apiVersion: fabedge.io/v1alpha1, kind: Cluster, metadata: { name: c } }");
 
         assertThat(reload().strict()).isInstanceOf(IntentResult.Loaded.class);
         assertThat(reload().errors()).singleElement().asString().contains("c is not connected");

@@ -47,7 +47,8 @@ class FabricDnsManifestTest {
 
         var written = ManifestReader.read("b.yaml", ManifestWriter.text(read.declarations()));
         assertThat(List.of(read, written))
-                .extracting(each -> ((DeclaredObject.OfFabric) each.declarations().getFirst()).dns())
+                .extracting(
+                        each -> ((DeclaredObject.OfFabric) each.declarations().getFirst()).dns())
                 .containsOnly(expected);
     }
 

@@ -184,7 +184,8 @@ class ServiceApiTest {
                     topologyKeys: '["zone1"]', selvedge.io/nearest: zone        | [zone]      | 0
                     """)
     void mapsTopologyAnnotationsOfFrameworks(String annotations, String levels, int warnings) {
-        var loaded = loaded(BALANCER.replace("annotations: {", "annotations: {" + annotations + ","));
+        var loaded =
+                loaded(BALANCER.replace("annotations: {", "annotations: {" + annotations + ","));
         assertThat(till(loaded).spec().options().nearness()).hasToString(levels);
         assertThat(loaded.errors()).hasSize(warnings);
     }
@@ -206,8 +207,7 @@ class ServiceApiTest {
 
     @Test
     void listsPodOnceWhenItsPortsAreSpreadOverSlices() {
-        var slices =
-                join(0, 10, "---\n", i -> slice(i, ports(100 * i, 100) + endpoints(i / 9, 1)));
+        var slices = join(0, 10, "---\n", i -> slice(i, ports(100 * i, 100) + endpoints(i / 9, 1)));
         var service = till(loaded(manyPorts(), slices));
         var pods = service.podsByNode().values().stream().flatMap(Set::stream).toList();
 

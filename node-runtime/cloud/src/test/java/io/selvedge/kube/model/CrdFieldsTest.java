@@ -66,14 +66,17 @@ class CrdFieldsTest {
         var kind = crd.at("/names/kind").asText();
         for (var version : crd.path("versions")) {
             var sample = (ObjectNode) yaml("metadata: { name: beijing }");
-            sample.put("apiVersion", crd.path("group").asText() + "/" + version.path("name").asText())
+            sample.put(
+                            "apiVersion",
+                            crd.path("group").asText() + "/" + version.path("name").asText())
                     .put("kind", kind)
                     .set("spec", yaml(SAMPLE_SPECS).required(kind));
             var fields = leaves("/spec", version.at("/schema/openAPIV3Schema/properties/spec"));
 
             assertThat(fields)
                     .isNotEmpty()
-                    .filteredOn(field -> !isReported(sample, field) && !isImplemented(sample, field))
+                    .filteredOn(
+                            field -> !isReported(sample, field) && !isImplemented(sample, field))
                     .as("fields of %s that are ignored without a warning, or lack a sample", kind)
                     .isEmpty();
         }

@@ -86,7 +86,13 @@ final class FakeReportingFabric {
                 node,
                 (_, last) ->
                         new NodeReport(
-                                true, true, last.healthy(), last.unreachable(), true, reason, cause));
+                                true,
+                                true,
+                                last.healthy(),
+                                last.unreachable(),
+                                true,
+                                reason,
+                                cause));
     }
 
     void makeUnresponsive(String node) {

@@ -127,8 +127,8 @@ public final class HostPortRestorer {
     }
 
     /**
-     * Restores missing rules. Returns a description of the pods whose hostPorts are still lost, with
-     * the fix, or null if there are none. Starts no process if no pod has a hostPort.
+     * Restores missing rules. Returns a description of the pods whose hostPorts are still lost,
+     * with the fix, or null if there are none. Starts no process if no pod has a hostPort.
      */
     public @Nullable String restore() throws IOException {
         removeRulesOfStoppedPods();
@@ -196,7 +196,8 @@ public final class HostPortRestorer {
                 }
                 var rules = listings.containsKey(v6) ? listings.get(v6) : listRules(v6);
                 listings.put(v6, rules);
-                // portmap never deletes the jumps to its main chain. If they exist and the cache has
+                // portmap never deletes the jumps to its main chain. If they exist and the cache
+                // has
                 // no mappings, then portmap itself has deleted the pod's rules.
                 boolean intact =
                         MAIN_JUMP.matcher(rules).results().count() >= 2
@@ -256,12 +257,18 @@ public final class HostPortRestorer {
         // portmap requires a value for CNI_NETNS, but changes only the host's namespace.
         var environment =
                 Map.of(
-                        "CNI_COMMAND", verb,
-                        "CNI_CONTAINERID", sandbox.id(),
-                        "CNI_NETNS", "/nonexistent",
-                        "CNI_IFNAME", "eth0",
-                        "CNI_PATH", String.valueOf(plugin.getParent()),
-                        "PATH", linkDir.toAbsolutePath() + ":" + searchPath);
+                        "CNI_COMMAND",
+                        verb,
+                        "CNI_CONTAINERID",
+                        sandbox.id(),
+                        "CNI_NETNS",
+                        "/nonexistent",
+                        "CNI_IFNAME",
+                        "eth0",
+                        "CNI_PATH",
+                        String.valueOf(plugin.getParent()),
+                        "PATH",
+                        linkDir.toAbsolutePath() + ":" + searchPath);
         var command = List.of(plugin.toString());
         var output = commands.attempt(environment, JSON.std.asString(config), command);
         if (output.exit() != 0) {

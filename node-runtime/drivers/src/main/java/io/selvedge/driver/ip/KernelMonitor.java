@@ -204,8 +204,8 @@ public final class KernelMonitor implements AutoCloseable {
     }
 
     /**
-     * Returns a counter that increases with each change that {@link #onForeignRule} reports, without
-     * throttling.
+     * Returns a counter that increases with each change that {@link #onForeignRule} reports,
+     * without throttling.
      */
     public long foreignRuleChanges() {
         return foreignRuleChanges.get();

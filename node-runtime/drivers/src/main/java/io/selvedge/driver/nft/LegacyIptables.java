@@ -21,8 +21,8 @@ public final class LegacyIptables {
     private LegacyIptables() {}
 
     /**
-     * Returns whether the calling thread's network namespace has an iptables-legacy table. Starts no
-     * process.
+     * Returns whether the calling thread's network namespace has an iptables-legacy table. Starts
+     * no process.
      */
     public static boolean hasTables(boolean v6) {
         try {
@@ -34,8 +34,8 @@ public final class LegacyIptables {
     }
 
     /**
-     * Returns the rules in the format of iptables-save(8), without comments and counters. Returns an
-     * empty string if iptables-legacy is not installed.
+     * Returns the rules in the format of iptables-save(8), without comments and counters. Returns
+     * an empty string if iptables-legacy is not installed.
      */
     public static String rules(CommandRunner commands, boolean v6) {
         try {

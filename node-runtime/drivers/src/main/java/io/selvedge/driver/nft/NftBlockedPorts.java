@@ -30,7 +30,8 @@ public record NftBlockedPorts(CommandRunner commands, String bridge) {
 
     public static final String TABLE = "inet " + NAME;
 
-    private static final Pattern SET = Pattern.compile("(?s)set (pending|passed)[46] \\{(.*?)\n\t}");
+    private static final Pattern SET =
+            Pattern.compile("(?s)set (pending|passed)[46] \\{(.*?)\n\t}");
     private static final Pattern ELEMENT = Pattern.compile("([0-9a-f.:]+) \\. (\\d+) \\. (\\d+)");
 
     private static final Pattern FORWARD_CHAIN =
@@ -94,7 +95,8 @@ public record NftBlockedPorts(CommandRunner commands, String bridge) {
                         " { %s . %d . %d }\n".formatted(each.pod(), each.protocol(), each.port()));
             }
         }
-        commands.attempt(Map.of(), script.toString().replace("%1$s", TABLE), List.of("nft", "-f", "-"));
+        commands.attempt(
+                Map.of(), script.toString().replace("%1$s", TABLE), List.of("nft", "-f", "-"));
     }
 
     /**
@@ -131,7 +133,8 @@ public record NftBlockedPorts(CommandRunner commands, String bridge) {
                                         + " flags dynamic; timeout %s; size 1024; }\n")
                                 .formatted(set, family, set.equals("pending") ? "10m" : "24h"));
             }
-            var key = "{ %s daddr . meta l4proto . th dport }".formatted(family == 6 ? "ip6" : "ip");
+            var key =
+                    "{ %s daddr . meta l4proto . th dport }".formatted(family == 6 ? "ip6" : "ip");
             entering.append("update @pending%d %s\n".formatted(family, key));
             leaving.append("update @passed%d %s\n".formatted(family, key));
             leaving.append("delete @pending%d %s\n".formatted(family, key));

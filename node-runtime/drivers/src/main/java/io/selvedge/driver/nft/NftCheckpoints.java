@@ -12,9 +12,9 @@ import java.util.Map;
 import java.util.regex.Pattern;
 
 /**
- * Counts selected packets when they enter the host's netfilter hooks and when they leave them, which
- * shows whether a firewall drops the packets. Counting is much cheaper than a trace, and it also
- * detects drops by iptables-legacy. The counters are in a temporary table that {@link #close}
+ * Counts selected packets when they enter the host's netfilter hooks and when they leave them,
+ * which shows whether a firewall drops the packets. Counting is much cheaper than a trace, and it
+ * also detects drops by iptables-legacy. The counters are in a temporary table that {@link #close}
  * deletes.
  */
 public final class NftCheckpoints implements AutoCloseable {

@@ -75,8 +75,8 @@ public enum NftPacketLossAlarm {
             List.of("stuck limit rate 10/second meta nftrace set 1"));
 
     /**
-     * The payload size of a cloud agent's probes to edges, in bytes. It results in the IPv4 and IPv6
-     * length fields that {@link #UNRELAYED} matches.
+     * The payload size of a cloud agent's probes to edges, in bytes. It results in the IPv4 and
+     * IPv6 length fields that {@link #UNRELAYED} matches.
      */
     public static final int AGENT_PROBE_BYTES = 5;
 

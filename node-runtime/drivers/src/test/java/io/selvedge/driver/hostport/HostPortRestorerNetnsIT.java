@@ -60,7 +60,8 @@ class HostPortRestorerNetnsIT {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"nft flush ruleset", "iptables -t nat -F", "iptables -t nat -F PREROUTING"})
+    @ValueSource(
+            strings = {"nft flush ruleset", "iptables -t nat -F", "iptables -t nat -F PREROUTING"})
     void restoresCachedMappingsAndRemovesThemWithThePod(String reload) throws IOException {
         var before = rules();
         var restorer = restorer(MAPPINGS);
@@ -109,7 +110,8 @@ class HostPortRestorerNetnsIT {
     }
 
     /** Delivers the notifications up to the creation of a marker table. */
-    private void deliverDeletedRules(Netlink socket, HostPortRestorer restorer, AtomicInteger markers) {
+    private void deliverDeletedRules(
+            Netlink socket, HostPortRestorer restorer, AtomicInteger markers) {
         var marker = "marker" + markers.incrementAndGet();
         node.exec("nft add table ip " + marker);
         for (boolean done = false; !done; ) {
@@ -135,13 +137,14 @@ class HostPortRestorerNetnsIT {
     }
 
     private @Nullable String restore(HostPortRestorer restorer) {
-        return node.inside(() -> {
-                    try {
-                        return Optional.ofNullable(restorer.restore());
-                    } catch (IOException failed) {
-                        throw new UncheckedIOException(failed);
-                    }
-                })
+        return node.inside(
+                        () -> {
+                            try {
+                                return Optional.ofNullable(restorer.restore());
+                            } catch (IOException failed) {
+                                throw new UncheckedIOException(failed);
+                            }
+                        })
                 .orElse(null);
     }
 

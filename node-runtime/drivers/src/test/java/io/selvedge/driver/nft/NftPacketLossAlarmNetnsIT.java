@@ -78,7 +78,8 @@ class NftPacketLossAlarmNetnsIT {
             assertThat(pod.succeeds(ping.formatted(56))).isFalse();
             await().during(Duration.ofMillis(500)).until(() -> alarms.get() == 0);
 
-            assertThat(pod.succeeds(ping.formatted(NftPacketLossAlarm.AGENT_PROBE_BYTES))).isFalse();
+            assertThat(pod.succeeds(ping.formatted(NftPacketLossAlarm.AGENT_PROBE_BYTES)))
+                    .isFalse();
             await().atMost(Duration.ofSeconds(5)).until(() -> alarms.get() == 1);
         }
     }

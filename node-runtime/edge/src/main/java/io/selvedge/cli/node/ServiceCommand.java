@@ -71,8 +71,8 @@ public final class ServiceCommand implements Callable<Integer> {
 
     /**
      * Returns whether a service port has no usable endpoint. Always returns false for external
-     * traffic to a NodePort or external address, because with a Local traffic policy most nodes are expected to have no
-     * endpoint for that traffic.
+     * traffic to a NodePort or external address, because with a Local traffic policy most nodes are
+     * expected to have no endpoint for that traffic.
      */
     private static boolean lacksEndpoint(JsonFieldReader port) {
         return Set.of("refused", "kube-proxy").contains(port.text("rule"))

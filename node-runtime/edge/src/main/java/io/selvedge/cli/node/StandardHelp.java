@@ -97,8 +97,11 @@ final class StandardHelp {
         }
         var command = error.getCommandLine();
         if (command.getParent() == null
-                && unmatched.getUnmatched().stream().noneMatch(command.getSubcommands()::containsKey)
-                && unmatched.getUnmatched().stream().limit(1).anyMatch(HelpGroups::isProductCommand)) {
+                && unmatched.getUnmatched().stream()
+                        .noneMatch(command.getSubcommands()::containsKey)
+                && unmatched.getUnmatched().stream()
+                        .limit(1)
+                        .anyMatch(HelpGroups::isProductCommand)) {
             return "; this command is available only on cloud nodes, so run it there, or run"
                     + " 'kubectl selvedge' without --node";
         }

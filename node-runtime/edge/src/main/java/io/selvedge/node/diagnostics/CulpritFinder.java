@@ -16,8 +16,9 @@ import java.util.TreeSet;
  * Attributes unhealthy tunnels to nodes, so that one broken node does not make its peers unhealthy.
  *
  * <p>A tunnel is explained if one of its nodes does not respond or has found the cause on its own
- * host, or if both nodes are isolated. Of the remaining tunnels, the node that has the most is the culprit, and the rule is
- * repeated for the other tunnels. A node that falsely reports many peers thus blames only itself.
+ * host, or if both nodes are isolated. Of the remaining tunnels, the node that has the most is the
+ * culprit, and the rule is repeated for the other tunnels. A node that falsely reports many peers
+ * thus blames only itself.
  */
 final class CulpritFinder {
     private final Map<String, NodeCheckResult> responding = new HashMap<>();
@@ -41,7 +42,9 @@ final class CulpritFinder {
                 .forEach(result -> responding.put(result.node(), result));
         for (var result : responding.values()) {
             for (var peer : result.unresponsive()) {
-                if (responding.containsKey(peer) && !blocks(peer) && !blocks(result.node())
+                if (responding.containsKey(peer)
+                        && !blocks(peer)
+                        && !blocks(result.node())
                         && !(isIsolated(peer) && isIsolated(result.node()))) {
                     unexplained.computeIfAbsent(result.node(), _ -> new TreeSet<>()).add(peer);
                     unexplained.computeIfAbsent(peer, _ -> new TreeSet<>()).add(result.node());

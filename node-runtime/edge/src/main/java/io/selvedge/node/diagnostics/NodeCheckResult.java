@@ -84,6 +84,7 @@ record NodeCheckResult(
             return reason.equals(lower(expected));
         }
     }
+
     /**
      * The maximum number of errors and of warnings in a result. Further messages are usually
      * similar, and the response size is limited.

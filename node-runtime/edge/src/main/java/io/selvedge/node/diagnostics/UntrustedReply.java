@@ -92,6 +92,7 @@ record UntrustedReply(Map<?, ?> fields) {
 
     private static String sanitize(@Nullable Object text) {
         var raw = Objects.toString(text, "");
-        return raw.substring(0, Math.min(raw.length(), TEXT_MAX)).replaceAll("[\\p{Cc}\\p{Cf}]", " ");
+        return raw.substring(0, Math.min(raw.length(), TEXT_MAX))
+                .replaceAll("[\\p{Cc}\\p{Cf}]", " ");
     }
 }

@@ -103,7 +103,8 @@ public final class DnsFallbackController implements AutoCloseable {
                 long lastHeartbeat = System.nanoTime() - age.toNanos();
                 var _ =
                         servingSince.thenAcceptAsync(
-                                since -> reportGap(Duration.ofNanos(since - lastHeartbeat)), worker);
+                                since -> reportGap(Duration.ofNanos(since - lastHeartbeat)),
+                                worker);
             }
         } catch (IOException failed) {
             LOG.warn("failed to read the last DNS heartbeat: {}", failed.getMessage());
@@ -215,7 +216,8 @@ public final class DnsFallbackController implements AutoCloseable {
                     now,
                     plan.listeners().stream()
                             .map(each ->
-                                    new InetSocketAddress(each.toInetAddress(), DnsFallbackPlan.PORT))
+                                    new InetSocketAddress(
+                                            each.toInetAddress(), DnsFallbackPlan.PORT))
                             .map(each -> new ListenEndpoint(each, false))
                             .collect(Collectors.toSet()));
         }

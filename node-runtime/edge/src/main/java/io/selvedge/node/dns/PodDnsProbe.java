@@ -125,7 +125,8 @@ record PodDnsProbe(CommandRunner host, ProbeNamespace pod) {
     private static byte @Nullable [] queryTcp(
             InetSocketAddress from, InetSocketAddress to, int millis) throws IOException {
         var query = DnsProbeMessage.query();
-        var framed = ByteBuffer.allocate(2 + query.length).putShort((short) query.length).put(query);
+        var framed =
+                ByteBuffer.allocate(2 + query.length).putShort((short) query.length).put(query);
         try (var socket = new Socket()) {
             socket.bind(from);
             try {

@@ -31,17 +31,17 @@ import org.jspecify.annotations.Nullable;
  * Checks the whole path from a cloud agent through the connector to the pod network of an edge. One
  * responding edge proves the path, for each next hop.
  *
- * <p>Edges may be switched off, so missing replies alone are not a fault. They are a fault if an edge
- * responds at its fabric address, which the agent reaches through its own tunnel, or if the connector
- * reports that its firewall drops the probes.
+ * <p>Edges may be switched off, so missing replies alone are not a fault. They are a fault if an
+ * edge responds at its fabric address, which the agent reaches through its own tunnel, or if the
+ * connector reports that its firewall drops the probes.
  */
 final class EdgePathCheck implements HostCheck {
 
     private static final long INTERVAL_MILLIS = 10_000;
 
     /**
-     * The number of quick runs after edges stop responding. The connector needs these probes to trace
-     * a drop, because it starts tracing only after the first probes were lost.
+     * The number of quick runs after edges stop responding. The connector needs these probes to
+     * trace a drop, because it starts tracing only after the first probes were lost.
      */
     private static final int QUICK_RUNS = 3;
 
@@ -56,7 +56,9 @@ final class EdgePathCheck implements HostCheck {
     /** The pod CIDR of the edge that responded last, by next hop. */
     private final Map<IpResource.NextHop, Cidr> lastResponders = new HashMap<>();
 
-    /** The position of the next batch. It starts at random, so that agents probe different edges. */
+    /**
+     * The position of the next batch. It starts at random, so that agents probe different edges.
+     */
     private int cursor = ThreadLocalRandom.current().nextInt(1 << 20);
 
     private long interval = IDLE_INTERVAL_MILLIS;
@@ -84,7 +86,8 @@ final class EdgePathCheck implements HostCheck {
     public Object inputs(Plan plan) {
         return plan.cloud().connectorAddresses().isEmpty()
                 ? List.of()
-                : List.of(System.identityHashCode(plan), firewall.getAsLong(), connectorFault.get());
+                : List.of(
+                        System.identityHashCode(plan), firewall.getAsLong(), connectorFault.get());
     }
 
     @Override
@@ -120,7 +123,8 @@ final class EdgePathCheck implements HostCheck {
                 if (hop != null) {
                     byHop.computeIfAbsent(hop, _ -> new ArrayList<>()).add(to);
                 } else if (!connectors.isEmpty()
-                        && plan.cloud().gateways().stream().anyMatch(it -> it.isV6() == to.isV6())) {
+                        && plan.cloud().gateways().stream()
+                                .anyMatch(it -> it.isV6() == to.isV6())) {
                     return ("pods cannot reach edges, because the cloud's CNI provides no working"
                                     + " next hop to the connector's address %s; check 'ip route get"
                                     + " %1$s', and that Flannel or Calico runs on both nodes")

@@ -102,7 +102,8 @@ final class EgressCheck implements HostCheck {
         }
     }
 
-    EgressCheck(CommandRunner host, CommandRunner pod, LongSupplier firewall, LongSupplier network) {
+    EgressCheck(
+            CommandRunner host, CommandRunner pod, LongSupplier firewall, LongSupplier network) {
         this.host = host;
         this.pod = pod;
         this.firewall = firewall;
@@ -271,7 +272,10 @@ final class EgressCheck implements HostCheck {
         if (!selector.discard()) {
             // A reply enters the host with the masqueraded address as its destination.
             var route = host.run("", "ip", "route", "get", flow.from().toString());
-            flow = new Flow(flow.from(), IpAddress.parse(route.split(" src ", -1)[1].split(" ", -1)[0]));
+            flow =
+                    new Flow(
+                            flow.from(),
+                            IpAddress.parse(route.split(" src ", -1)[1].split(" ", -1)[0]));
         }
         var drop =
                 new NftPacketTracer(host)

@@ -38,8 +38,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends two faults to the node's cloud peers through the pod network, because these faults can block
- * all traffic between fabric addresses, including diagnostic queries.
+ * Sends two faults to the node's cloud peers through the pod network, because these faults can
+ * block all traffic between fabric addresses, including diagnostic queries.
  *
  * <ul>
  *   <li>A cloud node shows a peer's {@code replication} fault as a warning.
@@ -137,7 +137,11 @@ final class FaultNotices implements AutoCloseable {
                 Thread.ofVirtual()
                         .name("fault-notice")
                         .start(() ->
-                                send(encode(address, component, message), plan, state.view(), port)));
+                                send(
+                                        encode(address, component, message),
+                                        plan,
+                                        state.view(),
+                                        port)));
     }
 
     /** Discards expired notices and updates the warning. */
@@ -183,7 +187,8 @@ final class FaultNotices implements AutoCloseable {
                 plan.peers().keySet().stream()
                         .flatMap(peer -> Stream.ofNullable(view.grant(peer)))
                         .filter(grant -> !grant.payload().isEdge())
-                        .flatMap(grant -> Cidr.gatewayFor(source, grant.payload().podCidrs()).stream())
+                        .flatMap(grant ->
+                                Cidr.gatewayFor(source, grant.payload().podCidrs()).stream())
                         .toList();
         try {
             if (probe == null) {
@@ -234,7 +239,9 @@ final class FaultNotices implements AutoCloseable {
                             "fault-notices",
                             MAX_DATAGRAM_BYTES,
                             (from, datagram) ->
-                                    receive(IpAddress.of(from.getAddress().getAddress()), datagram));
+                                    receive(
+                                            IpAddress.of(from.getAddress().getAddress()),
+                                            datagram));
                     listeners.put(address, channel);
                 }
             } catch (IOException | UnsupportedAddressTypeException unbound) {
@@ -264,7 +271,8 @@ final class FaultNotices implements AutoCloseable {
         var sender = grant.payload();
         var component = notice.group(4);
         if (sender.podCidrs().stream()
-                        .noneMatch(cidr -> from.equals(cidr.gateway()) || from.equals(cidr.probeAddress()))
+                        .noneMatch(cidr ->
+                                from.equals(cidr.gateway()) || from.equals(cidr.probeAddress()))
                 || (component.equals(RelayDropTracer.FAULT_KEY) && !sender.isConnector())) {
             return;
         }

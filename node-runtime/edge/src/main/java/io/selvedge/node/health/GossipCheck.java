@@ -29,14 +29,16 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Checks that this host lets gossip pass between fabric addresses. Health probes do not show this,
- * because they use pod addresses and the forward hook. The check observes the node's regular gossip,
- * after a firewall change and when no gossip has arrived for a while.
+ * because they use pod addresses and the forward hook. The check observes the node's regular
+ * gossip, after a firewall change and when no gossip has arrived for a while.
  */
 final class GossipCheck implements HostCheck {
 
     static final String COMPONENT = "replication";
 
-    /** The time without gossip after which the check runs. An idle node polls at least every 4 s. */
+    /**
+     * The time without gossip after which the check runs. An idle node polls at least every 4 s.
+     */
     private static final long QUIET_MILLIS = 8_000;
 
     /** The time for which datagrams are counted. */
@@ -165,8 +167,8 @@ final class GossipCheck implements HostCheck {
     }
 
     /**
-     * Returns the rule that drops the flows, with the fix. Returns null if Selvedge's own rate limits
-     * may be the cause.
+     * Returns the rule that drops the flows, with the fix. Returns null if Selvedge's own rate
+     * limits may be the cause.
      */
     private @Nullable String findCause(
             List<Flow> flows, IpAddress own, Cidr fabric, boolean allDropped) throws IOException {

@@ -7,12 +7,14 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A check of this host that the tunnel probes do not cover. {@link HostCheckRunner} runs it when its
- * inputs change and at a fixed interval. Runs of one check never overlap.
+ * A check of this host that the tunnel probes do not cover. {@link HostCheckRunner} runs it when
+ * its inputs change and at a fixed interval. Runs of one check never overlap.
  */
 interface HostCheck {
 
-    /** The default interval between runs, which only covers changes that the kernel does not report. */
+    /**
+     * The default interval between runs, which only covers changes that the kernel does not report.
+     */
     long IDLE_INTERVAL_MILLIS = 300_000;
 
     /**

@@ -9,7 +9,9 @@ import java.util.List;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** Restores the rules of hostPorts after firewall changes, and reports the pods for which it fails. */
+/**
+ * Restores the rules of hostPorts after firewall changes, and reports the pods for which it fails.
+ */
 record HostPortRuleCheck(HostPortRestorer restorer, LongSupplier firewall) implements HostCheck {
 
     @Override

@@ -43,7 +43,9 @@ final class PublishedPortCheck implements HostCheck {
         this.connections = connections;
     }
 
-    /** Includes the network counter, because it also increases when Selvedge's tables are deleted. */
+    /**
+     * Includes the network counter, because it also increases when Selvedge's tables are deleted.
+     */
     @Override
     public Object inputs(Plan plan) {
         return List.of(firewall.getAsLong(), network.getAsLong(), connections.getAsLong());
@@ -103,7 +105,9 @@ final class PublishedPortCheck implements HostCheck {
                                 .map(each ->
                                         "port %d/%s of pod %s"
                                                 .formatted(
-                                                        each.port(), each.protocolName(), each.pod()))
+                                                        each.port(),
+                                                        each.protocolName(),
+                                                        each.pod()))
                                 .collect(Collectors.joining(", ")),
                         String.join(" or ", causes),
                         fix);

@@ -30,8 +30,8 @@ public record RelayDropTracer(CommandRunner host, ActiveFaults faults) implement
     static final String FAULT_KEY = "relay";
 
     /**
-     * The durations of the first packet traces. A short trace is normally enough, because a node that
-     * has just lost a probe sends more probes. Together they exceed the health probe interval.
+     * The durations of the first packet traces. A short trace is normally enough, because a node
+     * that has just lost a probe sends more probes. Together they exceed the health probe interval.
      */
     private static final List<Integer> INITIAL_TRACE_SECONDS = List.of(2, 3, 4, 4, 6);
 

@@ -51,7 +51,9 @@ record RouteLookup(String command, @Nullable String device, String table) {
             results.add(
                     new RouteLookup(
                             commands.get(i),
-                            line.startsWith("local ") ? "lo" : device.find() ? device.group(1) : null,
+                            line.startsWith("local ")
+                                    ? "lo"
+                                    : device.find() ? device.group(1) : null,
                             table.find() ? table.group(1) : "main"));
         }
         return results;

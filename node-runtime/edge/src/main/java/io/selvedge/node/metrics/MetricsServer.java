@@ -20,8 +20,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Serves a node's monitoring endpoints over HTTP: {@code /metrics}, {@code /healthz} (the process
- * is live) and {@code /readyz} (the node itself is healthy and its DNS server has started). The server is
- * read-only and serves nothing else, so every local user may access it. Thread-safe.
+ * is live) and {@code /readyz} (the node itself is healthy and its DNS server has started). The
+ * server is read-only and serves nothing else, so every local user may access it. Thread-safe.
  */
 public final class MetricsServer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(MetricsServer.class);

@@ -88,7 +88,8 @@ public record OwnHealth(PathHealth health, Reason reason, List<String> problems)
                     problems);
         }
         boolean isolated = disconnected && !reachesOtherSite && !isConnector(status);
-        var failed = connectors.stream().filter(each -> each.health() == PathHealth.DOWN).findFirst();
+        var failed =
+                connectors.stream().filter(each -> each.health() == PathHealth.DOWN).findFirst();
         if (isolated && failed.isPresent()) {
             var fault = failed.get().fault();
             return new OwnHealth(

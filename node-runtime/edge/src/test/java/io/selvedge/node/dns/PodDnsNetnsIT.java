@@ -64,7 +64,8 @@ class PodDnsNetnsIT {
 
     @BeforeEach
     void start() throws Exception {
-        Stream.of(node, pod).forEach(each -> each.exec("sysctl -q -w net.ipv6.conf.default.accept_dad=0"));
+        Stream.of(node, pod)
+                .forEach(each -> each.exec("sysctl -q -w net.ipv6.conf.default.accept_dad=0"));
         NetworkNamespace.wire(node, "cni0", pod, "eth0");
         node.exec(
                 "ip -batch -",
@@ -77,7 +78,9 @@ class PodDnsNetnsIT {
                 route add 10.96.0.0/16 dev cni0 src 100.71.0.11
                 """);
         var probes =
-                PATH.pods().stream().map(each -> Objects.requireNonNull(each.probeAddress())).toList();
+                PATH.pods().stream()
+                        .map(each -> Objects.requireNonNull(each.probeAddress()))
+                        .toList();
         pod.exec(
                 "ip -batch -",
                 """
@@ -125,7 +128,8 @@ class PodDnsNetnsIT {
     void answersPodsAndHostDespiteForeignNatRules() throws IOException {
         for (var chain : List.of("PREROUTING", "OUTPUT")) {
             for (var protocol : List.of("udp", "tcp")) {
-                var rule = " -t nat -A %s -p %s --dport 53 -j DNAT --to ".formatted(chain, protocol);
+                var rule =
+                        " -t nat -A %s -p %s --dport 53 -j DNAT --to ".formatted(chain, protocol);
                 node.exec("iptables" + rule + "10.244.1.77");
                 node.exec("iptables-legacy" + rule + "10.244.1.77");
                 node.exec("ip6tables" + rule + "fd44::77");
@@ -210,7 +214,9 @@ ip address del 169.254.25.10/32 dev lo                                          
 
         await().atMost(TIMEOUT)
                 .until(() ->
-                        statuses.take().upstreams().containsKey(ResolvConfReader.parse("192.0.2.53")));
+                        statuses.take()
+                                .upstreams()
+                                .containsKey(ResolvConfReader.parse("192.0.2.53")));
     }
 
     private String diagnose() throws IOException {

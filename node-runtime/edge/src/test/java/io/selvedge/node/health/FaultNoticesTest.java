@@ -18,7 +18,9 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests which fault notices a cloud node accepts. Node 0 is the connector and node 2 is an edge. */
+/**
+ * Tests which fault notices a cloud node accepts. Node 0 is the connector and node 2 is an edge.
+ */
 class FaultNoticesTest {
 
     private static final IpAddress EDGE_PROBE = IpAddress.parse("10.0.2.254");

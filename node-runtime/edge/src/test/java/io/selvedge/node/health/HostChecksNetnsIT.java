@@ -25,7 +25,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests the checks of egress, published ports and gossip against real firewall rules and routes. */
+/**
+ * Tests the checks of egress, published ports and gossip against real firewall rules and routes.
+ */
 @Tag("kernel")
 class HostChecksNetnsIT {
 
@@ -120,7 +122,8 @@ class HostChecksNetnsIT {
 
     @Test
     void reportsHostPortWhoseConnectionsAreAllDropped() throws IOException {
-        var check = new PublishedPortCheck(node.commands(), changes::get, changes::get, changes::get);
+        var check =
+                new PublishedPortCheck(node.commands(), changes::get, changes::get, changes::get);
         var connect = "timeout 0.5 bash -c :</dev/tcp/192.168.50.11/8088";
         node.exec("iptables -t nat -A PREROUTING -p tcp --dport 8088 -j DNAT --to 10.244.1.254:80");
         assertThat(check.run("cni0")).isNull();

@@ -80,8 +80,7 @@ class MetricsServerTest {
         statusRegistry.faults().raise("ipsec", "its daemon does not start");
         assertThat(get("/readyz").statusCode()).isEqualTo(503);
         assertThat(get("/readyz").body())
-                .isEqualTo(
-                        "down\nipsec: its daemon does not start\non 1 of 1 tunnels, no route\n");
+                .isEqualTo("down\nipsec: its daemon does not start\non 1 of 1 tunnels, no route\n");
     }
 
     @Test

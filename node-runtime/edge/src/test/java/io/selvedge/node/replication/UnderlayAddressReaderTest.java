@@ -62,7 +62,9 @@ class UnderlayAddressReaderTest {
                 List.of(
                         route("fd440000000000000000000000000007 80", none, "00000001", "vxlan-v6"),
                         route("fd440000000000000000000000000008 80", none, "80200001", "eth0"));
-        assertThat(UnderlayAddressReader.hostRoutes(routes, routesOfIpv6, Set.of("ipsec0")).values())
+        assertThat(
+                        UnderlayAddressReader.hostRoutes(routes, routesOfIpv6, Set.of("ipsec0"))
+                                .values())
                 .containsExactlyInAnyOrder(
                         new HostNetwork.Router(IpAddress.parse("10.244.83.67"), "vxlan.calico"),
                         new HostNetwork.Router(IpAddress.parse("fd44::7"), "vxlan-v6"));

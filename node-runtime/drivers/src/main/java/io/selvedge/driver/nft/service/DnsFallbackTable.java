@@ -224,7 +224,9 @@ public final class DnsFallbackTable {
                             .formatted(
                                     to(each.address()),
                                     ip,
-                                    each.server().isV6() ? "[" + each.server() + "]" : each.server(),
+                                    each.server().isV6()
+                                            ? "[" + each.server() + "]"
+                                            : each.server(),
                                     DnsFallbackPlan.PORT));
             // Tunnels accept only pod addresses.
             snat.add(

@@ -189,9 +189,10 @@ record ServiceRules(
     }
 
     /**
-     * Returns the rules that exempt packets from the handling of external addresses. Peers translate
-     * these addresses themselves. The node's own control traffic is exempt at any address, because
-     * the authority cannot know every address and port at which a peer behind NAT is reachable.
+     * Returns the rules that exempt packets from the handling of external addresses. Peers
+     * translate these addresses themselves. The node's own control traffic is exempt at any
+     * address, because the authority cannot know every address and port at which a peer behind NAT
+     * is reachable.
      */
     private List<String> externalExemptions() {
         var rules = new ArrayList<>(List.of("iifname " + tunnels() + " return"));

@@ -322,7 +322,9 @@ class ServiceTableNetnsIT extends ServiceTableContract {
                 new HostNat(
                         BASE_CONFIG.pods(),
                         new TreeSet<>(
-                                List.of(Cidr.parse("10.244.2.0/23"), Cidr.parse("fd44:0:0:2::/64"))),
+                                List.of(
+                                        Cidr.parse("10.244.2.0/23"),
+                                        Cidr.parse("fd44:0:0:2::/64"))),
                         new TreeMap<>(),
                         new TreeMap<>(),
                         List.of(),
@@ -339,7 +341,8 @@ class ServiceTableNetnsIT extends ServiceTableContract {
                         new TreeMap<>(),
                         new CloudPlan(List.of(), List.of(), new TreeMap<>(), hosts));
         host.node.exec(
-                "nft -f -", NodeAddressNatRules.of(plan).firstEntry().getValue().resource().script());
+                "nft -f -",
+                NodeAddressNatRules.of(plan).firstEntry().getValue().resource().script());
         host.peer.exec("ip route add 192.0.2.0/24 via 10.244.1.1 dev ipsec0 onlink");
 
         int port = CloudNetwork.API_RELAY_PORT;
