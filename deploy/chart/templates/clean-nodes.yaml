@@ -12,8 +12,8 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata: { name: selvedge-clean-nodes, annotations: {{ toJson $hook }} }
 rules:
-- { apiGroups: [""], resources: [nodes], verbs: [list] }
-- { apiGroups: [""], resources: [nodes/status], verbs: [patch] }
+- { apiGroups: [""], resources: [nodes], verbs: [get, list] }
+- { apiGroups: [""], resources: [nodes/status], verbs: [get, patch] }
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

@@ -2,38 +2,42 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.setup;
 
-import io.fabric8.kubernetes.api.model.ManagedFieldsEntry;
-import io.fabric8.kubernetes.api.model.ObjectMeta;
-import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.fabric8.kubernetes.client.dsl.base.PatchContext;
+import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.selvedge.intent.IntentKind;
+import io.selvedge.intent.manifest.NodeManifestParser;
 import io.selvedge.kube.client.KubeApiClient;
 import io.selvedge.kube.client.KubeApiConnectionConfig;
 import io.selvedge.kube.model.ManagedResourceKind;
 import java.io.IOException;
 import java.net.HttpURLConnection;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Map;
-import java.util.Set;
+import java.util.TreeMap;
 
 /**
- * Removes the conditions and annotations that Selvedge wrote to Nodes. An empty server-side apply
- * removes exactly the fields that its field manager owns, so values that users set remain.
+ * Removes the conditions and annotations that Selvedge wrote to Nodes. The patches name each field,
+ * because an empty server-side apply would also remove neighboring fields that have no manager.
  */
 public record NodeCleanup(KubeApiClient cluster) {
-    /** The field managers of the status conditions and of the operator's annotations. */
-    private static final Set<String> MANAGERS = Set.of("selvedge", ManagedResourceKind.MANAGER);
-
+    private static final String CONDITION_PREFIX = "Selvedge";
     private static final long PAGE_SIZE = 100;
 
     /** Cleans all Nodes, and returns the number of Nodes that had fields to remove. */
     public int run() throws IOException {
-        var nodes = new ArrayList<ObjectMeta>();
+        var patches = new TreeMap<String, ObjectNode>();
+        var json = cluster.fabric8().getKubernetesSerialization();
         try {
-            cluster.list(IntentKind.NODE, PAGE_SIZE, node -> nodes.add(node.getMetadata()));
-            nodes.removeIf(node -> managers(node).isEmpty());
-            nodes.forEach(this::clean);
+            cluster.list(
+                    IntentKind.NODE,
+                    PAGE_SIZE,
+                    node ->
+                            patches.put(
+                                    node.getMetadata().getName(),
+                                    patchFor(json.convertValue(node, JsonNode.class))));
+            patches.values().removeIf(ObjectNode::isEmpty);
+            patches.forEach(this::send);
         } catch (KubernetesClientException failed) {
             throw new IOException(
                     "failed to clean the Nodes: "
@@ -41,24 +45,43 @@ public record NodeCleanup(KubeApiClient cluster) {
                                     failed, "use an account that may patch nodes/status"),
                     failed);
         }
-        return nodes.size();
+        return patches.size();
     }
 
-    private void clean(ObjectMeta node) {
-        var name = new ObjectMetaBuilder().withName(node.getName()).build();
+    /** Returns a strategic merge patch. The pod CIDR annotation remains if a user has set it. */
+    private static ObjectNode patchFor(JsonNode node) {
+        var patch = KubeApiClient.JSON.createObjectNode();
+        for (var condition : node.at("/status/conditions")) {
+            var type = condition.path("type").asText();
+            if (type.startsWith(CONDITION_PREFIX)) {
+                patch.withArray("/status/conditions")
+                        .addObject()
+                        .put("type", type)
+                        .put("$patch", "delete");
+            }
+        }
+        for (var owned : node.at("/metadata/managedFields")) {
+            if (owned.path("manager").asText().equals(ManagedResourceKind.MANAGER)
+                    && owned.at("/fieldsV1/f:metadata/f:annotations")
+                            .has("f:" + NodeManifestParser.SUBNETS)) {
+                patch.withObject("/metadata/annotations").putNull(NodeManifestParser.SUBNETS);
+            }
+        }
+        return patch;
+    }
+
+    private void send(String node, ObjectNode patch) {
+        var object = KubeApiClient.JSON.createObjectNode().put("apiVersion", "v1").put("kind", "Node");
+        object.putObject("metadata").put("name", node);
         try {
-            managers(node).forEach(each -> cluster.applyStatus(IntentKind.NODE, each, name, Map.of()));
+            var _ =
+                    cluster.resource(IntentKind.NODE, object)
+                            .subresource("status")
+                            .patch(PatchContext.of(PatchType.STRATEGIC_MERGE), patch.toString());
         } catch (KubernetesClientException failed) {
             if (failed.getCode() != HttpURLConnection.HTTP_NOT_FOUND) {
                 throw failed;
             }
         }
-    }
-
-    private static List<String> managers(ObjectMeta node) {
-        return node.getManagedFields().stream()
-                .map(ManagedFieldsEntry::getManager)
-                .filter(manager -> manager != null && MANAGERS.contains(manager))
-                .toList();
     }
 }
