@@ -152,7 +152,13 @@ public final class ServicePlanner {
         var all = selection.selector().evaluations();
         return selection.entry().kind() == Kind.EXTERNAL_FROM_NODE
                 && all.stream().noneMatch(each -> each.verdict() == EndpointSelector.Verdict.CHOSEN)
-                && all.stream().anyMatch(ServicePlanner::isReady);
+                && all.stream().anyMatch(each -> isReady(each) || mayBeReady(each.candidate()));
+    }
+
+    /** Returns whether only the outage of its Node makes a pod appear as not ready. */
+    private static boolean mayBeReady(EndpointCandidate candidate) {
+        var traits = candidate.pod().traits();
+        return candidate.claim() == null && traits.unreadyByOutage() && !traits.terminating();
     }
 
     private static boolean isReady(EndpointSelector.Evaluation each) {

@@ -63,6 +63,23 @@ class ServicePlannerTest {
                 .contains("EXTERNAL_FROM_NODE 203.0.113.1 [] null");
     }
 
+    @Test
+    void outageOfNodeChangesNeitherExternalAddressesNorHealthCheckNorDns() {
+        var unknown =
+                PodAttributes.DEFAULT
+                        .withCondition(Condition.UNREADY)
+                        .withFlag(ServiceSpec.EndpointFlag.NODE_UNKNOWN);
+        for (int node : List.of(1, 2, 3)) {
+            assertThat(externals(local(pod(node, unknown))))
+                    .as("a pod on node %d", node)
+                    .isEqualTo(externals(local(pod(node))));
+        }
+        var planner = fixture.planner(local(pod(1, unknown), pod(2, unknown)));
+        assertThat(planner.healthCheck())
+                .isEqualTo(fixture.planner(local(pod(1), pod(2))).healthCheck());
+        assertThat(planner.dnsEndpoints(false)).hasSize(2).allMatch(DnsRankedEndpoint::isPublished);
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"100.71.0.1", "10.244.2.7", "10.96.0.1", "169.254.25.10", "192.0.2.53"})
     void rejectsFabricPodServiceAndDnsAddressesWithWarning(String address) {

@@ -338,7 +338,7 @@ public final class IntentAssembler {
                         .location();
         objects.report(
                 new SourceLocation(at.file(), at.line(), at.column(), finding.field())
-                        .error("Service " + service + ": " + finding.problem(), finding.fix()));
+                        .warning("Service " + service + ": " + finding.problem(), finding.fix()));
     }
 
     /**

@@ -53,7 +53,7 @@ final class FrameworkTopologyParser {
             if (!LEVELS.keySet().containsAll(keys)) {
                 onIgnored.accept(
                         field.location()
-                                .error(
+                                .warning(
                                         "refers to a group of nodes that Selvedge does not know, so"
                                                 + " Selvedge uses the client's site instead",
                                         ("give the nodes of each group the same %s label, and"

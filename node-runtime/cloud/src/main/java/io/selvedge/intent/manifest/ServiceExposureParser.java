@@ -51,7 +51,7 @@ final class ServiceExposureParser {
                     default ->
                             onIgnored.accept(
                                     ingress.location()
-                                            .error(
+                                            .warning(
                                                     "is not served because its ipMode is unknown",
                                                     "use VIP or Proxy"));
                 }
@@ -77,7 +77,7 @@ final class ServiceExposureParser {
         if (!matches) {
             onIgnored.accept(
                     field.location()
-                            .error(
+                            .warning(
                                     "is ignored because the Service is not a load balancer",
                                     "set type: LoadBalancer, or remove the field"));
         }
@@ -91,7 +91,7 @@ final class ServiceExposureParser {
                     ManifestValueParser.address(
                             new ValueWithLocation<>(field.text(), field.location())));
         } catch (ManifestException invalid) {
-            onIgnored.accept(invalid.error());
+            onIgnored.accept(invalid.error().as(ManifestError.Category.WARNING));
         }
     }
 
@@ -116,7 +116,7 @@ final class ServiceExposureParser {
             if (range == null) {
                 onIgnored.accept(
                         field.location()
-                                .error(
+                                .warning(
                                         "is not a CIDR, so no load balancer address is served",
                                         "use a form such as 192.0.2.0/24"));
                 return null;
@@ -128,7 +128,7 @@ final class ServiceExposureParser {
             onIgnored.accept(
                     fields.getFirst()
                             .location()
-                            .error(
+                            .warning(
                                     ("is one of %d source ranges, but the limit is %d, so no load"
                                                     + " balancer address is served")
                                             .formatted(merged.size(), MAX_SOURCE_RANGES),
@@ -167,7 +167,7 @@ final class ServiceExposureParser {
         if (!spec.text("externalTrafficPolicy").equals("Local")) {
             onIgnored.accept(
                     port.location()
-                            .error(
+                            .warning(
                                     "is ignored because the external traffic policy is Cluster",
                                     "set externalTrafficPolicy: Local, or remove the field"));
             return 0;

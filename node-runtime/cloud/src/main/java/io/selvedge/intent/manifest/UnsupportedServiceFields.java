@@ -86,7 +86,7 @@ final class UnsupportedServiceFields {
             if (port.find("port") == null) {
                 onIgnored.accept(
                         port.location()
-                                .error(
+                                .warning(
                                         "is ignored because it has no port number",
                                         "list each port with its number"));
             }
@@ -108,7 +108,7 @@ final class UnsupportedServiceFields {
                 onIgnored.accept(
                         field.getValue()
                                 .location()
-                                .error(
+                                .warning(
                                         "is not implemented by Selvedge and has no effect",
                                         "remove the field, or correct its name"));
             }
@@ -120,7 +120,7 @@ final class UnsupportedServiceFields {
         if (field != null && !field.text().isEmpty() && !known.contains(field.text())) {
             onIgnored.accept(
                     field.location()
-                            .error(
+                            .warning(
                                     "'%s' is not implemented by Selvedge".formatted(field.text()),
                                     "use one of " + String.join(", ", known)));
         }

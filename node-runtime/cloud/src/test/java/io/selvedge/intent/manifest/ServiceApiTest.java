@@ -8,6 +8,7 @@ import io.selvedge.intent.DeclaredObject;
 import io.selvedge.intent.IntentAssembler;
 import io.selvedge.intent.IntentResult;
 import io.selvedge.intent.LastGoodObjects;
+import io.selvedge.intent.ManifestError;
 import io.selvedge.model.Intent.ServiceIntent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.ServiceExposure;
@@ -95,6 +96,16 @@ class ServiceApiTest {
         assertThat(ManifestReader.read("b.yaml", ManifestWriter.text(read)).declarations())
                 .map(DeclaredObject::content)
                 .containsExactly(read.getFirst().content());
+    }
+
+    /** The Kubernetes source starts a reconciliation only if the parsed objects differ. */
+    @Test
+    void unusedStatusFieldsDoNotChangeParsedService() {
+        var changed =
+                BALANCER.replace("hostname: lb.", "ports: [{ port: 80 }], hostname: other.")
+                        + "  conditions: [{ type: LoadBalancerPortsError, status: 'False' }]\n";
+        assertThat(ManifestReader.read("a.yaml", changed))
+                .isEqualTo(ManifestReader.read("a.yaml", BALANCER));
     }
 
     @Test
@@ -282,6 +293,9 @@ class ServiceApiTest {
                 IntentAssembler.assemble(
                         "intent", ManifestReader.read("all.yaml", text), LastGoodObjects.EMPTY);
         assertThat(result).isInstanceOf(IntentResult.Loaded.class);
+        assertThat(result.errors())
+                .as("a Service that is still served must not fail validation")
+                .allMatch(ManifestError::isWarning);
         return (IntentResult.Loaded) result;
     }
 }

@@ -87,9 +87,10 @@ public record NodeAddressNatRules(String script) implements HostResource {
         var ip = v6 ? "ip6" : "ip";
         var dnatRules = new StringBuilder();
         var snatRules = new StringBuilder();
+        var extraChains = new StringBuilder();
         for (var gateway : hosts.apiRelay().gateways()) {
             if (gateway.isV6() == v6) {
-                addApiRelay(gateway, hosts.apiRelay().servers(), dnatRules, snatRules);
+                addApiRelay(gateway, hosts.apiRelay().servers(), extraChains, snatRules);
             }
         }
         hosts.localGateways()
@@ -100,7 +101,6 @@ public record NodeAddressNatRules(String script) implements HostResource {
                                         .formatted(ip, gateway, address));
                     }
                 });
-        var forwardChains = new StringBuilder();
         for (var sender : hosts.senders()) {
             if (sender.isV6() == v6) {
                 for (var match : NON_POD_MATCHES) {
@@ -119,7 +119,7 @@ public record NodeAddressNatRules(String script) implements HostResource {
                 }
                 // Without this rule, an edge could use a NodePort on this node to reach another
                 // edge with the cloud's source address.
-                forwardChains.append(
+                extraChains.append(
                         "chain passing_%s { type filter hook forward priority filter; %1$s saddr @far_%1$s %1$s daddr @far_%1$s ct status dnat drop; }"
                                 .formatted(ip));
             }
@@ -145,23 +145,27 @@ chain leaving_%1$s { type nat hook postrouting priority srcnat - 5; %7$s }
                                         .map(each -> each.getKey() + " : " + each.getValue())),
                         dnatRules,
                         snatRules,
-                        forwardChains);
+                        extraChains);
     }
 
     /**
      * Adds the rules that forward connections from edges to a random API server. The connections
-     * are masqueraded, because an API server on another host has no route to the edges.
+     * are masqueraded, because an API server on another host has no route to the edges. The DNAT
+     * chain runs before those of Services and hostPorts, so that no workload can take the port.
      */
     private static void addApiRelay(
             IpAddress gateway,
             SortedMap<IpAddress, Integer> all,
-            StringBuilder dnatRules,
+            StringBuilder chains,
             StringBuilder snatRules) {
         var ip = gateway.isV6() ? "ip6" : "ip";
         var servers = all.keySet().stream().filter(each -> each.isV6() == gateway.isV6()).toList();
+        chains.append(
+                "chain api_relay_%s { type nat hook prerouting priority dstnat - 15; "
+                        .formatted(ip));
         for (int i = 0; i < servers.size(); i++) {
             var server = servers.get(i);
-            dnatRules.append(
+            chains.append(
                     "%s saddr @far_%1$s %1$s daddr %s tcp dport %d numgen random mod %d 0 dnat %1$s to %s:%d;"
                             .formatted(
                                     ip,
@@ -171,6 +175,7 @@ chain leaving_%1$s { type nat hook postrouting priority srcnat - 5; %7$s }
                                     server.isV6() ? "[" + server + "]" : server,
                                     all.get(server)));
         }
+        chains.append(" }\n");
         snatRules.append(
                 "ct status dnat meta l4proto tcp ct original %s daddr %s ct original proto-dst %d masquerade;"
                         .formatted(ip, gateway, CloudNetwork.API_RELAY_PORT));

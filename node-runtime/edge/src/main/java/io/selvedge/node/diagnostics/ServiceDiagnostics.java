@@ -360,7 +360,8 @@ final class ServiceDiagnostics {
                                                 .formatted(millis);
                                 case UNDERLAY, NONE ->
                                         "outside the fabric, unencrypted; sent along this host's"
-                                                + " own routes and not probed";
+                                                + " own routes and not probed (for a device that only"
+                                                + " one site can reach, set nodeName)";
                             }
                             + (judged.candidate().pod().traits().condition()
                                             == ServiceSpec.Condition.DRAINING

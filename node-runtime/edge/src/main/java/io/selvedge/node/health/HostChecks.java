@@ -5,6 +5,7 @@ package io.selvedge.node.health;
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.hostport.HostPortRestorer;
 import io.selvedge.driver.nft.LegacyIptables;
+import io.selvedge.node.status.ActiveFaults;
 import io.selvedge.node.status.MonotonicClock;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.plan.Plan;
@@ -19,9 +20,10 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Runs the checks for the traffic that tunnel probes do not cover: egress, hostPorts, gossip, and
- * the path from a cloud agent to the edges. Each check blocks on its own thread, so a slow check
- * delays no other check. {@link #tick} must be called from one thread, about once per second.
+ * Runs the checks for the traffic that tunnel probes do not cover: egress, hostPorts, gossip, the
+ * path from a cloud agent to the edges, and the path from a connector to the API servers. Each
+ * check blocks on its own thread, so a slow check delays no other check. {@link #tick} must be
+ * called from one thread, about once per second.
  */
 public final class HostChecks implements AutoCloseable {
 
@@ -79,17 +81,23 @@ public final class HostChecks implements AutoCloseable {
         add(
                 GossipCheck.COMPONENT,
                 new GossipCheck(deps.host(), status, firewall, MonotonicClock::nowMillis));
+        // The cause is usually not on this host, so the result must not affect its readiness.
+        add("api-server", new ApiServerCheck(), status.warnings());
         add("cloud-cni", new CloudCniCheck(deps.host(), deps.network()));
         add("edges", new EdgePathCheck(deps.host(), status, notices::relayFault, firewall));
     }
 
     private void add(String component, HostCheck check) {
+        add(component, check, deps.statusRegistry().faults());
+    }
+
+    private void add(String component, HostCheck check, ActiveFaults results) {
         if (!deps.disabled().contains(component)) {
             runners.add(
                     new HostCheckRunner(
                             component,
                             check,
-                            deps.statusRegistry().faults(),
+                            results,
                             task -> Thread.ofVirtual().name("check-" + component).start(task),
                             MonotonicClock::nowMillis));
         }

@@ -313,7 +313,9 @@ class ServiceTableNetnsIT extends ServiceTableContract {
 
     @Test
     void connectorForwardsOnlyRelayPortToApiServers() throws IOException {
-        syncAll(tcp(VIP));
+        // A Service with a host-network endpoint at the relay port must not capture the relay.
+        int port = CloudNetwork.API_RELAY_PORT;
+        syncAll(tcp(VIP), frontend(HOST_PORT, GATEWAY, TCP, port, 0, "192.0.2.1"));
         var servers = new TreeMap<IpAddress, Integer>();
         Stream.of("192.0.2.1", "192.0.2.2", "2001:db8::2")
                 .forEach(server -> servers.put(IpAddress.parse(server), 8080));
@@ -345,7 +347,6 @@ class ServiceTableNetnsIT extends ServiceTableContract {
                 NodeAddressNatRules.of(plan).firstEntry().getValue().resource().script());
         host.peer.exec("ip route add 192.0.2.0/24 via 10.244.1.1 dev ipsec0 onlink");
 
-        int port = CloudNetwork.API_RELAY_PORT;
         assertThat(calls(host.peer, GATEWAY, port, 30))
                 .containsOnlyKeys("192.0.2.1 sees 10.244.2.10", "192.0.2.2 sees 192.0.2.1");
         assertThat(calls(host.peer, "fd44:0:0:1::1", port, 1))
