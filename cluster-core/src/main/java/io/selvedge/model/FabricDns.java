@@ -14,10 +14,11 @@ import java.util.regex.Pattern;
  *
  * @param forwards the upstream servers for each zone, in the syntax of {@link #parseServer}; the
  *     servers of {@link #ROOT_ZONE} replace the name servers of each host
- * @param redirectKubeDns whether nodes answer the queries that their pods send to the ClusterIP of
- *     the {@code kube-dns} Service
+ * @param kubeDnsNotRedirected whether the queries that pods send to the ClusterIP of the {@code
+ *     kube-dns} Service reach that Service. The default must be false, because the digest of the
+ *     desired state omits false values.
  */
-public record FabricDns(SortedMap<String, List<String>> forwards, boolean redirectKubeDns) {
+public record FabricDns(SortedMap<String, List<String>> forwards, boolean kubeDnsNotRedirected) {
     public static final String ROOT_ZONE = ".";
     public static final int PORT = 53;
 
@@ -27,7 +28,7 @@ public record FabricDns(SortedMap<String, List<String>> forwards, boolean redire
     private static final Pattern ZONE = Pattern.compile("[-_a-z0-9]{1,63}(\\.[-_a-z0-9]{1,63})*");
     private static final Pattern WITH_PORT = Pattern.compile("([^:]+|\\[.+]):([0-9]{1,5})");
 
-    public static final FabricDns DEFAULT = new FabricDns(new TreeMap<>(), true);
+    public static final FabricDns DEFAULT = new FabricDns(new TreeMap<>(), false);
 
     public FabricDns {
         var copy = new TreeMap<String, List<String>>();

@@ -103,7 +103,7 @@ final class PayloadCodec {
                         .setConnectorUdpPort(settings.ports().udp())
                         .setConnectorTcpPort(settings.ports().tcp())
                         .setConnectorWorkers(settings.ports().workers())
-                        .setKubeDnsNotRedirected(!settings.dns().redirectKubeDns())
+                        .setKubeDnsNotRedirected(settings.dns().kubeDnsNotRedirected())
                         .setLanKey(WireFields.string(settings.lanKey()));
         settings.dns()
                 .forwards()
@@ -169,7 +169,7 @@ final class PayloadCodec {
                 .forEach(each -> forwards.put(each.getZone(), each.getServersList()));
         return WireFields.checked(
                 "settings.dns_forwards",
-                () -> new FabricDns(forwards, !proto.getKubeDnsNotRedirected()));
+                () -> new FabricDns(forwards, proto.getKubeDnsNotRedirected()));
     }
 
     private static CloudNetwork cloud(FabricSettingsProto proto) throws MalformedRecord {

@@ -31,7 +31,7 @@ class FabricDnsCodecTest {
                         Bytes.EMPTY,
                         CloudNetwork.NONE,
                         ConnectorPorts.DEFAULT,
-                        new FabricDns(new TreeMap<>(forwards), false));
+                        new FabricDns(new TreeMap<>(forwards), true));
 
         assertThat(PayloadCodec.decode(settings.type(), PayloadCodec.encode(settings).toArray()))
                 .isEqualTo(settings);

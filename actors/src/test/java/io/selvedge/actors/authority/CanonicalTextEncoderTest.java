@@ -4,8 +4,10 @@ package io.selvedge.actors.authority;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.selvedge.model.FabricDns;
 import java.util.List;
 import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -28,6 +30,14 @@ class CanonicalTextEncoderTest {
                         CanonicalTextEncoder.of(
                                 new Newer(7, false, new TreeSet<>(List.of("")), null, "a")))
                 .isNotEqualTo(old);
+    }
+
+    /** A Fabric with the default DNS settings stores null, which must differ from other settings. */
+    @Test
+    void encodesOnlyDefaultDnsSettingsAsAbsent() {
+        var changed = new FabricDns(new TreeMap<>(), !FabricDns.DEFAULT.kubeDnsNotRedirected());
+
+        assertThat(CanonicalTextEncoder.of(changed)).isNotEqualTo(CanonicalTextEncoder.of(null));
     }
 
     @Test

@@ -21,6 +21,8 @@ import io.selvedge.actors.resource.ResourceEvent;
 import io.selvedge.actors.resource.ResourceState;
 import io.selvedge.actors.tunnel.TunnelEvent;
 import io.selvedge.model.CloudNetwork;
+import io.selvedge.model.FabricDns;
+import io.selvedge.model.Intent.FabricIntent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Report;
 import io.selvedge.model.ServiceExposure;
@@ -157,6 +159,25 @@ class GoldenEventsTest {
         }
         assertThat(JSON.writeValueAsString(List.of(ServiceSpec.Options.DEFAULT, CloudNetwork.NONE)))
                 .doesNotContain("otherProxy", "exposure", "apiServers");
+    }
+
+    @Test
+    void roundTripsDnsSettings() throws IOException {
+        var dns = new FabricDns(new TreeMap<>(Map.of("corp.example", List.of("10.0.0.53"))), true);
+        var fabric =
+                new FabricIntent(
+                        "shop",
+                        new TreeSet<>(),
+                        new TreeSet<>(),
+                        new TreeMap<>(),
+                        new TreeSet<>(),
+                        null,
+                        null,
+                        null,
+                        dns);
+
+        assertThat(JSON.readValue(JSON.writeValueAsString(fabric), FabricIntent.class))
+                .isEqualTo(fabric);
     }
 
     /**

@@ -70,7 +70,7 @@ public record PodDnsPath(List<Cidr> pods, List<IpAddress> servers, List<IpAddres
                                         servicesAt(facts.services(), each).findAny().isEmpty())
                         : service.clusterIps().stream();
         boolean redirected =
-                facts.fabricDns().redirectKubeDns()
+                !facts.fabricDns().kubeDnsNotRedirected()
                         && (grant.payload().isEdge()
                                 || service == null
                                 || service.pods().isEmpty());

@@ -50,7 +50,7 @@ class PodDnsPathTest {
         var ipv6 = List.of(IpAddress.parse("fd00::25:10"));
         assertThat(PodDnsPath.of(plant.facts(), ipv6).clusterIps()).isEmpty();
 
-        plant.dns(new FabricDns(new TreeMap<>(), false));
+        plant.dns(new FabricDns(new TreeMap<>(), true));
         assertThat(PodDnsPath.of(plant.facts(), SERVERS).clusterIps()).isEmpty();
     }
 }

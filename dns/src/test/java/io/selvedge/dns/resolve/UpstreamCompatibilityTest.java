@@ -207,7 +207,7 @@ class UpstreamCompatibilityTest {
         io.plant.dns(
                 new FabricDns(
                         new TreeMap<>(Map.of("lab.example", servers, "corp.example", servers)),
-                        true));
+                        false));
         io.responder.update(io.plant.facts());
 
         List.of("a.lab.example", DB, "example.org").forEach(io::ask);

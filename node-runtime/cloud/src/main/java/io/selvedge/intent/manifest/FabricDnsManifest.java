@@ -48,7 +48,7 @@ final class FabricDnsManifest {
         if (upstreams != null && !upstreams.items().isEmpty()) {
             forwards.put(FabricDns.ROOT_ZONE, servers(upstreams));
         }
-        return new FabricDns(forwards, dns.flag(REDIRECT, true));
+        return new FabricDns(forwards, !dns.flag(REDIRECT, true));
     }
 
     static Map<String, Object> write(FabricDns dns) {
@@ -57,7 +57,7 @@ final class FabricDnsManifest {
         var fields = new TreeMap<String, Object>();
         fields.put(STUB_DOMAINS, stubDomains);
         fields.put(UPSTREAM_SERVERS, dns.forwards().getOrDefault(FabricDns.ROOT_ZONE, List.of()));
-        fields.put(REDIRECT, dns.redirectKubeDns());
+        fields.put(REDIRECT, !dns.kubeDnsNotRedirected());
         return fields;
     }
 

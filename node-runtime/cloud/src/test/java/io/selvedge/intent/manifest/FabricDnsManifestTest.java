@@ -43,7 +43,7 @@ class FabricDnsManifestTest {
                                         List.of("10.0.0.53", "[fd00::53]:5353"),
                                         ".",
                                         List.of("fd00::1"))),
-                        false);
+                        true);
 
         var written = ManifestReader.read("b.yaml", ManifestWriter.text(read.declarations()));
         assertThat(List.of(read, written))
