@@ -185,7 +185,7 @@ public final class Node implements LivenessCheck, AutoCloseable {
                         settings.dns(),
                         new DnsFallbackTable(host),
                         statusRegistry,
-                        gap -> reporting.fault(DnsController.COMPONENT, gap, true));
+                        gap -> reporting.pastFault(DnsController.COMPONENT, gap));
         kernel.onTableChange(DnsFallbackTable.NAME, _ -> dnsFallback.onTableChange());
         var podDns = new PodDnsMonitor(host, pods.probe(), statusRegistry.faults());
         kernel.onTableChange(DnsNatTable.NAME, _ -> podDns.onTableChange());

@@ -58,6 +58,14 @@ final class ReportWiring {
     }
 
     /**
+     * Reports a fault that had already ended when this process found it. {@link #fault} would omit
+     * it, because the start of the fault was never reported.
+     */
+    void pastFault(String part, String message) {
+        queue.offer(new Report.Fault(part, true, ReportCause.of(message)));
+    }
+
+    /**
      * Reports an operation if it repaired drift, that is, if it reverted a change made by another
      * program.
      */
