@@ -90,4 +90,12 @@ public record Plan(
         resources.forEach(planned -> map.putIfAbsent(planned.resource().key(), planned));
         return map;
     }
+
+    /** Returns whether the plan assigns the address to the host. */
+    public boolean hasAddress(IpAddress address) {
+        return ip.values().stream()
+                .anyMatch(each ->
+                        each.resource() instanceof IpResource.Address assigned
+                                && assigned.address().equals(address));
+    }
 }

@@ -3,6 +3,7 @@
 package io.selvedge.plan.service;
 
 import io.selvedge.model.Cidr;
+import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Subject;
@@ -69,7 +70,10 @@ public record DnsFallbackPlan(
             return NONE;
         }
         boolean serves = own.isConnector() || (mode == Mode.SITE && own.isEdge());
-        var listeners = serves ? gateways(own) : List.<IpAddress>of();
+        var listeners =
+                serves
+                        ? gateways(facts, own).stream().filter(facts.plan()::hasAddress).toList()
+                        : List.<IpAddress>of();
         if (facts.plan().cni().isEmpty()) {
             return new DnsFallbackPlan("", List.of(), List.of(), listeners);
         }
@@ -102,7 +106,7 @@ public record DnsFallbackPlan(
                         facts.links().getOrDefault(node, PeerLink.STABLE).state()
                                 != PeerLink.State.DOWN)
                 .flatMap(node -> Stream.ofNullable(grant(facts, node)))
-                .flatMap(grant -> gateways(grant).stream())
+                .flatMap(grant -> gateways(facts, grant).stream())
                 .toList();
     }
 
@@ -133,10 +137,22 @@ public record DnsFallbackPlan(
                 && Objects.equals(own.site(), other.site());
     }
 
-    /** Returns the gateway address of a node's first pod CIDR in each IP family. */
-    private static List<IpAddress> gateways(NodeGrant node) {
+    /**
+     * Returns the gateway address of a node's first pod CIDR in each IP family. With Calico, only a
+     * single address belongs to the host. A pod may have any other, and must not receive queries.
+     */
+    private static List<IpAddress> gateways(ServiceDnsSnapshot facts, NodeGrant node) {
+        var settings = facts.view().settings();
+        boolean calico =
+                !node.isEdge()
+                        && settings != null
+                        && settings.payload().cloud().cni() == CloudNetwork.Cni.CALICO;
+        var cidrs =
+                node.podCidrs().stream()
+                        .filter(cidr -> !calico || cidr.length() == cidr.base().bits())
+                        .toList();
         return Stream.of(false, true)
-                .map(v6 -> node.podCidrs().stream().filter(cidr -> cidr.isV6() == v6).findFirst())
+                .map(v6 -> cidrs.stream().filter(cidr -> cidr.isV6() == v6).findFirst())
                 .flatMap(Optional::stream)
                 .map(Cidr::gateway)
                 .toList();

@@ -4,6 +4,8 @@ package io.selvedge.plan.service;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.selvedge.model.CloudNetwork;
+import io.selvedge.model.FabricDns;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.Planner;
@@ -11,6 +13,8 @@ import io.selvedge.plan.service.DnsFallbackPlan.Mode;
 import io.selvedge.plan.service.DnsFallbackPlan.Redirect;
 import io.selvedge.replication.gossip.TestRecords;
 import java.util.List;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -47,6 +51,25 @@ class DnsFallbackPlanTest {
         assertThat(plan(1, Mode.SITE).redirects())
                 .extracting(Redirect::server)
                 .containsExactly(gateway(0));
+    }
+
+    @Test
+    void usesNoAddressThatCalicoMayGiveToPod() {
+        fabric.settings(
+                new CloudNetwork(CloudNetwork.Cni.CALICO, new TreeSet<>(), new TreeMap<>()),
+                FabricDns.DEFAULT);
+
+        assertThat(plan(1, Mode.CONNECTOR).redirects()).isEmpty();
+        assertThat(plan(0, Mode.CONNECTOR).listeners()).isEmpty();
+    }
+
+    @Test
+    void listensOnConnectorWithFlannel() {
+        fabric.settings(
+                new CloudNetwork(CloudNetwork.Cni.FLANNEL, new TreeSet<>(), new TreeMap<>()),
+                FabricDns.DEFAULT);
+
+        assertThat(plan(0, Mode.CONNECTOR).listeners()).containsExactly(gateway(0));
     }
 
     @Test

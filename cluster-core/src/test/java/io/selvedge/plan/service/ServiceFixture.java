@@ -7,6 +7,7 @@ import static io.selvedge.replication.gossip.TestRecords.FIRST;
 import static io.selvedge.replication.gossip.TestRecords.node;
 
 import io.selvedge.model.CloudToEdgePolicy;
+import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.FabricDns;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.LocalPods;
@@ -104,6 +105,10 @@ public final class ServiceFixture {
 
     /** Replaces the DNS settings of the fabric. */
     public void dns(FabricDns dns) {
+        settings(CloudNetwork.NONE, dns);
+    }
+
+    void settings(CloudNetwork cloud, FabricDns dns) {
         var old = TestRecords.settings("beijing");
         var settings =
                 new Payload.FabricSettings(
@@ -114,7 +119,7 @@ public final class ServiceFixture {
                         old.connectors(),
                         old.mtu(),
                         old.lanKey(),
-                        old.cloud(),
+                        cloud,
                         old.ports(),
                         dns);
         var stored = new ArrayList<>(view.stored(FABRIC));

@@ -14,7 +14,6 @@ import io.selvedge.node.settings.DnsSettings;
 import io.selvedge.node.status.ActiveFaults;
 import io.selvedge.node.status.DnsServerState;
 import io.selvedge.node.status.StatusRegistry;
-import io.selvedge.plan.IpResource;
 import io.selvedge.plan.Plan;
 import io.selvedge.plan.service.PodDnsPath;
 import io.selvedge.plan.service.ServiceDnsSnapshot;
@@ -80,7 +79,7 @@ public final class DnsController implements AutoCloseable {
         if (closed || (facts != null && facts.isSameAs(now))) {
             return;
         }
-        var addresses = settings.addresses().stream().filter(each -> hasAddress(now.plan(), each));
+        var addresses = settings.addresses().stream().filter(now.plan()::hasAddress);
         var path = PodDnsPath.of(now, addresses.toList());
         monitor.update(path);
         if (!settings.enabled()) {
@@ -148,7 +147,7 @@ public final class DnsController implements AutoCloseable {
     private Set<ListenEndpoint> listeners(Plan plan, View view) {
         var listeners = new HashSet<ListenEndpoint>();
         for (var address : settings.addresses()) {
-            if (hasAddress(plan, address)) {
+            if (plan.hasAddress(address)) {
                 listeners.add(
                         new ListenEndpoint(
                                 new InetSocketAddress(
@@ -175,15 +174,8 @@ public final class DnsController implements AutoCloseable {
     private static List<IpAddress> gateways(Plan plan, NodeGrant grant) {
         return grant.podCidrs().stream()
                 .map(Cidr::gateway)
-                .filter(each -> hasAddress(plan, each))
+                .filter(plan::hasAddress)
                 .toList();
-    }
-
-    private static boolean hasAddress(Plan plan, IpAddress address) {
-        return plan.ip().values().stream()
-                .anyMatch(each ->
-                        each.resource() instanceof IpResource.Address assigned
-                                && assigned.address().equals(address));
     }
 
     private void onCondition(DnsServer watched, DnsServer.Status condition) {

@@ -30,6 +30,13 @@ public final class PodDnsMonitor implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(PodDnsMonitor.class);
     private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(2);
+
+    /**
+     * The timeout of a query whose failure raises the fault. It equals that of a pod's resolver, so
+     * that slow answers on an overloaded host are not a fault.
+     */
+    private static final Duration LAST_QUERY_TIMEOUT = Duration.ofSeconds(5);
+
     private static final long INTERVAL_MILLIS = 10_000;
     private static final long RETRY_MILLIS = 1_000;
     private static final long DIAGNOSIS_INTERVAL_MILLIS = 20_000;
@@ -89,7 +96,7 @@ public final class PodDnsMonitor implements AutoCloseable {
      */
     @Nullable String check() {
         var path = desired;
-        var failure = path == null ? null : firstFailure(path);
+        var failure = path == null ? null : firstFailure(path, QUERY_TIMEOUT);
         return failure == null ? null : faults.active().getOrDefault(PATH_FAULT, failure.summary());
     }
 
@@ -123,7 +130,8 @@ public final class PodDnsMonitor implements AutoCloseable {
         if (now() < probeDue) {
             return;
         }
-        var failure = listening ? firstFailure(path) : null;
+        var timeout = failures + 1 < FAILURE_THRESHOLD ? QUERY_TIMEOUT : LAST_QUERY_TIMEOUT;
+        var failure = listening ? firstFailure(path, timeout) : null;
         failures = failure == null ? 0 : failures + 1;
         if (failure == null) {
             faults.clear(PATH_FAULT);
@@ -135,9 +143,9 @@ public final class PodDnsMonitor implements AutoCloseable {
         probeDue = now() + (failure == null ? INTERVAL_MILLIS : RETRY_MILLIS);
     }
 
-    private PodDnsProbe.@Nullable Failure firstFailure(PodDnsPath path) {
+    private PodDnsProbe.@Nullable Failure firstFailure(PodDnsPath path, Duration timeout) {
         try {
-            return probe.firstFailure(path, QUERY_TIMEOUT);
+            return probe.firstFailure(path, timeout);
         } catch (IOException noProbePod) {
             // The reconciler recreates the probe pod, and reports a fault if that fails.
             LOG.debug("failed to send DNS queries from the probe pod", noProbePod);

@@ -46,8 +46,13 @@ record PodDnsProbe(CommandRunner host, ProbeNamespace pod) {
         TCP
     }
 
-    /** A query from the probe pod in a pod CIDR to an address of the DNS server. */
-    record Target(Cidr pods, IpAddress from, IpAddress to, Transport transport) {}
+    /**
+     * A query from the probe pod in a pod CIDR to an address of the DNS server.
+     *
+     * @param shared whether another server may answer at the address, as NodeLocal DNSCache does at
+     *     the address of {@code kube-dns}
+     */
+    record Target(Cidr pods, IpAddress from, IpAddress to, Transport transport, boolean shared) {}
 
     /**
      * A query that the node's DNS server did not answer.
@@ -77,11 +82,12 @@ record PodDnsProbe(CommandRunner host, ProbeNamespace pod) {
     private static List<Target> targets(PodDnsPath path) {
         var targets = new ArrayList<Target>();
         for (var to : Stream.concat(path.servers().stream(), path.clusterIps().stream()).toList()) {
+            boolean shared = !path.servers().contains(to);
             for (var pods : path.podsFor(to)) {
                 var from = pods.probeAddress();
                 if (from != null) {
                     Stream.of(Transport.values())
-                            .forEach(each -> targets.add(new Target(pods, from, to, each)));
+                            .forEach(each -> targets.add(new Target(pods, from, to, each, shared)));
                 }
             }
         }
@@ -98,7 +104,7 @@ record PodDnsProbe(CommandRunner host, ProbeNamespace pod) {
                     target.transport() == Transport.TCP
                             ? queryTcp(from, to, millis)
                             : queryUdp(from, to, millis);
-            if (response == null || !DnsProbeMessage.isAnswer(response)) {
+            if (response == null || !(target.shared() || DnsProbeMessage.isAnswer(response))) {
                 return Optional.of(new Failure(target, response != null));
             }
         }

@@ -21,6 +21,8 @@ import io.selvedge.plan.service.PodDnsPath;
 import io.selvedge.plan.service.ServiceDnsSnapshot;
 import io.selvedge.replication.service.TrustedServices;
 import java.io.IOException;
+import java.net.DatagramPacket;
+import java.net.DatagramSocket;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -135,6 +137,12 @@ class PodDnsNetnsIT {
                 node.exec("ip6tables" + rule + "fd44::77");
             }
         }
+        node.exec(
+                "nft -f -",
+                """
+                table ip early { chain capture { type nat hook prerouting priority -197;
+                  udp dport 53 dnat to 10.244.1.77; }; }
+                """);
         assertThat(probe.firstFailure(PATH, QUERY_TIMEOUT)).isNull();
         for (var server : List.of("@169.254.25.10", "@10.96.0.10", "@10.96.0.10 +tcp")) {
             assertThat(node.exec("dig +short TXT dns-version.cluster.local " + server))
@@ -201,6 +209,35 @@ ip address del 169.254.25.10/32 dev lo                                          
             monitor.onTableChange();
             await().atMost(TIMEOUT).until(() -> faults.active().isEmpty());
             assertThat(monitor.check()).isNull();
+        }
+    }
+
+    @Test
+    void acceptsAnotherServerOnlyAtAddressOfKubeDns() throws Exception {
+        var cache = IpAddress.parse("10.96.0.10");
+        var host = new ProbeNamespace(node.commands(), node.name());
+        node.exec("ip address add 10.96.0.10/32 dev lo");
+        node.exec("iptables -t raw -A PREROUTING -d 10.96.0.10 -p udp -j NOTRACK");
+        try (var socket = host.call(() -> new DatagramSocket(53, cache.toInetAddress()))) {
+            Thread.ofVirtual().start(() -> echo(socket));
+
+            assertThat(probe.firstFailure(PATH, QUERY_TIMEOUT)).isNull();
+            var own = new PodDnsPath(PATH.pods(), List.of(cache), List.of());
+            assertThat(probe.firstFailure(own, QUERY_TIMEOUT))
+                    .extracting(PodDnsProbe.Failure::foreign)
+                    .isEqualTo(true);
+        }
+    }
+
+    private static void echo(DatagramSocket socket) {
+        try {
+            while (true) {
+                var packet = new DatagramPacket(new byte[512], 512);
+                socket.receive(packet);
+                socket.send(packet);
+            }
+        } catch (IOException closed) {
+            // The test has ended.
         }
     }
 

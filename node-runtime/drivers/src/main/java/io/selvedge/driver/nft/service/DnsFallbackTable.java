@@ -55,6 +55,8 @@ public final class DnsFallbackTable {
      */
     private static final int ZONE = 25_010;
 
+    private static final int NAT_PRIORITY = DnsNatTable.PRIORITY - 1;
+
     private static final Pattern EXPIRES = Pattern.compile("\"expires\": *(\\d+)");
 
     /** The timeout of {@code alive} is just below the 5 s after which glibc retries a query. */
@@ -121,7 +123,8 @@ public final class DnsFallbackTable {
         applied = null;
         commands.run(script(plan), "nft", "-f", "-");
         listing = list();
-        applied = plan;
+        // Another program may have deleted the table before it was listed.
+        applied = listing.isEmpty() ? null : plan;
         return true;
     }
 
@@ -207,7 +210,7 @@ public final class DnsFallbackTable {
      * later NAT rules, such as the rule that maps the gateway address to the host's address.
      */
     private static void addListenerChain(StringBuilder rules, DnsFallbackPlan plan) {
-        var nat = new ArrayList<>(List.of(hook("nat", "prerouting", -130)));
+        var nat = new ArrayList<>(List.of(hook("nat", "prerouting", NAT_PRIORITY)));
         for (var each : plan.listeners()) {
             nat.add("%s%s dnat %s to %s".formatted(to(each), FALLBACK, family(each), each));
         }
@@ -254,7 +257,7 @@ public final class DnsFallbackTable {
     private static void addRedirectHooks(
             StringBuilder rules, DnsFallbackPlan plan, String hook, String source) {
         var raw = new ArrayList<>(List.of(hook("filter", hook, -310)));
-        var nat = new ArrayList<>(List.of(hook("nat", hook, -130)));
+        var nat = new ArrayList<>(List.of(hook("nat", hook, NAT_PRIORITY)));
         for (var each : plan.redirects()) {
             var query = source + to(each.address());
             var test =

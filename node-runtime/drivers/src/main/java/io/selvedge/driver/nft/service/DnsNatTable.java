@@ -25,8 +25,11 @@ public final class DnsNatTable {
     public static final String NAME = "selvedge-dns-nat";
     public static final String TABLE = "inet " + NAME;
 
-    /** The priority of the DNAT chains, which precede those of Services and of iptables. */
-    private static final int PRIORITY = -120;
+    /**
+     * The priority of the DNAT chains. The kernel allows only one earlier priority for NAT chains,
+     * which {@link DnsFallbackTable} uses.
+     */
+    static final int PRIORITY = -198;
 
     private static final String DELETE = "add table %1$s\ndelete table %1$s\n".formatted(TABLE);
     private static final String QUERY = " meta l4proto { tcp, udp } th dport 53 ";
@@ -52,7 +55,8 @@ public final class DnsNatTable {
         applied = null;
         commands.run(path.servers().isEmpty() ? DELETE : DELETE + script(path), "nft", "-f", "-");
         listing = list();
-        applied = path;
+        // Another program may have deleted the table before it was listed.
+        applied = listing.isEmpty() == path.servers().isEmpty() ? path : null;
     }
 
     private String list() throws IOException {
