@@ -18,6 +18,7 @@ import io.selvedge.actors.resource.ResourceState.Wanted;
 import io.selvedge.model.Payload;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.Scope;
+import io.selvedge.model.ServiceRecordSplitter;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.Signer;
@@ -179,6 +180,14 @@ public abstract sealed class ResourceEntity
             }
         }
         publication.records().forEach(record -> builder.emit(new ResourceEvent.Published(record)));
-        publication.problems().forEach(builder::warn);
+        publication
+                .problems()
+                .forEach(problem -> builder.warn(title() + " was not updated: " + problem));
+    }
+
+    private String title() {
+        return kind == EntityKind.SERVICE
+                ? "Service " + ServiceRecordSplitter.serviceOf(name)
+                : "Community " + name;
     }
 }

@@ -343,10 +343,10 @@ class HelmIT {
                     () -> assertThat(local.once()).isEqualTo("edge2-a"),
                     () -> isHealthy(lab(), "edge1") && remote.once().equals("edge2-a"));
             repeatUntil(callBoth, () -> sh(readiness).equals("false"));
-            assertThat(sh("kubectl get node edge2 -o jsonpath={.spec.taints}"))
-                    .contains("unreachable");
             var end = Instant.now().plusSeconds(10);
             repeatUntil(callBoth, () -> Instant.now().isAfter(end));
+            assertThat(sh("kubectl get node edge2 -o jsonpath={.spec.taints}"))
+                    .contains("unreachable");
         } finally {
             kubelets.forEach(KubeletFaults::unblock);
         }
@@ -377,6 +377,10 @@ class HelmIT {
         assertThat(sh("kubectl get nodes -o jsonpath={..conditions[*].type}"))
                 .doesNotContain("Selvedge");
         awaitOriginalState("edge1");
+        // An interrupted cleanup pod would leave directories on edge3, whose state is compared later.
+        sh(
+                "kubectl -n selvedge wait pod -l app.kubernetes.io/name=selvedge-uninstall"
+                        + " --field-selector=spec.nodeName=edge3 --for=condition=Ready --timeout=2m");
         sh("helm install selvedge deploy/chart -n selvedge --values installed.yaml");
         long previousAgent = lab().process("edge2").pid().orElseThrow();
         lab().kubelet("edge2").unblock();

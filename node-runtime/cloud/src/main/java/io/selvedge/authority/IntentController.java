@@ -356,12 +356,14 @@ final class IntentController implements AutoCloseable {
                                 registered.byNode(),
                                 registered.revoked(),
                                 reservedCidrs.withRoutes(UsedHostPrefixes.read())));
-        addNodeProblems(objects.nodeProblems(desired, registered.byNode().keySet()));
+        nodeProblems = objects.nodeProblems(desired, registered.byNode().keySet());
         deliveredHash = acceptedHash;
         deliveredId = pendingId;
         if (status != null) {
             status.updateRejections(unfulfilled);
+            status.updateNodeWarnings(nodeProblems);
         }
+        addNodeProblems();
         reportProgress(problems, unfulfilled);
     }
 
@@ -400,9 +402,8 @@ final class IntentController implements AutoCloseable {
      * Adds the problems with the nodes' agent pods to the unfulfilled parts of the intent. They
      * replace the advice to invite such a node, because an invitation would not help.
      */
-    private void addNodeProblems(Map<String, String> problems) {
-        nodeProblems = problems;
-        problems.forEach((node, problem) -> {
+    private void addNodeProblems() {
+        nodeProblems.forEach((node, problem) -> {
             var notJoined = "node %s has no registered keys".formatted(node);
             unfulfilled.subSet(notJoined, notJoined + Character.MAX_VALUE).clear();
             unfulfilled.add(problem);

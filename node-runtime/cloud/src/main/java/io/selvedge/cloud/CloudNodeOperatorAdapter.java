@@ -85,10 +85,8 @@ record CloudNodeOperatorAdapter(
     public void recoverFromReinstall(String fabricUid, Set<String> running, Set<String> withoutKeys)
             throws IOException {
         if (tokens != null) {
-            var lastSeen = new HashMap<>(host.lastSeen().get());
-            lastSeen.keySet().retainAll(running);
             new ReinstallRecovery(tokens.authority())
-                    .update(fabricUid, lastSeen, withoutKeys, Instant.now());
+                    .update(fabricUid, host.lastSeen().get(), running, withoutKeys, Instant.now());
         }
     }
 

@@ -7,6 +7,7 @@ import io.selvedge.disk.AtomicFile;
 import io.selvedge.file.BoundedFileReader;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
 import java.time.temporal.ChronoUnit;
@@ -21,23 +22,30 @@ import java.util.TreeSet;
  * node is confirmed as soon as it responds through a tunnel. If an unconfirmed node's pod instead
  * reports that the host has no keys, the registered keys are revoked, so that {@link
  * InvitationIssuer#ensureInvited} invites the node. A forged pod status therefore cannot displace a
- * node that has connected since the installation, and never readmits a revoked node.
+ * node that has connected since the installation or that is responding, and never readmits a
+ * revoked node.
  */
 public record ReinstallRecovery(AuthorityDirectory authority) {
     /** The file with the installation's ID, its start time and its unconfirmed nodes, in lines. */
     private static final String FILE = "installation";
+
+    /** A node that replied within this time, which spans four probes, still has its keys. */
+    private static final Duration RECENT_REPLY = Duration.ofMinutes(1);
 
     /**
      * Confirms the nodes that have responded, and revokes the keys that unconfirmed nodes have
      * lost.
      *
      * @param installation identifies the current installation
-     * @param lastSeen the time of the last reply from each node whose agent is running
+     * @param lastSeen the time of the last reply from each node
+     * @param running the nodes whose agent pod is running. Only these nodes are confirmed, because
+     *     the tunnel of another node may reply until the uninstall reaches its host.
      * @param withoutKeys the nodes whose pods report that the host is not enrolled
      */
     public void update(
             String installation,
             Map<String, Instant> lastSeen,
+            Set<String> running,
             Set<String> withoutKeys,
             Instant now)
             throws IOException {
@@ -53,9 +61,12 @@ public record ReinstallRecovery(AuthorityDirectory authority) {
                         isKnown
                                 ? lines.subList(2, lines.size())
                                 : registrations.read().byNode().keySet());
-        unconfirmed.removeIf(node -> lastSeen.getOrDefault(node, Instant.MIN).isAfter(since));
+        unconfirmed.removeIf(node ->
+                running.contains(node) && lastSeen.getOrDefault(node, Instant.MIN).isAfter(since));
         for (var node : withoutKeys) {
-            if (unconfirmed.remove(node)) {
+            boolean responds =
+                    lastSeen.getOrDefault(node, Instant.MIN).isAfter(now.minus(RECENT_REPLY));
+            if (!responds && unconfirmed.remove(node)) {
                 revokeLostKeys(registrations, node, now);
             }
         }

@@ -28,12 +28,16 @@ public sealed interface AccessRestriction {
      *
      * @param cloudDenied whether the labels isolate the node's pods from the cloud
      * @param relay whether the labels allow the node to relay traffic
+     * @param readinessUnknown whether the Node's Ready condition is Unknown; it also applies,
+     *     because it determines whether the node decides about its own endpoints
      */
-    record NodeLabels(boolean cloudDenied, boolean relay) implements AccessRestriction {}
+    record NodeLabels(boolean cloudDenied, boolean relay, boolean readinessUnknown)
+            implements AccessRestriction {}
 
     /**
      * A Node was deleted, but retains its keys and addresses until a user confirms the deletion.
-     * Meanwhile, the node is in no Community and is isolated from the cloud.
+     * Meanwhile, the node is in no Community, is isolated from the cloud, and does not decide about
+     * its own endpoints.
      */
     record NodeDeleted() implements AccessRestriction {}
 
@@ -48,8 +52,11 @@ public sealed interface AccessRestriction {
         return switch (declaration) {
             case OfCommunity community ->
                     new Members(ValueWithLocation.values(community.members()));
-            case OfNode(var node, _, _, _, _, _) ->
-                    new NodeLabels(node.cloudAccess().denied(), node.roles().contains(Role.RELAY));
+            case OfNode(var node, _, _, _, _, var readinessUnknown) ->
+                    new NodeLabels(
+                            node.cloudAccess().denied(),
+                            node.roles().contains(Role.RELAY),
+                            readinessUnknown);
             default -> null;
         };
     }
@@ -65,18 +72,18 @@ public sealed interface AccessRestriction {
                             members.stream()
                                     .filter(member -> listed.contains(member.value()))
                                     .toList());
-            case NodeLabels(var cloudDenied, var relay) when declaration instanceof OfNode node ->
-                    restrict(node, cloudDenied, relay);
+            case NodeLabels labels when declaration instanceof OfNode node ->
+                    restrict(node, labels);
             case NodeDeleted _ when declaration instanceof OfNode node ->
-                    restrict(node, true, false);
+                    restrict(node, new NodeLabels(true, false, false));
             default -> declaration;
         };
     }
 
-    private static OfNode restrict(OfNode declared, boolean cloudDenied, boolean relay) {
+    private static OfNode restrict(OfNode declared, NodeLabels labels) {
         var node = declared.node();
         var roles = new TreeSet<>(node.roles());
-        roles.removeIf(role -> role == Role.RELAY && !relay);
+        roles.removeIf(role -> role == Role.RELAY && !labels.relay());
         var access = node.cloudAccess();
         return new OfNode(
                 new NodeIntent(
@@ -89,12 +96,13 @@ public sealed interface AccessRestriction {
                         node.podCidrs(),
                         node.publicAddresses(),
                         node.blocks(),
-                        new CloudToEdgePolicy(access.denied() || cloudDenied, access.addresses()),
+                        new CloudToEdgePolicy(
+                                access.denied() || labels.cloudDenied(), access.addresses()),
                         node.publicPort()),
                 declared.location(),
                 declared.podCidrs(),
                 declared.publicHosts(),
                 declared.cniMetadata(),
-                declared.readinessUnknown());
+                labels.readinessUnknown());
     }
 }

@@ -139,18 +139,22 @@ class InvitationJoinTest {
                         NodeIdentity.load(temp.resolve("cloud1")).grant().ikeKey());
         var recovery = new ReinstallRecovery(authority);
         var start = Instant.now();
-        recovery.update("first", Map.of(), Set.of(), start);
+        recovery.update("first", Map.of(), Set.of(), Set.of(), start);
         var used = invite("edge1");
         var before = join(used, "edge1");
         join(invite("edge2"), "edge2");
         enrollment.revoke("edge3");
         join(invite("edge3"), "edge3");
-        recovery.update("first", Map.of(), Set.of("edge1", "edge2", "edge3"), start);
+        recovery.update("first", Map.of(), Set.of(), Set.of("edge1", "edge2", "edge3"), start);
         assertThat(issuer.ensureInvited(edges, start)).as("without a reinstall").isEmpty();
 
-        recovery.update("second", Map.of("edge1", start.minusSeconds(1)), Set.of(), start);
-        recovery.update("second", Map.of("edge2", start.plusSeconds(1)), Set.of(), start);
-        recovery.update("second", Map.of(), Set.of("edge1", "edge2", "edge3"), start);
+        var running = Set.of("edge1", "edge2");
+        recovery.update("second", Map.of("edge1", start.minusSeconds(1)), running, Set.of(), start);
+        recovery.update("second", Map.of("edge2", start.plusSeconds(1)), running, Set.of(), start);
+        recovery.update(
+                "second", Map.of("edge1", start.plusSeconds(1)), Set.of(), Set.of("edge1"), start);
+        assertThat(issuer.ensureInvited(edges, start)).as("with a forged pod status").isEmpty();
+        recovery.update("second", Map.of(), Set.of(), Set.of("edge1", "edge2", "edge3"), start);
         var invited = issuer.ensureInvited(edges, start);
 
         assertThat(invited).map(Invitation::node).containsExactly("edge1");
@@ -158,7 +162,7 @@ class InvitationJoinTest {
         var after = join(invited.getFirst(), "wiped");
         assertThat(after.recordKey()).isNotEqualTo(before.recordKey());
         assertThat(after.fabricAddress()).isEqualTo(before.fabricAddress());
-        recovery.update("second", Map.of(), Set.of("edge1"), start);
+        recovery.update("second", Map.of(), Set.of(), Set.of("edge1"), start);
         assertThat(issuer.ensureInvited(edges, start)).as("only once per installation").isEmpty();
         assertThat(authority.deniedNodes()).containsExactly("edge3");
         authority.deny(List.of("edge9", "../id"));

@@ -243,6 +243,16 @@ final class ApiSession implements AutoCloseable {
             return DeclaredObjects.Snapshot.concat(
                     List.of(declared, AgentAnnotationTranslator.check(location, arguments)));
         }
+        if (kind == IntentKind.NODE) {
+            var metadata = object.getMetadata();
+            var ignored =
+                    AgentAnnotationTranslator.checkNode(
+                            location,
+                            metadata.getName(),
+                            orEmpty(metadata.getLabels()).keySet(),
+                            orEmpty(metadata.getAnnotations()));
+            return DeclaredObjects.Snapshot.concat(List.of(declared, ignored));
+        }
         return declared;
     }
 

@@ -138,8 +138,8 @@ public final class NodeManifestParser {
     }
 
     /**
-     * Reads the labels that control access from an invalid Node. Other labels are not read, because
-     * they may be the invalid part. Labels that cannot be read grant no access.
+     * Reads the readiness and the labels that control access from an invalid Node. Other labels are
+     * not read, because they may be the invalid part. Labels that cannot be read grant no access.
      */
     static AccessRestriction accessLabels(YamlField document) {
         try {
@@ -148,9 +148,10 @@ public final class NodeManifestParser {
             var cloud = fields.get(CloudToEdgePolicy.LABEL);
             return new AccessRestriction.NodeLabels(
                     cloud != null && !(cloud.isText() && cloud.text().equals("true")),
-                    fields.containsKey(RELAY));
+                    fields.containsKey(RELAY),
+                    isReadinessUnknown(document.find("status")));
         } catch (ManifestException _) {
-            return new AccessRestriction.NodeLabels(true, false);
+            return new AccessRestriction.NodeLabels(true, false, false);
         }
     }
 

@@ -4,12 +4,16 @@ package io.selvedge.kube.model;
 
 import io.selvedge.intent.DeclaredObject;
 import io.selvedge.intent.DeclaredObjects;
+import io.selvedge.intent.IntentAssembler;
 import io.selvedge.intent.SourceLocation;
+import io.selvedge.intent.manifest.NodeManifestParser;
 import io.selvedge.kube.model.OperatorInputs.NodeFacts;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,6 +23,12 @@ import org.jspecify.annotations.Nullable;
 public final class AgentAnnotationTranslator {
 
     private static final String INTERFACE_NAME = "[a-z][a-z0-9_-]{0,14}";
+
+    /** The prefix of the Node annotations that contain agent arguments. */
+    public static final String ANNOTATION_PREFIX = "argument.fabedge.io/";
+
+    /** The maximum number of warnings for one Node, so that they cannot displace other errors. */
+    private static final int NODE_WARNINGS_MAX = 5;
 
     private record Setting(String name, String valuePattern) {}
 
@@ -110,6 +120,42 @@ public final class AgentAnnotationTranslator {
                                 .warning("is ignored: " + reason, "correct or remove the argument");
                 rejections.add(
                         new DeclaredObjects.Rejection(DeclaredObject.key("Fabric", ""), warning));
+            }
+        });
+        return new DeclaredObjects.Snapshot(List.of(), rejections);
+    }
+
+    /**
+     * Returns a rejection for each argument annotation of a Node that has no effect. A Node that
+     * FabEdge still manages is not checked.
+     *
+     * @param location the name that errors use for the Node
+     * @param labels the keys of the Node's labels
+     */
+    public static DeclaredObjects.Snapshot checkNode(
+            String location, String node, Set<String> labels, Map<String, String> annotations) {
+        var rejections = new ArrayList<DeclaredObjects.Rejection>();
+        boolean runsCloudPod =
+                labels.contains(IntentAssembler.CONNECTOR_LABEL)
+                        || labels.contains(NodeManifestParser.AUTHORITY);
+        new TreeMap<>(annotations).forEach((key, value) -> {
+            if (!key.startsWith(ANNOTATION_PREFIX)
+                    || labels.contains(NodeManifestParser.MIGRATION)
+                    || rejections.size() == NODE_WARNINGS_MAX) {
+                return;
+            }
+            var reason =
+                    runsCloudPod
+                            ? "the Helm values configure the pods of connectors and authority nodes"
+                            : reasonToIgnore(key.substring(ANNOTATION_PREFIX.length()), value);
+            if (reason != null) {
+                var warning =
+                        new SourceLocation(location, 0, 0, "metadata.annotations." + key)
+                                .warning(
+                                        "is ignored: " + reason,
+                                        "correct or remove the annotation");
+                rejections.add(
+                        new DeclaredObjects.Rejection(DeclaredObject.key("Node", node), warning));
             }
         });
         return new DeclaredObjects.Snapshot(List.of(), rejections);

@@ -10,6 +10,7 @@ import io.selvedge.intent.IntentKind;
 import io.selvedge.intent.ValueWithLocation;
 import io.selvedge.intent.kubernetes.ObjectListener;
 import io.selvedge.intent.manifest.NodeManifestParser;
+import io.selvedge.kube.model.AgentAnnotationTranslator;
 import io.selvedge.kube.model.AgentPlacement;
 import io.selvedge.kube.model.OperatorInputs;
 import io.selvedge.kube.model.OperatorInputs.NodeFacts;
@@ -35,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ClusterObjects implements ObjectListener {
 
-    private static final String ARGUMENT_PREFIX = "argument.fabedge.io/";
+    private static final String ARGUMENT_PREFIX = AgentAnnotationTranslator.ANNOTATION_PREFIX;
     private static final int ARGUMENTS_MAX = 40;
     private static final int VALUE_MAX = 64;
     private static final ObjectMapper JSON = new ObjectMapper();

@@ -51,9 +51,13 @@ enum AcceptanceOutcome {
             DeclaredObjects.Snapshot declared, List<ManifestError> errors, LastGoodObjects good) {
         var outcomes = new HashMap<String, AcceptanceOutcome>();
         for (var rejection : declared.rejections()) {
-            outcomes.put(
-                    rejection.error().file(),
-                    ofRejected(rejection.key(), rejection.restriction(), good));
+            var outcome = ofRejected(rejection.key(), rejection.restriction(), good);
+            if (rejection.error().isWarning()) {
+                // A warning must not replace the outcome of an error in the same object.
+                outcomes.putIfAbsent(rejection.error().file(), outcome);
+            } else {
+                outcomes.put(rejection.error().file(), outcome);
+            }
         }
         var locations = errors.stream().map(ManifestError::file).collect(Collectors.toSet());
         for (DeclaredObject object : declared.declarations()) {

@@ -40,7 +40,7 @@ record ClusterIntent(
         Map<String, AcceptanceOutcome> outcomes,
         @Nullable Intent intent) {
     private static final Pattern OBJECT_REFERENCE =
-            Pattern.compile("\\b(node|Community|Service(?= \\S+/)) (\\S+)");
+            Pattern.compile("\\b(?<!record )(node|Community|Service(?= \\S+/)) ([\\w./-]*\\w)");
 
     /** The text that identifies the authority's message about a single member of a Community. */
     private static final String IGNORED_MEMBER = " lists member ";
@@ -141,12 +141,31 @@ record ClusterIntent(
         return new ClusterIntent(declarations, rejections, all, allOutcomes, intent);
     }
 
+    /**
+     * Returns a copy that includes a warning for each of the given nodes. A warning does not change
+     * which version of the Node is in effect.
+     *
+     * @param messages the problem and its fix, by node name
+     */
+    ClusterIntent withNodeWarnings(Map<String, String> messages) {
+        var all = new ArrayList<>(errors);
+        messages.forEach((node, message) ->
+                all.add(
+                        error(IntentKind.NODE.plural() + "/" + node, message)
+                                .as(ManifestError.Category.WARNING)));
+        return new ClusterIntent(declarations, rejections, all, outcomes, intent);
+    }
+
     private static ManifestError error(String message) {
         var reference = OBJECT_REFERENCE.matcher(message);
         var location =
                 !reference.find()
                         ? "the authority"
                         : kind(reference.group(1)).plural() + "/" + reference.group(2);
+        return error(location, message);
+    }
+
+    private static ManifestError error(String location, String message) {
         var parts = message.split("; ", 2);
         return new ManifestError(
                 location,

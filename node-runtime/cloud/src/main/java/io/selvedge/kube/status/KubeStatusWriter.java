@@ -78,6 +78,7 @@ public final class KubeStatusWriter implements ObjectListener, AutoCloseable {
     private volatile @Nullable ClusterIntent currentIntent;
     private volatile @Nullable String lastError;
     private volatile List<String> rejections = List.of();
+    private volatile Map<String, String> nodeWarnings = Map.of();
     private volatile boolean leader;
     private long polledHealthVersion;
     private Backoff pollBackoff = Backoff.between(Duration.ofSeconds(1), Duration.ofMinutes(5));
@@ -179,6 +180,14 @@ public final class KubeStatusWriter implements ObjectListener, AutoCloseable {
         }
     }
 
+    /** Updates the problems of Nodes that are in effect nevertheless, by node name. */
+    public void updateNodeWarnings(Map<String, String> messages) {
+        if (!messages.equals(nodeWarnings)) {
+            nodeWarnings = Map.copyOf(messages);
+            updates.release();
+        }
+    }
+
     /**
      * Sets whether this cloud node is responsible for writing the status. A node that is not
      * responsible only tracks the objects.
@@ -267,7 +276,10 @@ public final class KubeStatusWriter implements ObjectListener, AutoCloseable {
         var poll = NodePollResult.parse(answer).orElse(null);
         var snapshot = Map.copyOf(objects);
         var calculator =
-                new StatusCalculator(intent.withRejections(rejections), snapshot.keySet(), poll);
+                new StatusCalculator(
+                        intent.withRejections(rejections).withNodeWarnings(nodeWarnings),
+                        snapshot.keySet(),
+                        poll);
         var found = debouncer.dueChanges(snapshot.values(), calculator::of, now(), wallClock());
         if (!found.changes().isEmpty()) {
             write(found.changes());

@@ -35,6 +35,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests which parts of the desired state remain in effect while the manifests contain errors. */
 class EffectiveIntentBuilderTest {
+    private static final String READINESS_UNKNOWN =
+            "status: { conditions: [{ type: Ready, status: Unknown }] }\n";
+
     private final Map<String, List<IpAddress>> dnsRecords = new HashMap<>();
     @TempDir private Path directory;
     @TempDir private Path state;
@@ -224,8 +227,25 @@ class EffectiveIntentBuilderTest {
         assertThat(node("node1").cloudAccess().denied()).isTrue();
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"10.244.1.0/33", "10.244.2.0/24"})
+    void followsReadinessOfRejectedNode(String podCidr) throws IOException {
+        var node = SampleManifests.node(1).replace("10.244.1.0/24", podCidr);
+        write("node1.yaml", node + READINESS_UNKNOWN);
+        assertThat(unknownNodes(reload())).containsExactly("node1");
+
+        write("node1.yaml", node);
+        assertThat(unknownNodes(reload())).isEmpty();
+    }
+
+    private static Set<String> unknownNodes(IntentResult result) {
+        return ((IntentResult.Loaded) result).good().unknownNodes();
+    }
+
     @Test
     void deletedNodeLosesAccessWhileDeletionIsUnconfirmed() throws IOException {
+        write("node1.yaml", SampleManifests.node(1) + READINESS_UNKNOWN);
+        assertThat(unknownNodes(reload())).containsExactly("node1");
         Files.delete(directory.resolve("node1.yaml"));
         var unconfirmed =
                 new DeclaredObjects.Rejection(
@@ -237,6 +257,7 @@ class EffectiveIntentBuilderTest {
                 "intent", new DeclaredObjects.Snapshot(files.declarations(), List.of(unconfirmed)));
 
         restart();
+        assertThat(unknownNodes(effective.stored("intent"))).isEmpty();
         var stored = ManifestDirectoryTest.loaded(effective.stored("intent"));
         assertThat(stored.communities().values())
                 .flatExtracting(Intent.CommunityIntent::members)

@@ -8,7 +8,9 @@ import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.IntentAssembler;
 import io.selvedge.intent.IntentResult;
 import io.selvedge.intent.ManifestError;
+import io.selvedge.intent.manifest.NodeManifestParser;
 import io.selvedge.intent.manifest.SampleManifests;
+import io.selvedge.kube.model.AgentAnnotationTranslator;
 import io.selvedge.kube.status.StatusCondition.Status;
 import java.util.List;
 import java.util.Map;
@@ -100,6 +102,60 @@ class AcceptedConditionsTest {
         assertThat(conditions.confirmationRequired().status()).isEqualTo(Status.TRUE);
         assertThat(conditions.of(fabric.object(FABRIC, null), Set.of()).reason())
                 .isEqualTo("ConfirmationRequired");
+    }
+
+    @Test
+    void nodeWithAgentPodWarningRemainsInEffect() {
+        var desired = fabric.desired().withNodeWarnings(Map.of("node1", "has no pod; label it"));
+
+        assertThat(new AcceptedConditions(desired).of(fabric.object("nodes/node1", null), Set.of()))
+                .isEqualTo(
+                        new StatusCondition(
+                                Status.FALSE,
+                                "PartlyAccepted",
+                                "has no pod; label it\nThe rest of the object is in effect."));
+    }
+
+    @Test
+    void attributesRejectionsToTheNamedObject() {
+        var failure = "failed to publish record Community of beijing/x: too large";
+        var desired =
+                fabric.desired()
+                        .withRejections(
+                                List.of(
+                                        failure,
+                                        "Community line-1 was not updated: " + failure,
+                                        "no addresses are left for node node1; add a pool"));
+
+        assertThat(desired.errors())
+                .extracting(ManifestError::file)
+                .containsExactly("the authority", LINE, "nodes/node1");
+    }
+
+    @Test
+    void nodeWithIgnoredArgumentIsPartlyAccepted() {
+        var annotations =
+                Map.of(
+                        "argument.fabedge.io/proxy-mode", "ipvs",
+                        "argument.fabedge.io/log-level", "4",
+                        "example.org/other", "x");
+        var ignored = ignoredArguments(Set.of(), annotations);
+        assertThat(ignored).hasSize(1);
+        var desired = withRejection(ignored.getFirst().key(), ignored.getFirst().error());
+
+        var condition =
+                new AcceptedConditions(desired).of(fabric.object("nodes/node1", null), Set.of());
+        assertThat(condition.reason()).isEqualTo("PartlyAccepted");
+        assertThat(condition.message()).contains("argument.fabedge.io/proxy-mode: is ignored");
+        assertThat(ignoredArguments(Set.of(IntentAssembler.CONNECTOR_LABEL), annotations))
+                .hasSize(2);
+        assertThat(ignoredArguments(Set.of(NodeManifestParser.MIGRATION), annotations)).isEmpty();
+    }
+
+    private static List<DeclaredObjects.Rejection> ignoredArguments(
+            Set<String> labels, Map<String, String> annotations) {
+        return AgentAnnotationTranslator.checkNode("nodes/node1", "node1", labels, annotations)
+                .rejections();
     }
 
     private ClusterIntent withRejection(String key, ManifestError error) {
