@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.model;
 
-import java.net.InetSocketAddress;
 import java.util.Collections;
 import java.util.List;
 import java.util.SortedMap;
@@ -53,12 +52,19 @@ public record FabricDns(SortedMap<String, List<String>> forwards, boolean kubeDn
      *
      * @throws IllegalArgumentException if the text is not a valid address
      */
-    public static InetSocketAddress parseServer(String text) {
+    public static Server parseServer(String text) {
         var withPort = WITH_PORT.matcher(text);
         return withPort.matches()
-                ? new InetSocketAddress(
-                        IpAddress.parse(withPort.group(1)).toInetAddress(),
-                        Integer.parseInt(withPort.group(2)))
-                : new InetSocketAddress(IpAddress.parse(text).toInetAddress(), PORT);
+                ? new Server(IpAddress.parse(withPort.group(1)), Integer.parseInt(withPort.group(2)))
+                : new Server(IpAddress.parse(text), PORT);
+    }
+
+    /** The address and port (0 to 65535) of an upstream DNS server. */
+    public record Server(IpAddress address, int port) {
+        public Server {
+            if (port < 0 || port > 65_535) {
+                throw new IllegalArgumentException("port out of range: " + port);
+            }
+        }
     }
 }

@@ -104,7 +104,8 @@ public final class ResolvConfReader {
      * @throws IllegalArgumentException if the text is not a valid address
      */
     public static InetSocketAddress parse(String text) {
-        return FabricDns.parseServer(text);
+        var server = FabricDns.parseServer(text);
+        return new InetSocketAddress(server.address().toInetAddress(), server.port());
     }
 
     /** Formats an address in the syntax that {@link #parse} accepts. */

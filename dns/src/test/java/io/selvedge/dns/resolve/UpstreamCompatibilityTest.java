@@ -12,6 +12,8 @@ import io.selvedge.dns.message.DomainName;
 import io.selvedge.dns.resolve.FakeResolverIo.RecordingClient;
 import io.selvedge.dns.zone.DnsFixtures;
 import io.selvedge.model.FabricDns;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -214,7 +216,7 @@ class UpstreamCompatibilityTest {
         assertThat(io.pending)
                 .extracting(FakeResolverIo.UpstreamQuery::to)
                 .containsExactly(
-                        FabricDns.parseServer("10.0.0.53:5353"), CORP_UPSTREAM, FIRST_UPSTREAM);
+                        new InetSocketAddress(InetAddress.ofLiteral("10.0.0.53"), 5353), CORP_UPSTREAM, FIRST_UPSTREAM);
     }
 
     @ParameterizedTest

@@ -104,9 +104,9 @@ final class FabricDnsManifest {
             // The JDK also accepts abbreviated IPv4 addresses, such as 10.53, and interface names.
             return text.matches(
                             "(\\d+\\.){3}\\d+(:\\d+)?|[\\[\\]\\p{XDigit}]*(:[\\]\\p{XDigit}]*){2,}")
-                    && server.getPort() != 0
-                    && !server.getAddress().isAnyLocalAddress()
-                    && !server.getAddress().isMulticastAddress();
+                    && server.port() != 0
+                    && !server.address().toInetAddress().isAnyLocalAddress()
+                    && !server.address().toInetAddress().isMulticastAddress();
         } catch (IllegalArgumentException invalid) {
             return false;
         }
