@@ -68,8 +68,8 @@ agent:
   # joined.
   placement: DaemonSet
   # Arguments for all edge agents: LOG_LEVEL, SYNC_PERIOD, AUTO_NETWORKING, ENABLE_DNS,
-  # ENABLE_PROXY, DNS_CLUSTER_DOMAIN, DNS_FALLBACK, CNI_BRIDGE_NAME and DUMMY_INTERFACE_NAME. DNS and
-  # the Service proxy are enabled unless set to "false".
+  # ENABLE_PROXY, DNS_CLUSTER_DOMAIN, DNS_FALLBACK, DISABLED_CHECKS, CNI_BRIDGE_NAME and
+  # DUMMY_INTERFACE_NAME. DNS and the Service proxy are enabled unless set to "false".
   args: {}
   # Overrides the image, as { repository, tag }.
   image: {}

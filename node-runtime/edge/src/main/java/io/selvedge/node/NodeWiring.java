@@ -217,7 +217,8 @@ record NodeWiring(
                                         Stream.ofNullable(services.cniBinDir()),
                                         Stream.of(Path.of("/opt/cni/bin"), Path.of("/usr/lib/cni")))
                                 .toList(),
-                        settings.dataDir().resolve("portmap"));
+                        settings.dataDir().resolve("portmap"),
+                        settings.hostRoot().resolve("run/xtables.lock"));
         kernel.onRuleDeleted(hostPorts::onRuleDeleted);
         var portConnections = new AtomicLong();
         kernel.onQuotaDepleted(NftBlockedPorts.NAME, portConnections::incrementAndGet);

@@ -20,6 +20,9 @@ public final class AgentAnnotationTranslator {
 
     private static final String INTERFACE_NAME = "[a-z][a-z0-9_-]{0,14}";
 
+    private static final String CHECK =
+            "(cloud-cni|edges|egress|forwarding|host-ports|published-ports|replication)";
+
     private record Setting(String name, String valuePattern) {}
 
     /**
@@ -39,6 +42,8 @@ public final class AgentAnnotationTranslator {
                     new Setting("selvedge.node.dns.enabled", "true|false"),
                     "dns-fallback",
                     new Setting("selvedge.node.dns.fallback", "connector|site|drop|off"),
+                    "disabled-checks",
+                    new Setting("selvedge.node.disabled-checks", CHECK + "(," + CHECK + "){0,6}"),
                     "enable-proxy",
                     new Setting("selvedge.node.services.enabled", "true|false"),
                     "dns-cluster-domain",

@@ -73,6 +73,7 @@ public final class HostPortRestorer {
     private final CniResultCache cache;
     private final List<Path> pluginDirs;
     private final Path linkDir;
+    private final Path lockFile;
     private final Queue<DeletedRule> deleted = new ArrayBlockingQueue<>(MAX_DELETED_RULES);
 
     /** The mappings of deleted rules that have not been restored, by the pod's chain name. */
@@ -107,13 +108,20 @@ public final class HostPortRestorer {
      * @param results the directory of the runtime's CNI result cache
      * @param pluginDirs the directories in which to search for portmap, in order
      * @param linkDir a private directory for the links through which portmap finds iptables
+     * @param lockFile the host's xtables.lock, which iptables-legacy must lock; the file at the
+     *     default path cannot be created in a read-only container
      */
     public HostPortRestorer(
-            CommandRunner commands, Path results, List<Path> pluginDirs, Path linkDir) {
+            CommandRunner commands,
+            Path results,
+            List<Path> pluginDirs,
+            Path linkDir,
+            Path lockFile) {
         this.commands = commands;
         this.cache = new CniResultCache(results);
         this.pluginDirs = List.copyOf(pluginDirs);
         this.linkDir = linkDir;
+        this.lockFile = lockFile;
     }
 
     /** Records a rule that the kernel reports as deleted, if the rule implemented a hostPort. */
@@ -267,6 +275,8 @@ public final class HostPortRestorer {
                         "eth0",
                         "CNI_PATH",
                         String.valueOf(plugin.getParent()),
+                        "XTABLES_LOCKFILE",
+                        lockFile.toString(),
                         "PATH",
                         linkDir.toAbsolutePath() + ":" + searchPath);
         var command = List.of(plugin.toString());

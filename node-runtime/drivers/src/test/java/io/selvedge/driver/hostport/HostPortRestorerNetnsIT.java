@@ -94,6 +94,15 @@ class HostPortRestorerNetnsIT {
     }
 
     @Test
+    void restoresWithIptablesLegacyAndUsesGivenLockFile() throws IOException {
+        node.exec("nft flush ruleset");
+        node.exec("iptables-legacy -t nat -N CNI-HOSTPORT-DNAT");
+        assertThat(restore(restorer(MAPPINGS))).isNull();
+        assertThat(node.exec("iptables-legacy -t nat -S")).contains("10.244.1.2:80");
+        assertThat(directory.resolve("xtables.lock")).exists();
+    }
+
+    @Test
     void reportsPodsIfRulesWereNeverSeen() throws IOException {
         node.exec("nft flush ruleset");
         assertThat(restore(restorer(MAPPINGS)))
@@ -133,7 +142,11 @@ class HostPortRestorerNetnsIT {
                 """
                         .formatted(capabilityArgs, RESULT));
         return new HostPortRestorer(
-                node.commands(), directory, List.of(PLUGINS), directory.resolve("links"));
+                node.commands(),
+                directory,
+                List.of(PLUGINS),
+                directory.resolve("links"),
+                directory.resolve("xtables.lock"));
     }
 
     private @Nullable String restore(HostPortRestorer restorer) {

@@ -2,6 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.diagnostics;
 
+import io.selvedge.node.health.FaultNotices;
+import io.selvedge.node.health.RelayDropTracer;
 import io.selvedge.node.status.OwnHealth;
 import java.util.Collection;
 import java.util.Collections;
@@ -9,8 +11,10 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 
 /**
  * Attributes unhealthy tunnels to nodes, so that one broken node does not make its peers unhealthy.
@@ -74,12 +78,18 @@ final class CulpritFinder {
     /** Returns the health of a node after the unhealthy tunnels have been attributed. */
     NodeCheckResult.Verdict verdict(NodeCheckResult result) {
         var own = result.own();
+        if (result.problem() != null) {
+            return reportedByConnector(result.node()).orElse(own);
+        }
         if (own.is(OwnHealth.Reason.ISOLATED) && hasFailedConnector(result)) {
             return NodeCheckResult.Verdict.HEALTHY;
         }
         var peers = blamed.get(result.node());
-        if (peers == null || !own.equals(NodeCheckResult.Verdict.HEALTHY)) {
+        if (!own.equals(NodeCheckResult.Verdict.HEALTHY)) {
             return own;
+        }
+        if (peers == null) {
+            return unexplainedEdgesFault(result).orElse(own);
         }
         if (result.health().equals("unknown")) {
             return NodeCheckResult.Verdict.UNKNOWN;
@@ -90,6 +100,37 @@ final class CulpritFinder {
                 "tunnels",
                 "pod traffic fails on %d of its tunnels; run 'selvedge why-not %s %s'"
                         .formatted(peers.size(), result.node(), first));
+    }
+
+    /**
+     * Returns the replication fault that a node has sent to a connector. Such a fault can block the
+     * node's own reply.
+     */
+    private Optional<NodeCheckResult.Verdict> reportedByConnector(String node) {
+        return respondingConnectors()
+                .flatMap(connector -> connector.warnings().stream())
+                .flatMap(warning -> FaultNotices.replicationFault(warning, node).stream())
+                .findFirst()
+                .map(NodeCheckResult.Verdict::ofFault);
+    }
+
+    /**
+     * Attributes a cloud agent's failure to reach the edges to the agent, unless a connector
+     * drops relayed traffic or has an unhealthy tunnel to a node that responds.
+     */
+    private Optional<NodeCheckResult.Verdict> unexplainedEdgesFault(NodeCheckResult result) {
+        return result.fault(OwnHealth.EDGES_FAULT)
+                .filter(_ -> respondingConnectors().noneMatch(this::explainsEdgesFault))
+                .map(NodeCheckResult.Verdict::ofFault);
+    }
+
+    private boolean explainsEdgesFault(NodeCheckResult connector) {
+        return connector.fault(RelayDropTracer.FAULT_KEY).isPresent()
+                || connector.unresponsive().stream().anyMatch(responding::containsKey);
+    }
+
+    private Stream<NodeCheckResult> respondingConnectors() {
+        return connectors.stream().flatMap(name -> Stream.ofNullable(responding.get(name)));
     }
 
     private boolean hasFailedConnector(NodeCheckResult result) {

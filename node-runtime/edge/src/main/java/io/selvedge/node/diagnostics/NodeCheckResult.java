@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -67,6 +68,10 @@ record NodeCheckResult(
             return new Verdict(lower(own.health()), lower(own.reason()), own.summary());
         }
 
+        static Verdict ofFault(String fault) {
+            return new Verdict("degraded", lower(OwnHealth.Reason.FAULT), fault);
+        }
+
         /** Reads a reply. For an earlier release, derives the verdict from the node's errors. */
         static Verdict of(UntrustedReply reply) {
             if (!reply.text("ownHealth").isEmpty()) {
@@ -76,7 +81,7 @@ record NodeCheckResult(
             return reply.texts("errors").stream()
                     .filter(error -> !error.startsWith("tunnel to "))
                     .findFirst()
-                    .map(error -> new Verdict("degraded", lower(OwnHealth.Reason.FAULT), error))
+                    .map(Verdict::ofFault)
                     .orElse(reply.text("health").equals("unknown") ? UNKNOWN : HEALTHY);
         }
 
@@ -175,6 +180,11 @@ record NodeCheckResult(
                 warnings,
                 null,
                 Verdict.of(OwnHealth.of(statusRegistry)));
+    }
+
+    /** Returns the error that describes the fault of a component, if the node has that fault. */
+    Optional<String> fault(String component) {
+        return errors.stream().filter(error -> error.startsWith(component + ": ")).findFirst();
     }
 
     private static boolean isHealthy(@Nullable PeerHealth known) {

@@ -116,6 +116,11 @@ final class EgressCheck implements HostCheck {
     }
 
     @Override
+    public boolean mayBeIntended() {
+        return true;
+    }
+
+    @Override
     public @Nullable String run(Plan plan) throws IOException {
         var probe = PlanFacts.probePod(plan);
         var rules = PlanFacts.fixedRules(plan);

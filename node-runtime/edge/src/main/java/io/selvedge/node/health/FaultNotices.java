@@ -51,7 +51,7 @@ import org.slf4j.LoggerFactory;
  * repeated while the fault is active, and a healthy node sends nothing. The signature prevents pods
  * from forging notices. {@link #tick} and {@link #close} must be called from one thread.
  */
-final class FaultNotices implements AutoCloseable {
+public final class FaultNotices implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(FaultNotices.class);
 
@@ -103,6 +103,22 @@ final class FaultNotices implements AutoCloseable {
     /** Returns a connector's current report that its firewall drops relayed traffic. */
     Optional<String> relayFault() {
         return current(RelayDropTracer.FAULT_KEY).findFirst();
+    }
+
+    /**
+     * Extracts the replication fault of a node from a cloud node's warning.
+     *
+     * @param warning a warning in the form "COMPONENT: MESSAGE"
+     */
+    public static Optional<String> replicationFault(String warning, String node) {
+        var prefix = WARNING + ": ";
+        var sender = node + " reports: ";
+        return warning.startsWith(prefix)
+                ? Stream.of(warning.substring(prefix.length()).split(" \\| ", -1))
+                        .filter(each -> each.startsWith(sender))
+                        .map(each -> GossipCheck.COMPONENT + ": " + each.substring(sender.length()))
+                        .findFirst()
+                : Optional.empty();
     }
 
     private Stream<String> current(String component) {
@@ -283,9 +299,11 @@ final class FaultNotices implements AutoCloseable {
             limit.take();
             if (verifier.verify(
                     sender.recordKey(), signed(notice.group(3)), Bytes.ofHex(notice.group(2)))) {
+                // The bar separates the notices in a warning, so a node must not be able to add it.
+                var message = notice.group(5).replace('|', '/');
                 received.put(
                         sender.name() + " " + component,
-                        new Notice(component, sender.name() + " reports: " + notice.group(5), now));
+                        new Notice(component, sender.name() + " reports: " + message, now));
             }
         }
     }

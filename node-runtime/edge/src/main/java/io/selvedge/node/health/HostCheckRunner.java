@@ -30,9 +30,13 @@ final class HostCheckRunner {
     /** The delay before the run that confirms a fault, and the first delay after a failed run. */
     static final long RETRY_MILLIS = 2_000;
 
+    /** The number of consecutive failed runs after which the node shows a warning. */
+    private static final int FAILURES_BEFORE_WARNING = 4;
+
     private final String component;
     private final HostCheck check;
     private final ActiveFaults faults;
+    private final ActiveFaults warnings;
     private final Executor executor;
     private final LongSupplier millis;
 
@@ -50,11 +54,13 @@ final class HostCheckRunner {
             String component,
             HostCheck check,
             ActiveFaults faults,
+            ActiveFaults warnings,
             Executor executor,
             LongSupplier millis) {
         this.component = component;
         this.check = check;
         this.faults = faults;
+        this.warnings = warnings;
         this.executor = executor;
         this.millis = millis;
         this.dueAt = millis.getAsLong();
@@ -82,10 +88,15 @@ final class HostCheckRunner {
         try {
             delay = publish(check.run(plan));
             failures = 0;
+            warnings.clear(component + "-check");
         } catch (IOException | RuntimeException failed) {
             LOG.atLevel(failures == 0 ? Level.INFO : Level.DEBUG)
                     .log("failed to run the {} check: {}", component, failed.toString());
             delay = Backoff.delayAfter(RETRY_MILLIS, failures++, HostCheck.IDLE_INTERVAL_MILLIS);
+            if (failures >= FAILURES_BEFORE_WARNING) {
+                warnings.raise(
+                        component + "-check", "failed to run the check: " + failed.getMessage());
+            }
         } finally {
             dueAt = millis.getAsLong() + delay;
             running = false;
@@ -103,7 +114,14 @@ final class HostCheckRunner {
         if (!confirmed) {
             return RETRY_MILLIS;
         }
-        faults.raise(component, fault);
+        faults.raise(
+                component,
+                check.mayBeIntended()
+                        ? fault.replaceFirst(
+                                "; |$",
+                                " (if this is intended, add %s to disabled-checks)$0"
+                                        .formatted(component))
+                        : fault);
         return Math.min(FAULTY_INTERVAL_MILLIS, check.intervalMillis());
     }
 }

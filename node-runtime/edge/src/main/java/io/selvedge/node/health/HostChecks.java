@@ -6,6 +6,7 @@ import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.hostport.HostPortRestorer;
 import io.selvedge.driver.nft.LegacyIptables;
 import io.selvedge.node.status.MonotonicClock;
+import io.selvedge.node.status.OwnHealth;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.plan.Plan;
 import io.selvedge.replication.record.RecordVerifier;
@@ -28,7 +29,7 @@ public final class HostChecks implements AutoCloseable {
     /** The delay before the first checks, which lets tunnel setup use the CPU first. */
     private static final long STARTUP_MILLIS = 10_000;
 
-    private static final long LEGACY_POLL_MILLIS = 15_000;
+    private static final long LEGACY_POLL_MILLIS = 10_000;
 
     private final Dependencies deps;
     private final FaultNotices notices;
@@ -80,7 +81,10 @@ public final class HostChecks implements AutoCloseable {
                 GossipCheck.COMPONENT,
                 new GossipCheck(deps.host(), status, firewall, MonotonicClock::nowMillis));
         add("cloud-cni", new CloudCniCheck(deps.host(), deps.network()));
-        add("edges", new EdgePathCheck(deps.host(), status, notices::relayFault, firewall));
+        add(
+                OwnHealth.EDGES_FAULT,
+                new EdgePathCheck(deps.host(), status, notices::relayFault, firewall));
+        add("forwarding", new PodForwardingCheck(deps.host(), firewall, MonotonicClock::nowMillis));
     }
 
     private void add(String component, HostCheck check) {
@@ -90,6 +94,7 @@ public final class HostChecks implements AutoCloseable {
                             component,
                             check,
                             deps.statusRegistry().faults(),
+                            deps.statusRegistry().warnings(),
                             task -> Thread.ofVirtual().name("check-" + component).start(task),
                             MonotonicClock::nowMillis));
         }

@@ -57,6 +57,11 @@ final class PublishedPortCheck implements HostCheck {
     }
 
     @Override
+    public boolean mayBeIntended() {
+        return true;
+    }
+
+    @Override
     public @Nullable String run(Plan plan) throws IOException {
         var probe = PlanFacts.probePod(plan);
         return probe == null ? null : run(probe.bridge());

@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
  */
 public record RelayDropTracer(CommandRunner host, ActiveFaults faults) implements Runnable {
     private static final Logger LOG = LoggerFactory.getLogger(RelayDropTracer.class);
-    static final String FAULT_KEY = "relay";
+    public static final String FAULT_KEY = "relay";
 
     /**
      * The durations of the first packet traces. A short trace is normally enough, because a node

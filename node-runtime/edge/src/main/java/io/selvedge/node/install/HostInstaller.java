@@ -20,6 +20,7 @@ import io.selvedge.driver.nft.NftCheckpoints;
 import io.selvedge.driver.nft.NftDriver;
 import io.selvedge.driver.nft.NftPacketLossAlarm;
 import io.selvedge.driver.nft.NftPacketTracer;
+import io.selvedge.driver.nft.NftStuckFlows;
 import io.selvedge.driver.nft.TunnelPolicer;
 import io.selvedge.driver.nft.service.DnsFallbackTable;
 import io.selvedge.driver.nft.service.DnsNatTable;
@@ -129,6 +130,7 @@ public final class HostInstaller {
                         NftPacketTracer.TABLE,
                         NftCheckpoints.EGRESS_TABLE,
                         NftCheckpoints.GOSSIP_TABLE,
+                        NftStuckFlows.TABLE,
                         NftBlockedPorts.TABLE,
                         NftPacketLossAlarm.UNANSWERED.table(),
                         NftPacketLossAlarm.UNRELAYED.table(),

@@ -148,15 +148,35 @@ public record NodeSettings(
         return ServiceSettings.of(all);
     }
 
+    /** Returns the path at which this process sees the host's root directory. */
+    public Path hostRoot() {
+        return Path.of(all.getString("services.root"));
+    }
+
     /** Returns the fault names of the health checks that are turned off. */
     public Set<String> disabledChecks() {
         return disabledChecks(all);
     }
 
     private static Set<String> disabledChecks(Config config) {
-        return Stream.of("egress", "published-ports")
-                .filter(check -> !config.getBoolean("health." + check))
-                .collect(Collectors.toSet());
+        var known =
+                List.of(
+                        "cloud-cni",
+                        "edges",
+                        "egress",
+                        "forwarding",
+                        "host-ports",
+                        "published-ports",
+                        "replication");
+        var names =
+                Stream.of(config.getString("disabled-checks").split("[, ]", -1))
+                        .filter(name -> !name.isEmpty())
+                        .collect(Collectors.toSet());
+        if (!known.containsAll(names)) {
+            throw new ConfigException.BadValue(
+                    "disabled-checks", "the names of the checks are " + String.join(", ", known));
+        }
+        return names;
     }
 
     public UplinkSettings uplinks() {

@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
@@ -20,6 +21,12 @@ import java.util.stream.Collectors;
  * @param problems one message for each problem; empty if the node is healthy
  */
 public record OwnHealth(PathHealth health, Reason reason, List<String> problems) {
+    /**
+     * The fault of a cloud agent that reaches no edge. It does not affect the agent's own health,
+     * because the cause may be on the connector or on the edges.
+     */
+    public static final String EDGES_FAULT = "edges";
+
     private static final OwnHealth HEALTHY =
             new OwnHealth(PathHealth.HEALTHY, Reason.NONE, List.of());
     private static final int MAX_SUMMARY_LENGTH = 220;
@@ -49,7 +56,8 @@ public record OwnHealth(PathHealth health, Reason reason, List<String> problems)
     public static OwnHealth of(StatusRegistry status) {
         var host = status.host();
         var plan = host.plan();
-        var faults = status.faults().active();
+        var faults = new TreeMap<>(status.faults().active());
+        var edgesFault = faults.remove(EDGES_FAULT);
         var problems = new ArrayList<String>();
         faults.forEach((part, message) -> problems.add(part + ": " + message));
         if (plan == null) {
@@ -92,12 +100,13 @@ public record OwnHealth(PathHealth health, Reason reason, List<String> problems)
                 connectors.stream().filter(each -> each.health() == PathHealth.DOWN).findFirst();
         if (isolated && failed.isPresent()) {
             var fault = failed.get().fault();
+            var cause = edgesFault != null || fault == null ? edgesFault : fault.message();
             return new OwnHealth(
                     PathHealth.DOWN,
                     Reason.ISOLATED,
                     List.of(
                             "the node reaches no connector and no other site"
-                                    + (fault == null ? "" : ": " + fault.message())));
+                                    + (cause == null ? "" : ": " + cause)));
         }
         return isolated || (tunnels.isEmpty() && !plan.peers().isEmpty())
                 ? new OwnHealth(

@@ -73,6 +73,41 @@ class CulpritFinderTest {
         assertThat(NodeCheckResult.of("e1", faulty).own().cause()).isEqualTo("cni: missing");
     }
 
+    @Test
+    void blamesCloudAgentThatReachesNoEdgeOnlyIfNoOtherNodeExplainsIt() {
+        reply("agent", "\"errors\":[\"edges: pods cannot reach edges\"]");
+        assertThat(unhealthy()).containsExactly("agent");
+
+        report("c", "none", "e1");
+        report("e1", "blocked", "c");
+        assertThat(unhealthy()).containsExactly("e1");
+
+        report("e1", "none");
+        var relay = UntrustedReply.parse("{\"errors\":[\"relay: chain FORWARD\"]}");
+        results.put("c", NodeCheckResult.of("c", relay));
+        assertThat(unhealthy()).containsExactly("c");
+    }
+
+    @Test
+    void namesReplicationFaultOfNodeThatCannotReply() {
+        var warning = "\"warnings\":[\"peer-replication: e2 reports: x | e3 reports: ts-input\"]";
+        var blocked = NodeCheckResult.unresponsive("e3", "timeout");
+        results.put("e3", blocked);
+        reply("e1", warning);
+        assertThat(new CulpritFinder(results.values(), Set.of("c")).verdict(blocked))
+                .as("the warning of an edge is not trusted")
+                .isEqualTo(NodeCheckResult.Verdict.UNKNOWN);
+        reply("c", warning);
+        assertThat(new CulpritFinder(results.values(), Set.of("c")).verdict(blocked).cause())
+                .isEqualTo("replication: ts-input");
+        assertThat(unhealthy()).containsExactly("e3");
+    }
+
+    private void reply(String node, String fields) {
+        var json = "{\"ownHealth\":\"healthy\",\"reason\":\"none\",%s}".formatted(fields);
+        results.put(node, NodeCheckResult.of(node, UntrustedReply.parse(json)));
+    }
+
     private void report(String node, String reason, String... failed) {
         results.put(
                 node,

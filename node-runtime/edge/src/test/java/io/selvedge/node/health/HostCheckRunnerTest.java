@@ -16,12 +16,14 @@ import org.junit.jupiter.api.Test;
 class HostCheckRunnerTest {
 
     private final ActiveFaults faults = new ActiveFaults();
+    private final ActiveFaults warnings = new ActiveFaults();
     private final Plan plan = Fabrics.plan(1, FlannelFabric.view(1));
     private long now = 1_000_000;
     private int input;
     private int runs;
     private @Nullable String result;
     private boolean failing;
+    private boolean intended;
 
     private final HostCheckRunner runner =
             new HostCheckRunner(
@@ -30,6 +32,11 @@ class HostCheckRunnerTest {
                         @Override
                         public Object inputs(Plan current) {
                             return input;
+                        }
+
+                        @Override
+                        public boolean mayBeIntended() {
+                            return intended;
                         }
 
                         @Override
@@ -42,6 +49,7 @@ class HostCheckRunnerTest {
                         }
                     },
                     faults,
+                    warnings,
                     Runnable::run,
                     () -> now);
 
@@ -82,5 +90,26 @@ class HostCheckRunnerTest {
         result = null;
         advance(5);
         assertThat(faults.active()).isEmpty();
+    }
+
+    @Test
+    void warnsWhileCheckCannotRun() {
+        failing = true;
+        advance(2);
+        assertThat(warnings.active()).isEmpty();
+        advance(28);
+        assertThat(warnings.active().get("part-check")).contains("timed out");
+        failing = false;
+        advance(30);
+        assertThat(warnings.active()).isEmpty();
+    }
+
+    @Test
+    void explainsHowToAcceptDeliberatePolicy() {
+        intended = true;
+        result = "blocked; run: a; b";
+        advance(4);
+        assertThat(faults.active().get("part"))
+                .isEqualTo("blocked (if this is intended, add part to disabled-checks); run: a; b");
     }
 }

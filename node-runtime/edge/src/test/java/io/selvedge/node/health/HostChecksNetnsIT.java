@@ -3,6 +3,7 @@
 package io.selvedge.node.health;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.selvedge.driver.testing.NetworkNamespace;
 import io.selvedge.model.Cidr;
@@ -166,6 +167,32 @@ class HostChecksNetnsIT {
         startGossip();
         shell("ip route add 100.64.0.0/10 dev eth0 table 52; ip rule add priority 100 lookup 52");
         assertThat(gossip()).contains("table 52 routes fabric addresses to eth0");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"-o eth0", "-i eth0"})
+    void reportsForwardChainThatDropsConnectionsToEdges(String match) throws IOException {
+        var check = new PodForwardingCheck(node.commands(), changes::get, () -> 0);
+        var edges = Set.of(Cidr.parse("192.168.50.0/24"), Cidr.parse("fd00:1::/64"));
+        assertThat(check.run(edges)).isNull();
+        var ping = new ArrayList<>(pod.commands().prefix());
+        ping.addAll(List.of("fping", "--quiet", "--loop", "--period=200", "192.168.50.1"));
+        processes.add(new ProcessBuilder(ping).start());
+        var once = "fping --retry=0 --timeout=300 192.168.50.1";
+        assertThat(pod.succeeds(once)).isTrue();
+        assertThat(check.run(edges)).isNull();
+
+        shell("iptables -N cali-fw; iptables -A FORWARD -j cali-fw; iptables -A cali-fw -j DROP");
+        assertThat(pod.succeeds(once)).isFalse();
+        assertThat(check.run(edges)).as("a NetworkPolicy drops the packets").isNull();
+
+        shell("iptables -F; iptables -A FORWARD %s -j DROP".formatted(match));
+        changes.incrementAndGet();
+        assertThat(pod.succeeds(once)).isFalse();
+        await().untilAsserted(() -> assertThat(check.run(edges)).contains("chain FORWARD"));
+        runFix(check.run(edges));
+        assertThat(pod.succeeds(once)).isTrue();
+        assertThat(check.run(edges)).isNull();
     }
 
     private void startGossip() throws IOException {

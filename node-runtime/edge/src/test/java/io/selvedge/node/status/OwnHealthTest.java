@@ -60,6 +60,15 @@ class OwnHealthTest {
                 .containsExactly("ipsec: the daemon's log");
     }
 
+    @Test
+    void doesNotTreatUnreachableEdgesAsOwnFault() {
+        status.faults().raise("edges", "pods cannot reach edges");
+        assertThat(evaluate(1, NO_REPLY).health()).isEqualTo(PathHealth.HEALTHY);
+        var own = evaluate(1, NO_REPLY, "node0", "node2", "node3");
+        assertThat(own.reason()).isEqualTo(OwnHealth.Reason.ISOLATED);
+        assertThat(own.summary()).endsWith("pods cannot reach edges");
+    }
+
     private OwnHealth evaluate(int node, PeerHealth.Fault fault, String... failedPeers) {
         var plan = fabric.plan(node);
         var tunnels = new TreeMap<String, PeerHealth>();
