@@ -172,6 +172,8 @@ class HostChecksNetnsIT {
     @ParameterizedTest
     @CsvSource({"-o eth0", "-i eth0"})
     void reportsForwardChainThatDropsConnectionsToEdges(String match) throws IOException {
+        node.exec("iptables -t nat -F"); // Traffic to edges is not masqueraded.
+        router.exec("ip route add 10.244.1.0/24 via 192.168.50.11");
         var check = new PodForwardingCheck(node.commands(), changes::get, () -> 0);
         var edges = Set.of(Cidr.parse("192.168.50.0/24"), Cidr.parse("fd00:1::/64"));
         assertThat(check.run(edges)).isNull();

@@ -68,6 +68,16 @@ class NodeSettingsTest {
                 .hasMessageContaining("no such file");
     }
 
+    @Test
+    void readsDisabledChecksAndRejectsUnknownNames() throws IOException {
+        var setting = MINIMAL_CONFIG + "selvedge.node.disabled-checks = ";
+        assertThat(load(MINIMAL_CONFIG).disabledChecks()).isEmpty();
+        assertThat(load(setting + "\"egress,edges\"").disabledChecks())
+                .containsExactlyInAnyOrder("egress", "edges");
+        assertThatThrownBy(() -> load(setting + "ingress"))
+                .hasMessageContainingAll("disabled-checks", "published-ports");
+    }
+
     private NodeSettings load(String text) throws IOException {
         return NodeSettings.load(Files.writeString(directory.resolve("node.conf"), text));
     }
