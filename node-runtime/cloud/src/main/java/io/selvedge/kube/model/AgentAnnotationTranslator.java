@@ -30,6 +30,9 @@ public final class AgentAnnotationTranslator {
     /** The maximum number of warnings for one Node, so that they cannot displace other errors. */
     private static final int NODE_WARNINGS_MAX = 5;
 
+    private static final String CHECK =
+            "(api-server|cloud-cni|edges|egress|forwarding|host-ports|published-ports|replication)";
+
     private record Setting(String name, String valuePattern) {}
 
     /**
@@ -49,6 +52,8 @@ public final class AgentAnnotationTranslator {
                     new Setting("selvedge.node.dns.enabled", "true|false"),
                     "dns-fallback",
                     new Setting("selvedge.node.dns.fallback", "connector|site|drop|off"),
+                    "disabled-checks",
+                    new Setting("selvedge.node.disabled-checks", CHECK + "(," + CHECK + "){0,6}"),
                     "enable-proxy",
                     new Setting("selvedge.node.services.enabled", "true|false"),
                     "dns-cluster-domain",

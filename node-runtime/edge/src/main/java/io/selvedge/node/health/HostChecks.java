@@ -7,6 +7,7 @@ import io.selvedge.driver.hostport.HostPortRestorer;
 import io.selvedge.driver.nft.LegacyIptables;
 import io.selvedge.node.status.ActiveFaults;
 import io.selvedge.node.status.MonotonicClock;
+import io.selvedge.node.status.OwnHealth;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.plan.Plan;
 import io.selvedge.replication.record.RecordVerifier;
@@ -30,7 +31,7 @@ public final class HostChecks implements AutoCloseable {
     /** The delay before the first checks, which lets tunnel setup use the CPU first. */
     private static final long STARTUP_MILLIS = 10_000;
 
-    private static final long LEGACY_POLL_MILLIS = 15_000;
+    private static final long LEGACY_POLL_MILLIS = 10_000;
 
     private final Dependencies deps;
     private final FaultNotices notices;
@@ -84,7 +85,10 @@ public final class HostChecks implements AutoCloseable {
         // The cause is usually not on this host, so the result must not affect its readiness.
         add("api-server", new ApiServerCheck(), status.warnings());
         add("cloud-cni", new CloudCniCheck(deps.host(), deps.network()));
-        add("edges", new EdgePathCheck(deps.host(), status, notices::relayFault, firewall));
+        add(
+                OwnHealth.EDGES_FAULT,
+                new EdgePathCheck(deps.host(), status, notices::relayFault, firewall));
+        add("forwarding", new PodForwardingCheck(deps.host(), firewall, MonotonicClock::nowMillis));
     }
 
     private void add(String component, HostCheck check) {
@@ -98,6 +102,7 @@ public final class HostChecks implements AutoCloseable {
                             component,
                             check,
                             results,
+                            deps.statusRegistry().warnings(),
                             task -> Thread.ofVirtual().name("check-" + component).start(task),
                             MonotonicClock::nowMillis));
         }
