@@ -14,6 +14,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
+import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -117,7 +118,8 @@ public final class MemoryAuditTrail implements AuditTrail, EntityNameResolver {
         health.forEach((part, changes) -> {
             var valid = changes.floorEntry(moment.toEpochMilli());
             var until = changes.higherKey(moment.toEpochMilli());
-            if (valid != null && valid.getValue().fact() instanceof AuditFact fact) {
+            var fact = valid == null ? null : valid.getValue().fact();
+            if (valid != null && fact != null) {
                 builder.add(
                         new DatedFact(
                                 part.entity(),
@@ -130,7 +132,7 @@ public final class MemoryAuditTrail implements AuditTrail, EntityNameResolver {
     }
 
     private static void append(
-            TreeMap<Long, AuditFactChange> changes, AuditEvent event, AuditFactChange change) {
+            NavigableMap<Long, AuditFactChange> changes, AuditEvent event, AuditFactChange change) {
         var previous = changes.isEmpty() ? null : changes.lastEntry().getValue().fact();
         if (!change.confirms(previous)) {
             changes.put(

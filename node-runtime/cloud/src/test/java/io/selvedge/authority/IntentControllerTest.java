@@ -142,7 +142,7 @@ class IntentControllerTest {
         var text = Files.readString(communities);
         Files.writeString(
                 communities,
-                text.replace("[beijing.edge3", "[edge3")
+                text.replace("[beijing.edge3", "[edge3, beijing.edge3")
                         .replace(", beijing.edge4]\n---", "]\n---"));
         var problems = new AtomicReference<List<String>>(List.of());
         withController(

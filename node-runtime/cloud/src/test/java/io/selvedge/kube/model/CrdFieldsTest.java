@@ -42,6 +42,10 @@ class CrdFieldsTest {
               cloudCNI: flannel
               nodeCIDRs: { cloud: [10.0.0.0/24], edges: [192.168.0.0/16] }
               connectors: [{ node: cloud1, publicAddresses: [203.0.113.2] }]
+              dns:
+                stubDomains: { corp.example: [10.0.0.53] }
+                upstreamServers: [10.0.0.54]
+                redirectKubeDNS: false
               workloads:
                 image: agent
                 strongswanImage: strongswan
