@@ -202,11 +202,13 @@ public final class HostPortRestorer {
                 if (mappings.stream().noneMatch(mapping -> mapping.appliesTo(v6))) {
                     continue;
                 }
-                var rules = listings.containsKey(v6) ? listings.get(v6) : listRules(v6);
-                listings.put(v6, rules);
+                var rules = listings.get(v6);
+                if (rules == null) {
+                    rules = listRules(v6);
+                    listings.put(v6, rules);
+                }
                 // portmap never deletes the jumps to its main chain. If they exist and the cache
-                // has
-                // no mappings, then portmap itself has deleted the pod's rules.
+                // has no mappings, then portmap itself has deleted the pod's rules.
                 boolean intact =
                         MAIN_JUMP.matcher(rules).results().count() >= 2
                                 && (cached.isEmpty()
