@@ -5,7 +5,9 @@ source "${BASH_SOURCE[0]%/*}/common.sh"
 prepare() {
   expose_api_server
   admin apply --server-side -f "$FRAMEWORK_FILES/manifests"
-  admin label nodes edge1 edge2 openyurt.io/is-edge-worker=true
+  admin wait --for=condition=Established crd/nodepools.apps.openyurt.io
+  admin apply -f - <<<'{ "apiVersion": "apps.openyurt.io/v1beta2", "kind": "NodePool", "metadata": { "name": "plant-a" }, "spec": { "type": "Edge" } }'
+  admin label nodes edge1 edge2 openyurt.io/is-edge-worker=true apps.openyurt.io/nodepool=plant-a
 }
 
 run_node() {
@@ -15,7 +17,7 @@ run_node() {
   cp "$lab/kubernetes/ca.crt" /etc/kubernetes/pki
   kubelet_credentials >/var/lib/kubelet/pki/kubelet-client-current.pem
   supervise yurthub "$FRAMEWORK_FILES/yurthub" --node-name="$node" --node-ip="$address" --server-addr="https://$api_server:6443" \
-    --bootstrap-mode=kubeletcertificate --namespace=kube-system --enable-dummy-if=false --v=2 &
+    --bootstrap-mode=kubeletcertificate --nodepool-name=plant-a --namespace=kube-system --enable-dummy-if=false --v=2 &
   cat >"$own/local.kubeconfig" <<END
 apiVersion: v1
 kind: Config

@@ -31,6 +31,7 @@ import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -223,12 +224,15 @@ public final class DiagnosticsService {
         var body = new LinkedHashMap<String, @Nullable Object>();
         var results = remoteNodes.queryAll(state, deadline, node -> check(state, node));
         var settings = state.view().settings();
-        var connectors =
-                Stream.ofNullable(settings)
-                        .flatMap(each -> each.payload().connectors().keySet().stream())
-                        .flatMap(node -> Stream.ofNullable(state.view().grant(node)))
-                        .map(grant -> grant.payload().name())
-                        .collect(Collectors.toSet());
+        var connectors = new HashSet<String>();
+        if (settings != null) {
+            for (var node : settings.payload().connectors().keySet()) {
+                var grant = state.view().grant(node);
+                if (grant != null) {
+                    connectors.add(grant.payload().name());
+                }
+            }
+        }
         var culprits = new CulpritFinder(results, connectors);
         body.put(
                 "nodes",

@@ -88,9 +88,10 @@ final class GossipCheck implements HostCheck {
         var paths = status.paths().peers();
         var peers =
                 plan.peers().values().stream()
-                        .filter(peer ->
-                                paths.get(peer.name()) instanceof PeerPath path
-                                        && path.state() == PeerPath.State.UP)
+                        .filter(peer -> {
+                            var path = paths.get(peer.name());
+                            return path != null && path.state() == PeerPath.State.UP;
+                        })
                         .sorted(Comparator.comparing(PeerPlan::kind))
                         .limit(MAX_PEERS)
                         .map(PeerPlan::address)

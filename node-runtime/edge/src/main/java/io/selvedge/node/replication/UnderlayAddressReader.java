@@ -20,6 +20,7 @@ import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Set;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -233,7 +234,7 @@ public final class UnderlayAddressReader {
      * next hop. Calico routes a tunnel address in this way if the address is borrowed from another
      * node's block. Routes to Calico's local pods are omitted, because they change frequently.
      */
-    static SortedMap<Cidr, HostNetwork.Router> hostRoutes(
+    static Map<Cidr, HostNetwork.Router> hostRoutes(
             List<String> routes, List<String> routesOfIpv6, Set<String> managedDevices) {
         var found = new ArrayList<HostNetwork.Router>();
         for (var line : routes) {
