@@ -58,19 +58,6 @@ class KubernetesStatusIT {
             spec: { type: ClusterIP }
             """;
 
-    private static final String POLICY_CRD =
-            """
-            apiVersion: apiextensions.k8s.io/v1
-            kind: CustomResourceDefinition
-            metadata: { name: %s, annotations: { api-approved.kubernetes.io: unapproved } }
-            spec:
-              group: policy.networking.k8s.io
-              scope: Cluster
-              names: { kind: %s, plural: %s }
-              versions:
-              - { name: %s, served: true, storage: true, schema: { openAPIV3Schema: { type: object } } }
-            """;
-
     private static final String OBJECTS_WITHOUT_STATUS =
             """
             apiVersion: networking.k8s.io/v1
@@ -127,7 +114,17 @@ class KubernetesStatusIT {
             KUBERNETES
                     .get()
                     .apply(
-                            POLICY_CRD.formatted(
+            """
+            apiVersion: apiextensions.k8s.io/v1
+            kind: CustomResourceDefinition
+            metadata: { name: %s, annotations: { api-approved.kubernetes.io: unapproved } }
+            spec:
+              group: policy.networking.k8s.io
+              scope: Cluster
+              names: { kind: %s, plural: %s }
+              versions:
+              - { name: %s, served: true, storage: true, schema: { openAPIV3Schema: { type: object } } }
+            """.formatted(
                                     kind.fullName(), kind.kindName(), kind.plural(), version));
         }
         kubectl("wait", "--for=condition=Established", "crd", "--all", "--timeout=60s");

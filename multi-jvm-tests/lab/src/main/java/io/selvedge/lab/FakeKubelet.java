@@ -30,13 +30,6 @@ final class FakeKubelet {
     private static final String READY =
             "status: { conditions: [{ type: Ready, status: 'True', reason: KubeletReady, message: '' }], allocatable: { pods: 9, cpu: 2, memory: 2Gi } }";
 
-    private static final String LEASE =
-            """
-            apiVersion: coordination.k8s.io/v1
-            kind: Lease
-            metadata: { name: %1$s }
-            spec: { holderIdentity: %1$s, leaseDurationSeconds: 40, renewTime: "%2$s.000000Z" }
-            """;
     private static final Duration HEARTBEAT_INTERVAL = Duration.ofSeconds(10);
 
     private final LabPaths paths;
@@ -140,7 +133,12 @@ final class FakeKubelet {
                                 "--server-side",
                                 "--validate=false",
                                 "--filename=-"),
-                        LEASE.formatted(
+            """
+            apiVersion: coordination.k8s.io/v1
+            kind: Lease
+            metadata: { name: %1$s }
+            spec: { holderIdentity: %1$s, leaseDurationSeconds: 40, renewTime: "%2$s.000000Z" }
+            """.formatted(
                                 node,
                                 Instant.now()
                                         .truncatedTo(ChronoUnit.SECONDS)
