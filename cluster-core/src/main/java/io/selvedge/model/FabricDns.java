@@ -55,7 +55,8 @@ public record FabricDns(SortedMap<String, List<String>> forwards, boolean kubeDn
     public static Server parseServer(String text) {
         var withPort = WITH_PORT.matcher(text);
         return withPort.matches()
-                ? new Server(IpAddress.parse(withPort.group(1)), Integer.parseInt(withPort.group(2)))
+                ? new Server(
+                        IpAddress.parse(withPort.group(1)), Integer.parseInt(withPort.group(2)))
                 : new Server(IpAddress.parse(text), PORT);
     }
 

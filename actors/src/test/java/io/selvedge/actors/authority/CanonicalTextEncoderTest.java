@@ -32,7 +32,9 @@ class CanonicalTextEncoderTest {
                 .isNotEqualTo(old);
     }
 
-    /** A Fabric with the default DNS settings stores null, which must differ from other settings. */
+    /**
+     * A Fabric with the default DNS settings stores null, which must differ from other settings.
+     */
     @Test
     void encodesOnlyDefaultDnsSettingsAsAbsent() {
         var changed = new FabricDns(new TreeMap<>(), !FabricDns.DEFAULT.kubeDnsNotRedirected());

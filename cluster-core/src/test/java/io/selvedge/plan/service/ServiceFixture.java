@@ -6,8 +6,8 @@ import static io.selvedge.replication.gossip.TestRecords.FABRIC;
 import static io.selvedge.replication.gossip.TestRecords.FIRST;
 import static io.selvedge.replication.gossip.TestRecords.node;
 
-import io.selvedge.model.CloudToEdgePolicy;
 import io.selvedge.model.CloudNetwork;
+import io.selvedge.model.CloudToEdgePolicy;
 import io.selvedge.model.FabricDns;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.LocalPods;

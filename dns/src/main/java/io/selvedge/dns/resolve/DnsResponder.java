@@ -75,7 +75,14 @@ public final class DnsResponder {
                 .forEach((zone, servers) ->
                         forwards.put(
                                 DomainName.parse(zone),
-                                servers.stream().map(FabricDns::parseServer).map(server -> new InetSocketAddress(server.address().toInetAddress(), server.port())).distinct().toList()));
+                                servers.stream()
+                                        .map(FabricDns::parseServer)
+                                        .map(server ->
+                                                new InetSocketAddress(
+                                                        server.address().toInetAddress(),
+                                                        server.port()))
+                                        .distinct()
+                                        .toList()));
         forwards.putAll(settings.forwards());
         return forwards;
     }

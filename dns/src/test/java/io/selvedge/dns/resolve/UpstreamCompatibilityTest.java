@@ -216,7 +216,9 @@ class UpstreamCompatibilityTest {
         assertThat(io.pending)
                 .extracting(FakeResolverIo.UpstreamQuery::to)
                 .containsExactly(
-                        new InetSocketAddress(InetAddress.ofLiteral("10.0.0.53"), 5353), CORP_UPSTREAM, FIRST_UPSTREAM);
+                        new InetSocketAddress(InetAddress.ofLiteral("10.0.0.53"), 5353),
+                        CORP_UPSTREAM,
+                        FIRST_UPSTREAM);
     }
 
     @ParameterizedTest

@@ -377,7 +377,8 @@ class HelmIT {
         assertThat(sh("kubectl get nodes -o jsonpath={..conditions[*].type}"))
                 .doesNotContain("Selvedge");
         awaitOriginalState("edge1");
-        // An interrupted cleanup pod would leave directories on edge3, whose state is compared later.
+        // An interrupted cleanup pod would leave directories on edge3, whose state is compared
+        // later.
         sh(
                 "kubectl -n selvedge wait pod -l app.kubernetes.io/name=selvedge-uninstall"
                         + " --field-selector=spec.nodeName=edge3 --for=condition=Ready --timeout=2m");

@@ -114,18 +114,22 @@ class KubernetesStatusIT {
             KUBERNETES
                     .get()
                     .apply(
-            """
-            apiVersion: apiextensions.k8s.io/v1
-            kind: CustomResourceDefinition
-            metadata: { name: %s, annotations: { api-approved.kubernetes.io: unapproved } }
-            spec:
-              group: policy.networking.k8s.io
-              scope: Cluster
-              names: { kind: %s, plural: %s }
-              versions:
-              - { name: %s, served: true, storage: true, schema: { openAPIV3Schema: { type: object } } }
-            """.formatted(
-                                    kind.fullName(), kind.kindName(), kind.plural(), version));
+                            """
+                            apiVersion: apiextensions.k8s.io/v1
+                            kind: CustomResourceDefinition
+                            metadata: { name: %s, annotations: { api-approved.kubernetes.io: unapproved } }
+                            spec:
+                              group: policy.networking.k8s.io
+                              scope: Cluster
+                              names: { kind: %s, plural: %s }
+                              versions:
+                              - { name: %s, served: true, storage: true, schema: { openAPIV3Schema: { type: object } } }
+                            """
+                                    .formatted(
+                                            kind.fullName(),
+                                            kind.kindName(),
+                                            kind.plural(),
+                                            version));
         }
         kubectl("wait", "--for=condition=Established", "crd", "--all", "--timeout=60s");
     }

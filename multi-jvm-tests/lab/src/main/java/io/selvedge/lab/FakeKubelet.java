@@ -133,17 +133,18 @@ final class FakeKubelet {
                                 "--server-side",
                                 "--validate=false",
                                 "--filename=-"),
-            """
-            apiVersion: coordination.k8s.io/v1
-            kind: Lease
-            metadata: { name: %1$s }
-            spec: { holderIdentity: %1$s, leaseDurationSeconds: 40, renewTime: "%2$s.000000Z" }
-            """.formatted(
-                                node,
-                                Instant.now()
-                                        .truncatedTo(ChronoUnit.SECONDS)
-                                        .toString()
-                                        .replace("Z", "")));
+                        """
+                        apiVersion: coordination.k8s.io/v1
+                        kind: Lease
+                        metadata: { name: %1$s }
+                        spec: { holderIdentity: %1$s, leaseDurationSeconds: 40, renewTime: "%2$s.000000Z" }
+                        """
+                                .formatted(
+                                        node,
+                                        Instant.now()
+                                                .truncatedTo(ChronoUnit.SECONDS)
+                                                .toString()
+                                                .replace("Z", "")));
                 runKubectl("patch", "node", node, "--subresource=status", "-p", READY);
                 Await.sleep(HEARTBEAT_INTERVAL);
             } catch (LabException failed) {

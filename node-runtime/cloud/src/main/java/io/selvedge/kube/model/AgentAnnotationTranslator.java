@@ -143,26 +143,29 @@ public final class AgentAnnotationTranslator {
         boolean runsCloudPod =
                 labels.contains(IntentAssembler.CONNECTOR_LABEL)
                         || labels.contains(NodeManifestParser.AUTHORITY);
-        new TreeMap<>(annotations).forEach((key, value) -> {
-            if (!key.startsWith(ANNOTATION_PREFIX)
-                    || labels.contains(NodeManifestParser.MIGRATION)
-                    || rejections.size() == NODE_WARNINGS_MAX) {
-                return;
-            }
-            var reason =
-                    runsCloudPod
-                            ? "the Helm values configure the pods of connectors and authority nodes"
-                            : reasonToIgnore(key.substring(ANNOTATION_PREFIX.length()), value);
-            if (reason != null) {
-                var warning =
-                        new SourceLocation(location, 0, 0, "metadata.annotations." + key)
-                                .warning(
-                                        "is ignored: " + reason,
-                                        "correct or remove the annotation");
-                rejections.add(
-                        new DeclaredObjects.Rejection(DeclaredObject.key("Node", node), warning));
-            }
-        });
+        new TreeMap<>(annotations)
+                .forEach((key, value) -> {
+                    if (!key.startsWith(ANNOTATION_PREFIX)
+                            || labels.contains(NodeManifestParser.MIGRATION)
+                            || rejections.size() == NODE_WARNINGS_MAX) {
+                        return;
+                    }
+                    var reason =
+                            runsCloudPod
+                                    ? "the Helm values configure the pods of connectors and authority nodes"
+                                    : reasonToIgnore(
+                                            key.substring(ANNOTATION_PREFIX.length()), value);
+                    if (reason != null) {
+                        var warning =
+                                new SourceLocation(location, 0, 0, "metadata.annotations." + key)
+                                        .warning(
+                                                "is ignored: " + reason,
+                                                "correct or remove the annotation");
+                        rejections.add(
+                                new DeclaredObjects.Rejection(
+                                        DeclaredObject.key("Node", node), warning));
+                    }
+                });
         return new DeclaredObjects.Snapshot(List.of(), rejections);
     }
 

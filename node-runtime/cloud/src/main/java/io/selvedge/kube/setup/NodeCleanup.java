@@ -71,7 +71,8 @@ public record NodeCleanup(KubeApiClient cluster) {
     }
 
     private void send(String node, ObjectNode patch) {
-        var object = KubeApiClient.JSON.createObjectNode().put("apiVersion", "v1").put("kind", "Node");
+        var object =
+                KubeApiClient.JSON.createObjectNode().put("apiVersion", "v1").put("kind", "Node");
         object.putObject("metadata").put("name", node);
         try {
             var _ =

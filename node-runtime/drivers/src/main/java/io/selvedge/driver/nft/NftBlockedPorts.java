@@ -86,17 +86,20 @@ public record NftBlockedPorts(CommandRunner commands, String bridge) {
      * the given blocked ports.
      */
     public void forget(Collection<PodPort> blocked) throws IOException {
-        var script = new StringBuilder("flush set %1$s passed4\nflush set %1$s passed6\n".formatted(TABLE));
+        var script =
+                new StringBuilder(
+                        "flush set %1$s passed4\nflush set %1$s passed6\n".formatted(TABLE));
         for (var each : blocked) {
             // Deleting an element that has expired would fail the whole transaction.
             for (var verb : List.of("add", "delete")) {
-                script.append("%s element %s pending%d".formatted(verb, TABLE, each.pod().isV6() ? 6 : 4));
+                script.append(
+                        "%s element %s pending%d"
+                                .formatted(verb, TABLE, each.pod().isV6() ? 6 : 4));
                 script.append(
                         " { %s . %d . %d }\n".formatted(each.pod(), each.protocol(), each.port()));
             }
         }
-        commands.attempt(
-                Map.of(), script.toString(), List.of("nft", "-f", "-"));
+        commands.attempt(Map.of(), script.toString(), List.of("nft", "-f", "-"));
     }
 
     /**

@@ -115,8 +115,8 @@ final class CulpritFinder {
     }
 
     /**
-     * Attributes a cloud agent's failure to reach the edges to the agent, unless a connector
-     * drops relayed traffic or has an unhealthy tunnel to a node that responds.
+     * Attributes a cloud agent's failure to reach the edges to the agent, unless a connector drops
+     * relayed traffic or has an unhealthy tunnel to a node that responds.
      */
     private Optional<NodeCheckResult.Verdict> unexplainedEdgesFault(NodeCheckResult result) {
         return result.fault(OwnHealth.EDGES_FAULT)

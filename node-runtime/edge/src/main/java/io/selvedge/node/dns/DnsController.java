@@ -172,10 +172,7 @@ public final class DnsController implements AutoCloseable {
     }
 
     private static List<IpAddress> gateways(Plan plan, NodeGrant grant) {
-        return grant.podCidrs().stream()
-                .map(Cidr::gateway)
-                .filter(plan::hasAddress)
-                .toList();
+        return grant.podCidrs().stream().map(Cidr::gateway).filter(plan::hasAddress).toList();
     }
 
     private void onCondition(DnsServer watched, DnsServer.Status condition) {

@@ -20,7 +20,8 @@ class ApiServerCheckTest {
     @Test
     void warnsOnlyAboutUnreachableServerOfRelayedFamily() throws IOException {
         int port;
-        try (var server = new ServerSocket(0, 1, InetAddress.getByAddress(SERVER.bytes().toArray()))) {
+        try (var server =
+                new ServerSocket(0, 1, InetAddress.getByAddress(SERVER.bytes().toArray()))) {
             port = server.getLocalPort();
             assertThat(ApiServerCheck.check(Map.of(SERVER, port), GATEWAYS)).isNull();
         }
