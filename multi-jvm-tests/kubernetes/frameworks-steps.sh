@@ -80,6 +80,7 @@ install_selvedge() {
 
 check_with_kube_proxy() {
   step "the framework's kube-proxy serves Services through the tunnels"
+  k create clusterrolebinding edge-kube-proxy --clusterrole=system:node-proxier --group=system:nodes >/dev/null
   nsenter --all --target="$(process edge1 kubelet)" "$programs/kube-proxy" --kubeconfig="$root/nodes/edge1/local.kubeconfig" --hostname-override=edge1 \
     --cluster-cidr=10.244.0.0/16 --conntrack-max-per-core=0 --conntrack-tcp-timeout-{established,close-wait}=0 &>"$root/kube-proxy.log" &
   await responders_are edge1 $all_pods "cloud1 edge1 edge2"
