@@ -10,7 +10,7 @@ fail() { step "FAILED: $*"; k get nodes,pods -A -o wide; workstation kubectl sel
 upgrade() { workstation helm upgrade selvedge deploy/chart -n selvedge "${values[@]}" "$@" >/dev/null; workstation kubectl selvedge rollout >/dev/null || fail "the rollout stalled"; }
 process() { local pid; for pid in $(ip netns pids "selv-$name-$1"); do ! grep -qsx "$2" "/proc/$pid/comm" || echo "$pid"; done; }
 pod_process() { pgrep -of "^/busybox nc .* echo $1 $name$"; }
-in_pod() { nsenter --net --target="$(pod_process "$1")" "${@:2}"; }
+in_pod() { nsenter --net --target="${pod_pid-$(pod_process "$1")}" "${@:2}"; }
 pod_address() { in_pod "$1" ip -4 -o address show eth0 | grep -oP 'inet \K[0-9.]+'; }
 call() { in_pod "$1" socat -T3 -u "TCP:$2,connect-timeout=3" - | grep -o '^[a-z0-9]\+'; }
 responders() { for _ in $(seq 30); do call "$1" "$2:80" || echo failed; done | sort -u | xargs; }
@@ -25,9 +25,10 @@ await_recovery() { await node_is edge1 True; await node_is edge2 True; await rea
 start_requests() {
   rm -f "$root/stop-requests"; requesters=()
   for each in edge1 edge2; do
+    local pod_pid; pod_pid="$(pod_process $each)" # a search for each request would take most of the CPU time
     while [ -d "$root" ] && [ ! -e "$root/stop-requests" ]; do
-      echo "$(date +%T) connection $(call $each "$1:80" 2>/dev/null || echo failed)"
-      echo "$(date +%T) query $(resolves $each && echo answered || echo failed)"
+      printf '%(%T)T connection %s\n' -1 "$(call $each "$1:80" 2>/dev/null || echo failed)"
+      printf '%(%T)T query %s\n' -1 "$(resolves $each && echo answered || echo failed)"
       sleep 0.5
     done >"$root/$each.requests" &
     requesters+=($!)
