@@ -102,8 +102,8 @@ public final class UnderlayAddressReader {
                 }
             }
         }
-        var routers = routers(routes, routesOfIpv6);
-        hostRoutes(routes, routesOfIpv6, managedDevices).forEach(routers::putIfAbsent);
+        var routers = new TreeMap<>(hostRoutes(routes, routesOfIpv6, managedDevices));
+        routers.putAll(routers(routes, routesOfIpv6));
         return new HostNetwork(prefixes, routers);
     }
 
