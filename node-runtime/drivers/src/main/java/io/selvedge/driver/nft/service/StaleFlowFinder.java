@@ -8,7 +8,9 @@ import io.selvedge.driver.netlink.NetlinkMessage;
 import io.selvedge.driver.netlink.NetlinkRequest;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.FabricDns;
 import io.selvedge.model.IpAddress;
+import io.selvedge.plan.service.DnsFallbackPlan;
 import io.selvedge.plan.service.ServiceFrontend;
 import io.selvedge.plan.service.ServiceFrontend.Backend;
 import io.selvedge.plan.service.ServiceFrontend.Kind;
@@ -238,13 +240,19 @@ final class StaleFlowFinder {
         if (entry == null || (entry.kind() == Kind.NODE_PORT && !local.contains(to))) {
             return false;
         }
+        var backend =
+                new Backend(
+                        IpAddress.of(reply.get(1).attributes().getFirst().bytes()),
+                        reply.get(2).get(2).number());
+        if (entry.port() == FabricDns.PORT
+                && (!backend.address().isRoutable() || backend.port() == DnsFallbackPlan.PORT)) {
+            // The DNS rules, not a Service, sent this query to the local or the fallback server.
+            return false;
+        }
         var validBackends = flows.get(entry);
         return validBackends == null
                 ? fullSync && entry.kind() == Kind.CLUSTER_IP && !otherProxies.contains(entry)
-                : !validBackends.contains(
-                        new Backend(
-                                IpAddress.of(reply.get(1).attributes().getFirst().bytes()),
-                                reply.get(2).get(2).number()));
+                : !validBackends.contains(backend);
     }
 
     private @Nullable MatchKey entry(IpAddress to, int number, int port) {
