@@ -30,6 +30,7 @@ import io.selvedge.model.Subject;
 import io.selvedge.plan.CloudPlan;
 import io.selvedge.plan.HostNat;
 import io.selvedge.plan.Plan;
+import io.selvedge.plan.service.DnsFallbackPlan;
 import io.selvedge.plan.service.ServiceFrontend;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -461,6 +462,29 @@ class ServiceTableNetnsIT extends ServiceTableContract {
             assertThat(responders.get())
                     .as("after a full sync removed the service, as after a restart")
                     .containsExactly(REFUSED);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"169.254.25.10, 8080", "10.244.2.11, " + DnsFallbackPlan.PORT})
+    void fullSyncKeepsQueriesThatDnsRulesTranslated(String server, int port) throws IOException {
+        host.node.exec("ip address add 169.254.25.10/32 dev selvedge0");
+        host.startEchoServers(host.node, "169.254.25.10");
+        host.peer.exec(
+                "nft -f -",
+                "table ip dns { chain nat { type nat hook prerouting priority dstnat; udp dport %d dnat to 10.244.2.11:8080; }; }\n"
+                        .formatted(DnsFallbackPlan.PORT));
+        host.node.exec(
+                "nft -f -",
+                "table ip dns { chain nat { type nat hook prerouting priority -150; ip daddr %s udp dport 53 dnat to %s:%d; }; }\n"
+                        .formatted(VIP, server, port));
+        table.sync(BASE_CONFIG, udp("10.244.2.10")::forEach);
+        try (var flow = host.pod.inside(() -> EchoServer.udpFlow(VIP, 53))) {
+            assertThat(EchoServer.query(flow)).startsWith(server);
+            // Without the rule, only the conntrack entry can lead the flow to the same server.
+            host.node.exec("nft delete table ip dns");
+            table.sync(BASE_CONFIG, udp("10.244.2.10")::forEach);
+            assertThat(EchoServer.query(flow)).startsWith(server);
         }
     }
 
