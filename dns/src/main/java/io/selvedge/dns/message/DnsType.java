@@ -73,10 +73,10 @@ public final class DnsType {
     public static int parse(String text) {
         var name = text.toUpperCase(Locale.ROOT);
         var type =
-                name.matches("TYPE[0-9]{1,4}")
+                name.matches("TYPE[0-9]{1,5}")
                         ? Integer.valueOf(name.substring("TYPE".length()))
                         : BY_NAME.get(name);
-        if (type == null) {
+        if (type == null || type > 0xffff) {
             throw new IllegalArgumentException(
                     ("unknown DNS record type '%s': use one of %s, or a number in"
                                     + " the form TYPE65")

@@ -17,6 +17,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -27,6 +28,16 @@ final class IpJsonParser {
     private static final String PATH_TABLE = "" + HostNetworkSettings.PATH_TABLE;
     private static final String PROTOCOL = "" + IpBatch.PROTOCOL;
     private static final String PROBE_TABLE = "" + HostNetworkSettings.PROBE_TABLE;
+
+    /**
+     * Matches the tunnel endpoint or MPLS label of an encapsulating route. {@code ip} prints it
+     * with the same key as the route's prefix, so it is renamed to {@code encap-dst}.
+     */
+    private static final Pattern ENCAP_DESTINATION =
+            Pattern.compile("(\"encap\":\"\\w+\",(?:\"(?:id|src)\":[^,]*,){0,2})\"dst\":");
+
+    /** Other attributes of an encapsulating route, such as {@code tos}, can also appear twice. */
+    private static final JSON PARSER = JSON.std.without(JSON.Feature.FAIL_ON_DUPLICATE_MAP_KEYS);
 
     private IpJsonParser() {}
 
@@ -39,7 +50,8 @@ final class IpJsonParser {
         if (json.isBlank()) {
             return List.of();
         }
-        return JSON.std.listFrom(json).stream().map(IpJsonParser::object).toList();
+        var renamed = ENCAP_DESTINATION.matcher(json).replaceAll("$1\"encap-dst\":");
+        return PARSER.listFrom(renamed).stream().map(IpJsonParser::object).toList();
     }
 
     /**

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class LanAnnouncerTest {
-    private static final int PORT = 46_312;
+    private static final int PORT = 46_313;
 
     @TempDir private Path directory;
 
