@@ -71,13 +71,22 @@ public final class NftCheckpoints implements AutoCloseable {
         this.selectors = List.copyOf(selectors);
     }
 
-    /** Starts counting. Replaces the table if a killed process has left it on the host. */
+    /**
+     * Starts counting. Replaces the table if a killed process has left it on the host.
+     *
+     * @param requireNat the packets to drop after the last hook if NAT has not changed them
+     */
     public static NftCheckpoints open(
-            CommandRunner commands, String table, List<Selector> selectors) throws IOException {
+            CommandRunner commands,
+            String table,
+            List<Selector> selectors,
+            List<Selector> requireNat)
+            throws IOException {
         var entered = new StringBuilder();
         var forwarded = new StringBuilder();
         var left = new StringBuilder();
         var discarded = new StringBuilder();
+        requireNat.forEach(each -> discarded.append(each.unchanged() + " drop\n"));
         for (int i = 0; i < selectors.size(); i++) {
             var each = selectors.get(i);
             var rule = "%s counter comment \"%s " + i + "\"\n";

@@ -33,8 +33,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The probe pod sends TCP and UDP packets, which are counted and discarded after the last
  * netfilter hook. The result therefore does not depend on the network outside the host. Only one
- * ping to each default gateway is really sent, to test the forwarding of replies. A gateway that
- * does not reply is not a fault.
+ * ping to each default gateway is really sent, to test the forwarding of replies, and only if it
+ * was masqueraded. A gateway that does not reply is not a fault.
  */
 final class EgressCheck implements HostCheck {
 
@@ -230,15 +230,18 @@ final class EgressCheck implements HostCheck {
 
     private @Nullable String findFirewallFault(Set<Target> targets) throws IOException {
         var probes = new LinkedHashMap<Selector, Target>();
+        var pings = new ArrayList<Selector>();
         for (var target : targets) {
             probes.put(target.selector("tcp", TCP_PORT), target);
             probes.put(target.selector("udp", UDP_PORT), target);
             if (target.gateway() != null) {
-                probes.put(target.replies(target.gateway()), target);
+                var replies = target.replies(target.gateway());
+                probes.put(replies, target);
+                pings.add(new Selector(replies.to(), replies.from(), replies.protocol(), 0, false));
             }
         }
         var selectors = List.copyOf(probes.keySet());
-        try (var checkpoints = NftCheckpoints.open(host, NftCheckpoints.EGRESS_TABLE, selectors)) {
+        try (var checkpoints = NftCheckpoints.open(host, NftCheckpoints.EGRESS_TABLE, selectors, pings)) {
             send(selectors, 1);
             var counts = checkpoints.read();
             for (var probe : probes.entrySet()) {

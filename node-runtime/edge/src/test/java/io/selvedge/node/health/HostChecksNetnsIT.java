@@ -115,8 +115,14 @@ class HostChecksNetnsIT {
 
     @Test
     void reportsEgressWithoutMasqueradeOrRoute() throws IOException {
+        router.exec(
+                "nft -f -",
+                "table ip seen { chain in { type filter hook prerouting priority 0; counter drop; }; }");
         node.exec("iptables -t raw -A PREROUTING -i cni0 -j NOTRACK");
         assertThat(egress()).contains("not masqueraded");
+        assertThat(router.exec("nft list table ip seen"))
+                .as("no packet leaves the host with a pod's address")
+                .contains("packets 0 ");
         node.exec("ip rule add iif cni0 prohibit");
         assertThat(egress()).contains("does not route the packets of pods");
     }
