@@ -129,12 +129,16 @@ final class LabKubernetes {
         }
     }
 
+    /**
+     * Waits until each kubelet has reported its capacity. A condition would prove nothing, because
+     * the node lifecycle controller also writes conditions for a kubelet that has not started.
+     */
     void awaitKubelets() {
         runKubectl(
                 "wait",
                 "nodes",
                 "--all",
-                "--for=jsonpath={.status.conditions[0].lastHeartbeatTime}",
+                "--for=jsonpath={.status.capacity.pods}",
                 "--timeout=3m");
     }
 
