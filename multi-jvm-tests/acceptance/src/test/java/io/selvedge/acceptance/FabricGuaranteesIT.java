@@ -281,6 +281,10 @@ class FabricGuaranteesIT {
     private static final Pattern DYNAMIC_SET_ELEMENT =
             Pattern.compile("\\. [0-9a-f.:]+ counter|(?:^\\s*|\\{ )[0-9a-f.:]+ limit rate");
 
+    /** Matches the text around a set element, which depends on the order of insertion. */
+    private static final Pattern SET_PUNCTUATION =
+            Pattern.compile("^\\s+(?:elements = \\{ )?|(?:,| })$");
+
     /** Returns the routes, routing rules and nftables tables of edge1, without counters. */
     private static Map<String, List<String>> hostState() {
         var all = new TreeMap<String, List<String>>();
@@ -296,6 +300,7 @@ class FabricGuaranteesIT {
                     fabric.run("edge1", command.split(" "))
                             .lines()
                             .filter(line -> !DYNAMIC_SET_ELEMENT.matcher(line).find())
+                            .map(line -> SET_PUNCTUATION.matcher(line).replaceAll(""))
                             .sorted()
                             .toList());
         }

@@ -70,21 +70,22 @@ final class CustomResourceParser {
     }
 
     /**
-     * Reads the members that an invalid Community lists. If the list cannot be read, or the
-     * Community is being deleted, the result has no members.
+     * Reads the members that an invalid Community lists; a Community that is being deleted has
+     * none. Returns null if a misspelled field or a value of the wrong type hides the list, so that
+     * a typing error does not disconnect all members.
      */
-    static AccessRestriction listedMembers(YamlField document) {
+    static @Nullable AccessRestriction listedMembers(YamlField document) {
         var listed = new HashSet<String>();
         try {
             if (document.get("metadata", "").find("deletionTimestamp") == null) {
-                for (var member : document.get("spec", "").items("members")) {
+                for (var member : document.get("spec", "").get("members", "").items()) {
                     if (member.isText()) {
                         listed.add(member.text());
                     }
                 }
             }
         } catch (ManifestException _) {
-            // The caller already reports the first error of the Community.
+            return null; // The caller already reports the first error of the Community.
         }
         return new AccessRestriction.Members(listed);
     }

@@ -188,6 +188,15 @@ class EffectiveIntentBuilderTest {
     }
 
     @ParameterizedTest
+    @ValueSource(strings = {"{ members: beijing.node1 }", "{ member: [beijing.node1] }", "7"})
+    void communityWithUnreadableListKeepsItsMembers(String spec) throws IOException {
+        replace("line.yaml", "{ members: [beijing.node1, beijing.node2] }", spec);
+
+        assertThat(members()).containsExactly("beijing.node1", "beijing.node2");
+        assertThat(errors).hasSize(1);
+    }
+
+    @ParameterizedTest
     @ValueSource(strings = {"{ members: [] }", "{ members: null }", "{}", "null"})
     void communityWithoutMembersIsValid(String spec) throws IOException {
         replace("line.yaml", "{ members: [beijing.node1, beijing.node2] }", spec);
