@@ -141,8 +141,7 @@ table ip overlay { chain out { type nat hook postrouting priority srcnat
 """
                         .formatted(local.block(), pods));
         // These rules matter only if the chain's policy is changed to DROP. Flannel accepts its
-        // whole
-        // network, but Calico accepts only the traffic of local pods.
+        // whole network. Calico accepts only the traffic of local pods, and marks the rest.
         var accepted =
                 cni == Cni.CALICO
                         ? Stream.of("iifname \"veth*\"", "oifname \"veth*\"")
@@ -150,9 +149,10 @@ table ip overlay { chain out { type nat hook postrouting priority srcnat
                                 .filter(cidr -> !cidr.isV6())
                                 .flatMap(cidr -> Stream.of("ip saddr " + cidr, "ip daddr " + cidr));
         netns.nft(
-                "table ip filter { chain FORWARD { type filter hook forward priority filter\n%s}; }\n"
+                "table ip filter { chain FORWARD { type filter hook forward priority filter\n%s%s}; }\n"
                         .formatted(
                                 accepted.map(match -> match + " counter accept\n")
-                                        .collect(Collectors.joining())));
+                                        .collect(Collectors.joining()),
+                                cni == Cni.CALICO ? "meta mark set meta mark | 0x10000\n" : ""));
     }
 }

@@ -94,7 +94,10 @@ public final class NftPacketTracer {
                     .collect(Collectors.toSet());
     private static final Pattern COUNTER_VALUES =
             Pattern.compile(" counter packets \\d+ bytes \\d+");
-    private static final Pattern DROP_VERDICT = Pattern.compile("(.*) \\(verdict drop\\)|drop\\s*");
+
+    /** Matches a rule or a policy that drops. A policy is followed by the packet's mark, if any. */
+    private static final Pattern DROP_VERDICT =
+            Pattern.compile("(.*) \\(verdict drop\\)|drop\\b.*");
 
     private static final Pattern SNAT_VERDICT =
             Pattern.compile("(?i)(.*\\b(?:masquerade|snat)\\b.*) \\(verdict accept\\)");

@@ -54,6 +54,20 @@ class NftPacketTracerNetnsIT {
         assertThat(tracePings()).isEqualTo(new FlowResult(true, false, true, "eth0", null, null));
     }
 
+    /** Calico marks every packet that reaches the end of the FORWARD chain. */
+    @Test
+    void reportsPolicyAndRuleThatDropMarkedPacket() throws IOException {
+        node.exec("iptables -A INPUT -j MARK --or-mark 0x10000");
+        node.exec("iptables -P INPUT DROP");
+        assertThat(tracePings().dropped())
+                .hasToString("chain INPUT of table ip filter (its policy)");
+
+        node.exec("iptables -A INPUT -j DROP");
+        assertThat(tracePings().dropped())
+                .asString()
+                .startsWith("chain INPUT of table ip filter (rule");
+    }
+
     /** Users paste the suggested commands into a shell, so the commands must work unchanged. */
     @Test
     void suggestedCommandsWork() throws IOException {
