@@ -59,7 +59,7 @@ public final class NftStuckFlows {
                 script.append(
                         """
                         table %1$s {
-                        set to%2$d { type ipv%2$d_addr; flags interval; auto-merge; elements = { %4$s }; }
+                        set to%2$d { %5$s; flags interval; auto-merge; elements = { %4$s }; }
                         set stuck%2$d { type ipv%2$d_addr . ipv%2$d_addr; flags dynamic; timeout 1m; size 256; }
                         chain before%2$d { type filter hook forward priority -400
                         ct status & assured == 0 ct original %3$s daddr @to%2$d update @stuck%2$d { %3$s saddr . %3$s daddr }
@@ -69,7 +69,7 @@ public final class NftStuckFlows {
                         }
                         }
                         """
-                                .formatted(TABLE, family, family == 6 ? "ip6" : "ip", elements));
+                                .formatted(TABLE, family, family == 6 ? "ip6" : "ip", elements, NftScript.addressKey(family == 6)));
             }
         }
         commands.run(script.toString(), "nft", "-f", "-");

@@ -63,10 +63,10 @@ public final class DnsFallbackTable {
     private static final String SETS =
             """
             table %s {
-            set alive { type mark; size 8; flags dynamic,timeout; timeout 4800ms; }
-            set watched { type mark; size 8; flags dynamic,timeout; timeout 10m; }
-            set closed { type mark; size 8; flags dynamic,timeout; timeout 90s; }
-            set serving { type mark; size 8; flags dynamic,timeout; timeout %ds; }
+            set alive { typeof meta mark; size 8; flags dynamic,timeout; timeout 4800ms; }
+            set watched { typeof meta mark; size 8; flags dynamic,timeout; timeout 10m; }
+            set closed { typeof meta mark; size 8; flags dynamic,timeout; timeout 90s; }
+            set serving { typeof meta mark; size 8; flags dynamic,timeout; timeout %ds; }
             }
             """
                     .formatted(TABLE, SERVING_TIMEOUT.toSeconds());
