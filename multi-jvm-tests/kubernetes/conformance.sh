@@ -10,7 +10,10 @@ programs="$(multi-jvm-tests/kubernetes/binaries kubelet agnhost conformance)"
 kubeconfig=--kubeconfig=$root/kubernetes/admin.kubeconfig
 
 step "starting the lab"
-lab up -f multi-jvm-tests/kubernetes/extensions/lab --kubelet --timeout 400s >/dev/null
+# The tests run commands in pods, so the API server must reach the kubelets, which NAT would prevent.
+manifests=target/conformance/lab
+mkdir -p $manifests && cp multi-jvm-tests/kubernetes/extensions/lab/* $manifests && sed -i 's/nat: true/nat: false/' $manifests/lab.yaml
+lab up -f $manifests --kubelet --timeout 400s >/dev/null
 on cloud1 "$programs/kubectl" "$kubeconfig" cordon cloud1
 step "running the tests"
 on cloud1 "$programs/conformance" "$kubeconfig" --kubectl-path="$programs/kubectl" --provider=skeleton --disable-log-dump \

@@ -135,11 +135,7 @@ final class LabKubernetes {
      */
     void awaitKubelets() {
         runKubectl(
-                "wait",
-                "nodes",
-                "--all",
-                "--for=jsonpath={.status.capacity.pods}",
-                "--timeout=3m");
+                "wait", "nodes", "--all", "--for=jsonpath={.status.capacity.pods}", "--timeout=3m");
     }
 
     void awaitOperator(Duration timeout) {

@@ -69,7 +69,12 @@ public final class NftStuckFlows {
                         }
                         }
                         """
-                                .formatted(TABLE, family, family == 6 ? "ip6" : "ip", elements, NftScript.addressKey(family == 6)));
+                                .formatted(
+                                        TABLE,
+                                        family,
+                                        family == 6 ? "ip6" : "ip",
+                                        elements,
+                                        NftScript.addressKey(family == 6)));
             }
         }
         commands.run(script.toString(), "nft", "-f", "-");

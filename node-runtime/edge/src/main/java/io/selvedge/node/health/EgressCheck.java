@@ -241,7 +241,8 @@ final class EgressCheck implements HostCheck {
             }
         }
         var selectors = List.copyOf(probes.keySet());
-        try (var checkpoints = NftCheckpoints.open(host, NftCheckpoints.EGRESS_TABLE, selectors, pings)) {
+        try (var checkpoints =
+                NftCheckpoints.open(host, NftCheckpoints.EGRESS_TABLE, selectors, pings)) {
             send(selectors, 1);
             var counts = checkpoints.read();
             for (var probe : probes.entrySet()) {

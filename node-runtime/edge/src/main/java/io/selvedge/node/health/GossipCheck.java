@@ -138,7 +138,8 @@ final class GossipCheck implements HostCheck {
         var outbound = new Selector(own.asCidr(), fabric, "udp", port, false);
         var selectors = List.of(inbound, outbound);
         Map<Selector, NftCheckpoints.Counts> counts;
-        try (var checkpoints = NftCheckpoints.open(host, NftCheckpoints.GOSSIP_TABLE, selectors, List.of())) {
+        try (var checkpoints =
+                NftCheckpoints.open(host, NftCheckpoints.GOSSIP_TABLE, selectors, List.of())) {
             LockSupport.parkNanos(WINDOW.toNanos());
             counts = checkpoints.read();
         }
