@@ -28,7 +28,12 @@ public sealed interface Payload
                 LocalPods,
                 PeerLatencies,
                 ActiveConnectors,
-                NatMapping {
+                NatMapping,
+                ClusterMembership,
+                ClusterAdmission,
+                ClusterProfile,
+                ExportedService,
+                ClusterRoutes {
     RecordType type();
 
     /**

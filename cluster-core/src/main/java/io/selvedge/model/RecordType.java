@@ -20,6 +20,11 @@ public record RecordType(int number) implements Comparable<RecordType> {
     public static final RecordType PEER_LATENCIES = new RecordType(11);
     public static final RecordType ACTIVE_CONNECTORS = new RecordType(12);
     public static final RecordType NAT_MAPPING = new RecordType(13);
+    public static final RecordType CLUSTER_MEMBERSHIP = new RecordType(14);
+    public static final RecordType CLUSTER_ADMISSION = new RecordType(15);
+    public static final RecordType CLUSTER_PROFILE = new RecordType(16);
+    public static final RecordType EXPORTED_SERVICE = new RecordType(17);
+    public static final RecordType CLUSTER_ROUTES = new RecordType(18);
 
     @Override
     public int compareTo(RecordType other) {
@@ -42,6 +47,11 @@ public record RecordType(int number) implements Comparable<RecordType> {
             case 11 -> "Links";
             case 12 -> "HeldConnectors";
             case 13 -> "Mapping";
+            case 14 -> "ClusterMembership";
+            case 15 -> "ClusterAdmission";
+            case 16 -> "ClusterProfile";
+            case 17 -> "ExportedService";
+            case 18 -> "ClusterRoutes";
             default -> "type-" + number;
         };
     }

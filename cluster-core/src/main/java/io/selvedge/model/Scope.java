@@ -77,6 +77,30 @@ public sealed interface Scope extends Comparable<Scope> {
         }
     }
 
+    /** The scope for the admissions of a cluster set. Every node of its clusters replicates it. */
+    record ClusterSet() implements Scope {
+        @Override
+        public String toString() {
+            return "clusterset";
+        }
+    }
+
+    /** The scope for the profile of one cluster of a cluster set. */
+    record OfCluster(String name) implements Scope {
+        @Override
+        public String toString() {
+            return "cluster:" + name;
+        }
+    }
+
+    /** The scope for the Services that one cluster exports. */
+    record OfExports(String cluster) implements Scope {
+        @Override
+        public String toString() {
+            return "exports:" + cluster;
+        }
+    }
+
     default boolean isServiceShard() {
         return this instanceof OfService && OfService.SHARDS.contains(this);
     }
@@ -90,6 +114,9 @@ public sealed interface Scope extends Comparable<Scope> {
             case "site" -> new Site(rest);
             case "community" -> new OfCommunity(rest);
             case "service" -> new OfService(rest);
+            case "clusterset" -> new ClusterSet();
+            case "cluster" -> new OfCluster(rest);
+            case "exports" -> new OfExports(rest);
             case "node" -> new OfNode(Subject.parse(rest));
             default -> throw new IllegalArgumentException("'" + text + "' is not a valid scope");
         };

@@ -9,6 +9,16 @@ import io.selvedge.model.Bytes;
 import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.CloudNetwork.Cni;
 import io.selvedge.model.CloudToEdgePolicy;
+import io.selvedge.model.ClusterMembership;
+import io.selvedge.wire.proto.ClusterMembershipProto;
+import io.selvedge.model.ClusterAdmission;
+import io.selvedge.wire.proto.ClusterAdmissionProto;
+import io.selvedge.model.ClusterProfile;
+import io.selvedge.wire.proto.ClusterProfileProto;
+import io.selvedge.model.ExportedService;
+import io.selvedge.wire.proto.ExportedServiceProto;
+import io.selvedge.model.ClusterRoutes;
+import io.selvedge.wire.proto.ClusterRoutesProto;
 import io.selvedge.model.ConnectorPorts;
 import io.selvedge.model.FabricDns;
 import io.selvedge.model.IkeKey;
@@ -68,6 +78,11 @@ final class PayloadCodec {
                     case PeerLatencies latencies -> ServiceCodec.latencies(latencies);
                     case ActiveConnectors activeConnectors -> activeConnectors(activeConnectors);
                     case NatMapping mapping -> mapping(mapping);
+                    case ClusterMembership membership -> ClusterSetCodec.membership(membership);
+                    case ClusterAdmission admission -> ClusterSetCodec.admission(admission);
+                    case ClusterProfile profile -> ClusterSetCodec.profile(profile);
+                    case ExportedService export -> ClusterSetCodec.export(export);
+                    case ClusterRoutes routes -> ClusterSetCodec.routes(routes);
                 };
         return Bytes.of(proto.toByteArray());
     }
@@ -88,6 +103,11 @@ final class PayloadCodec {
             case 11 -> ServiceCodec.latencies(LinksProto.parseFrom(bytes));
             case 12 -> activeConnectors(HeldConnectorsProto.parseFrom(bytes));
             case 13 -> mapping(MappingProto.parseFrom(bytes));
+            case 14 -> ClusterSetCodec.membership(ClusterMembershipProto.parseFrom(bytes));
+            case 15 -> ClusterSetCodec.admission(ClusterAdmissionProto.parseFrom(bytes));
+            case 16 -> ClusterSetCodec.profile(ClusterProfileProto.parseFrom(bytes));
+            case 17 -> ClusterSetCodec.export(ExportedServiceProto.parseFrom(bytes));
+            case 18 -> ClusterSetCodec.routes(ClusterRoutesProto.parseFrom(bytes));
             default -> null;
         };
     }

@@ -60,7 +60,7 @@ public final class RecordOwnership {
                             .flatMap(holders)
                             .map(node -> new EntityId(EntityKind.NODE, node.toString()))
                             .orElse(new EntityId(EntityKind.CLUSTER, cluster));
-            case Scope.Site _ -> new EntityId(EntityKind.CLUSTER, cluster);
+            case Scope.Site _, Scope.ClusterSet _, Scope.OfCluster _, Scope.OfExports _ -> new EntityId(EntityKind.CLUSTER, cluster);
         };
     }
 

@@ -19,6 +19,7 @@ public interface SignatureVerifier {
      */
     default boolean verify(SignedRecord record) {
         return verify(record.header().writer(), record.body(), record.signature())
-                && ProofOfPossession.isValidOrAbsent(record, this);
+                && ProofOfPossession.isValidOrAbsent(record, this)
+                && EmbeddedTrust.isValidOrAbsent(record, this);
     }
 }

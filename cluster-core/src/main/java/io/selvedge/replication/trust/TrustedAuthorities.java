@@ -3,6 +3,8 @@
 package io.selvedge.replication.trust;
 
 import io.selvedge.model.AuthorityConstraints;
+import io.selvedge.model.ClusterMembership;
+import io.selvedge.model.ClusterProfile;
 import io.selvedge.model.Payload.Community;
 import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.model.Payload.NodeGrant;
@@ -92,6 +94,10 @@ public final class TrustedAuthorities {
         var subject = record.header().subject();
         return switch (record.payload()) {
             case FabricSettings _ -> scope.equals(FABRIC);
+            case ClusterMembership _ -> scope.equals(FABRIC);
+            case ClusterProfile _ ->
+                    scope.equals(new Scope.OfCluster(subject.cluster()))
+                            && subject.equals(ClusterProfile.subject(subject.cluster()));
             case Community community -> scope.equals(new Scope.OfCommunity(community.name()));
             case NodeGrant grant ->
                     scope.equals(new Scope.OfNode(subject))

@@ -3,6 +3,7 @@
 package io.selvedge.replication.trust;
 
 import io.selvedge.model.Cidr;
+import io.selvedge.model.ClusterRoutes;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.LocalPods;
 import io.selvedge.model.NatMapping;
@@ -53,6 +54,7 @@ public final class View {
     private final GrantIndex grants;
     private final SortedMap<String, Trusted<Community>> communities;
     private final PeerEndpoints endpoints;
+    private final ClusterSetView clusterSet;
 
     private View(
             RecordPublicKey root,
@@ -61,7 +63,8 @@ public final class View {
             @Nullable Trusted<FabricSettings> settings,
             GrantIndex grants,
             SortedMap<String, Trusted<Community>> communities,
-            PeerEndpoints endpoints) {
+            PeerEndpoints endpoints,
+            ClusterSetView clusterSet) {
         this.root = root;
         this.stored = stored;
         this.trust = trust;
@@ -69,6 +72,7 @@ public final class View {
         this.grants = grants;
         this.communities = communities;
         this.endpoints = endpoints;
+        this.clusterSet = clusterSet;
     }
 
     /**
@@ -112,7 +116,7 @@ public final class View {
         var grants = GrantIndex.of(claims);
         var trustedSettings = settings == null ? null : settings.toTrusted();
         var endpoints = new PeerEndpoints().with(nodes, stored, grants, overlay(trustedSettings));
-        return new View(root, stored, trust, trustedSettings, grants, communities, endpoints);
+        return new View(root, stored, trust, trustedSettings, grants, communities, endpoints, ClusterSetReader.read(stored, root, trust, trustedSettings));
     }
 
     /**
@@ -175,7 +179,11 @@ public final class View {
                 nodes.isEmpty()
                         ? endpoints
                         : endpoints.with(nodes, now, grantsNow, overlay(settings));
-        return new View(root, now, trust, settings, grantsNow, communitiesNow, endpointsNow);
+        var clusterSetNow =
+                changed.stream().anyMatch(scope -> scope instanceof Scope.ClusterSet || scope instanceof Scope.OfCluster)
+                        ? ClusterSetReader.read(now, root, trust, settings)
+                        : clusterSet;
+        return new View(root, now, trust, settings, grantsNow, communitiesNow, endpointsNow, clusterSetNow);
     }
 
     /**
@@ -218,6 +226,17 @@ public final class View {
     /** Returns all decoded records of a scope, including untrusted ones. */
     public List<DecodedRecord> stored(Scope scope) {
         return stored.getOrDefault(scope, List.of());
+    }
+
+    /** Returns the cluster set. The same object is returned until one of its records changes. */
+    public ClusterSetView clusterSet() {
+        return clusterSet;
+    }
+
+    /** Returns the other clusters that a connector of this cluster reports as reachable or down. */
+    public ClusterRoutes clusterRoutes(Subject connector) {
+        var reported = grants.isConnector(connector) ? SelfReportedState.reported(this, connector, ClusterRoutes.class) : null;
+        return reported == null ? ClusterRoutes.NONE : reported;
     }
 
     public TrustedAuthorities trust() {
@@ -410,6 +429,7 @@ public final class View {
                 && grants().equals(that.grants())
                 && communities.equals(that.communities)
                 && endpoints.equals(that.endpoints)
+                && clusterSet.equals(that.clusterSet)
                 && epoch() == that.epoch();
     }
 

@@ -1,0 +1,164 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.replication.trust;
+
+import io.selvedge.model.Cidr;
+import io.selvedge.model.ClusterAdmission;
+import io.selvedge.model.ClusterMembership;
+import io.selvedge.model.ClusterProfile;
+import io.selvedge.model.Payload;
+import io.selvedge.model.RecordPublicKey;
+import io.selvedge.model.Scope;
+import io.selvedge.replication.record.DecodedRecord;
+import io.selvedge.replication.record.EmbeddedTrust;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Derives the {@link ClusterSetView} from the stored records, following the chain of trust. */
+final class ClusterSetReader {
+    private static final Scope FABRIC = new Scope.Fabric();
+
+    private final Map<Scope, List<DecodedRecord>> stored;
+    private final Payload.FabricSettings settings;
+    private final SortedMap<String, TrustedCluster> clusters = new TreeMap<>();
+    private final SortedSet<Cidr> remoteCidrs = new TreeSet<>();
+    private final SortedMap<String, String> problems = new TreeMap<>();
+
+    private ClusterSetReader(Map<Scope, List<DecodedRecord>> stored, Payload.FabricSettings settings) {
+        this.stored = stored;
+        this.settings = settings;
+    }
+
+    static ClusterSetView read(
+            Map<Scope, List<DecodedRecord>> stored,
+            RecordPublicKey root,
+            TrustedAuthorities trust,
+            View.@Nullable Trusted<Payload.FabricSettings> settings) {
+        var membership = AuthorizedPayload.first(ClusterMembership.class, stored.getOrDefault(FABRIC, List.of()), trust);
+        return settings == null || membership == null || !membership.payload().active()
+                ? ClusterSetView.NONE
+                : new ClusterSetReader(stored, settings.payload()).read(membership.payload(), root);
+    }
+
+    private ClusterSetView read(ClusterMembership membership, RecordPublicKey root) {
+        var self = settings.cluster();
+        var admissions = admissions(membership);
+        admissions.forEach(this::admit);
+        var own = clusters.get(self);
+        if (own == null || !own.admission().root().equals(root)) {
+            clusters.clear();
+            problems.putIfAbsent(self, "host %s has not admitted this cluster".formatted(membership.host()));
+        }
+        return new ClusterSetView(self, membership.host(), clusters, Cidr.merged(remoteCidrs), problems);
+    }
+
+    /** Returns the admission of each cluster, in the order of the control CIDRs. */
+    private List<AuthorizedPayload<ClusterAdmission>> admissions(ClusterMembership membership) {
+        var hostTrust = trustOf(membership.host(), membership.hostRoot());
+        var byName = new TreeMap<String, AuthorizedPayload<ClusterAdmission>>();
+        for (var record : stored.getOrDefault(new Scope.ClusterSet(), List.of())) {
+            var header = record.header();
+            var priority = hostTrust.priority(record);
+            if (priority != null
+                    && record.payload() instanceof ClusterAdmission admission
+                    && header.subject().equals(ClusterAdmission.subject(membership.host(), admission.name()))) {
+                byName.merge(
+                        admission.name(),
+                        new AuthorizedPayload<>(priority, header.subject(), header.version(), admission),
+                        (a, b) -> a.compareTo(b) <= 0 ? a : b);
+            }
+        }
+        return byName.values().stream().sorted(Comparator.comparing(each -> each.payload().controlCidr())).toList();
+    }
+
+    /**
+     * Returns a cluster's authorities according to all its stored profiles together, so that a
+     * revoked authority cannot hide its revocation by omitting it from its own profile.
+     */
+    private TrustedAuthorities trustOf(String cluster, RecordPublicKey root) {
+        var embedded = new ArrayList<DecodedRecord>();
+        for (var record : stored.getOrDefault(new Scope.OfCluster(cluster), List.of())) {
+            if (record.payload() instanceof ClusterProfile profile) {
+                EmbeddedTrust.of(profile).forEach(each -> RevokedKeyExtractor.decode(each).ifPresent(embedded::add));
+            }
+        }
+        return TrustedAuthorities.of(root, Map.of(FABRIC, embedded));
+    }
+
+    private void admit(AuthorizedPayload<ClusterAdmission> claim) {
+        var admission = claim.payload();
+        var name = admission.name();
+        boolean remote = !name.equals(settings.cluster());
+        var conflict = remote ? conflictWithThisCluster(admission) : null;
+        if (remote && conflict == null) {
+            remoteCidrs.addAll(admission.podCidrs());
+        }
+        var problem = admission.removed()
+                ? "the host has removed the cluster"
+                : conflict == null ? conflictWithAdmitted(admission) : conflict;
+        if (problem != null) {
+            problems.put(name, problem);
+            return;
+        }
+        var trust = trustOf(name, admission.root());
+        var profile = AuthorizedPayload.first(ClusterProfile.class, stored.getOrDefault(new Scope.OfCluster(name), List.of()), trust);
+        if (profile != null && profile.payload().left()) {
+            problems.put(name, "the cluster has left the cluster set");
+            return;
+        }
+        var records = Stream.concat(Stream.of(claim.toTrusted().record()), Stream.ofNullable(profile).map(each -> each.toTrusted().record()));
+        clusters.put(
+                name,
+                new TrustedCluster(
+                        admission,
+                        profile == null ? null : permitted(profile.payload(), admission),
+                        trust.unconstrained(),
+                        records.toList()));
+    }
+
+    private @Nullable String conflictWithThisCluster(ClusterAdmission admission) {
+        var ranges = new TreeSet<>(settings.clusterCidrs());
+        ranges.addAll(settings.serviceCidrs());
+        ranges.add(settings.fabricCidr());
+        ranges.add(ClusterAdmission.CONTROL_RANGE);
+        var common = Cidr.intersection(admission.podCidrs(), ranges);
+        return common.isEmpty() ? null : overlap(common, settings.cluster());
+    }
+
+    /** The host rejects overlaps, but a compromised host must not make routes ambiguous. */
+    private @Nullable String conflictWithAdmitted(ClusterAdmission admission) {
+        for (var other : clusters.values()) {
+            var common = Cidr.intersection(admission.podCidrs(), other.admission().podCidrs());
+            if (admission.controlCidr().equals(other.admission().controlCidr())) {
+                common.add(admission.controlCidr());
+            }
+            if (!common.isEmpty()) {
+                return overlap(common, other.name());
+            }
+        }
+        return null;
+    }
+
+    private static String overlap(SortedSet<Cidr> common, String other) {
+        return "the cluster's CIDRs overlap those of cluster %s in %s".formatted(other, common.first());
+    }
+
+    /** Returns a profile without the prefixes that are outside the cluster's pod CIDRs. */
+    private static ClusterProfile permitted(ClusterProfile profile, ClusterAdmission admission) {
+        var members = new TreeMap<String, SortedSet<Cidr>>();
+        profile.members().forEach((member, cidrs) -> {
+            var permitted = new TreeSet<>(cidrs);
+            permitted.removeIf(cidr -> !admission.permits(cidr));
+            members.put(member, permitted);
+        });
+        return new ClusterProfile(profile.zone(), profile.region(), List.of(), profile.connectors(), members, false);
+    }
+}

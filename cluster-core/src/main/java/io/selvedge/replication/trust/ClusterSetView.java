@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.replication.trust;
+
+import io.selvedge.model.Cidr;
+import java.util.Collections;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The trusted state of the cluster set that a node's cluster belongs to. Like {@link View}, it
+ * depends only on the stored records.
+ *
+ * <p>Trust forms a chain. The cluster's own {@link ClusterMembership} names the host's root key. The
+ * host's authorities sign each {@link ClusterAdmission}, which names that cluster's root key. That
+ * cluster's authorities sign its {@link ClusterProfile}, which names its connectors. Each cluster's
+ * keys and revocations are evaluated separately, so they cannot affect another cluster.
+ *
+ * @param self the name of this node's cluster
+ * @param host the name of the host cluster; empty if this cluster is in no cluster set
+ * @param clusters the admitted clusters by name, including this cluster; empty unless this cluster
+ *     is admitted itself
+ * @param remoteCidrs the pod CIDRs of all other clusters, including removed clusters. Packets for
+ *     them must never leave a node unencrypted.
+ * @param problems the reason why a cluster is not trusted, by cluster name
+ */
+public record ClusterSetView(
+        String self,
+        String host,
+        SortedMap<String, TrustedCluster> clusters,
+        SortedSet<Cidr> remoteCidrs,
+        SortedMap<String, String> problems) {
+
+    public static final ClusterSetView NONE =
+            new ClusterSetView("", "", new TreeMap<>(), new TreeSet<>(), new TreeMap<>());
+
+    public ClusterSetView {
+        clusters = Collections.unmodifiableSortedMap(clusters);
+        remoteCidrs = Collections.unmodifiableSortedSet(remoteCidrs);
+        problems = Collections.unmodifiableSortedMap(problems);
+    }
+
+    /** Returns whether this cluster has an active membership, even if the host has removed it. */
+    public boolean isMember() {
+        return !host.isEmpty();
+    }
+
+    public boolean isHost() {
+        return isMember() && host.equals(self);
+    }
+
+    /** Returns this node's cluster, or null if it is not admitted. */
+    public @Nullable TrustedCluster own() {
+        return clusters.get(self);
+    }
+
+    /** Returns the other clusters that share a Community with this cluster. */
+    public List<TrustedCluster> partners() {
+        var own = own();
+        return clusters.values().stream()
+                .filter(each -> own != null && !each.name().equals(self) && !own.sharedWith(each).isEmpty())
+                .toList();
+    }
+
+    /**
+     * Returns whether the connectors of two different clusters have tunnels and exchange records.
+     * That is the case if one of the clusters is the host, or if they share a Community.
+     */
+    public boolean arePeers(String one, String other) {
+        var first = clusters.get(one);
+        var second = clusters.get(other);
+        return first != null
+                && second != null
+                && !one.equals(other)
+                && (one.equals(host) || other.equals(host) || !first.sharedWith(second).isEmpty());
+    }
+
+    /**
+     * Returns the name under which a shared Community appears in the grants of this cluster. On a
+     * member, the host's name keeps it apart from the member's own Communities.
+     */
+    public String localName(String community) {
+        return isHost() ? community : host + "/" + community;
+    }
+}

@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.replication.trust;
+
+import io.selvedge.model.Cidr;
+import io.selvedge.model.ClusterAdmission;
+import io.selvedge.model.ClusterProfile;
+import io.selvedge.model.RecordPublicKey;
+import java.util.Collections;
+import java.util.List;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An admitted cluster, with the parts of its profile that its admission permits.
+ *
+ * @param profile null if this node does not replicate the profile or has not received it yet
+ * @param authorities the keys that may currently sign the cluster's profile
+ * @param records references to the admission and the profile, for explanations
+ */
+public record TrustedCluster(
+        ClusterAdmission admission,
+        @Nullable ClusterProfile profile,
+        List<RecordPublicKey> authorities,
+        List<String> records) {
+
+    public String name() {
+        return admission.name();
+    }
+
+    public List<ClusterProfile.Connector> connectors() {
+        return profile == null ? List.of() : profile.connectors();
+    }
+
+    /**
+     * Returns the merged pod CIDRs of this cluster's members of a shared Community. A member counts
+     * only if both the host's admission and the cluster's own profile list it.
+     */
+    public SortedSet<Cidr> podCidrs(String community) {
+        var cidrs = new TreeSet<Cidr>();
+        var members = admission.communities().get(community);
+        if (profile != null && members != null) {
+            for (var member : members) {
+                cidrs.addAll(profile.members().getOrDefault(member, Collections.emptySortedSet()));
+            }
+        }
+        return Cidr.merged(cidrs);
+    }
+
+    /** Returns the names of the Communities in which both clusters have members. */
+    public SortedSet<String> sharedWith(TrustedCluster other) {
+        var names = new TreeSet<>(admission.communities().keySet());
+        names.retainAll(other.admission.communities().keySet());
+        return names;
+    }
+}

@@ -1,0 +1,164 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.wire;
+
+import io.selvedge.model.Cidr;
+import io.selvedge.model.ClusterAdmission;
+import io.selvedge.model.ClusterMembership;
+import io.selvedge.model.ClusterProfile;
+import io.selvedge.model.ClusterRoutes;
+import io.selvedge.model.ExportedService;
+import io.selvedge.model.IkeKey;
+import io.selvedge.model.Payload;
+import io.selvedge.model.RecordPublicKey;
+import io.selvedge.model.ServiceSpec;
+import io.selvedge.wire.proto.ClusterAdmissionProto;
+import io.selvedge.wire.proto.ClusterCommunityProto;
+import io.selvedge.wire.proto.ClusterConnectorProto;
+import io.selvedge.wire.proto.ClusterMemberProto;
+import io.selvedge.wire.proto.ClusterMembershipProto;
+import io.selvedge.wire.proto.ClusterProfileProto;
+import io.selvedge.wire.proto.ClusterRouteProto;
+import io.selvedge.wire.proto.ClusterRoutesProto;
+import io.selvedge.wire.proto.ExportedServiceProto;
+import java.util.SortedSet;
+import java.util.TreeMap;
+
+/** Encodes and decodes the record payloads that connect the clusters of a cluster set. */
+final class ClusterSetCodec {
+    private ClusterSetCodec() {}
+
+    static ClusterMembershipProto membership(ClusterMembership membership) {
+        return ClusterMembershipProto.newBuilder()
+                .setHost(membership.host())
+                .setHostRoot(WireFields.string(membership.hostRoot().bytes()))
+                .setActive(membership.active())
+                .build();
+    }
+
+    static Payload membership(ClusterMembershipProto proto) throws MalformedRecord {
+        return new ClusterMembership(
+                WireFields.name("membership.host", proto.getHost()),
+                new RecordPublicKey(WireFields.bytes("membership.host_root", proto.getHostRoot(), 32)),
+                proto.getActive());
+    }
+
+    static ClusterAdmissionProto admission(ClusterAdmission admission) {
+        var proto =
+                ClusterAdmissionProto.newBuilder()
+                        .setName(admission.name())
+                        .setRoot(WireFields.string(admission.root().bytes()))
+                        .addAllPodCidrs(WireFields.cidrs(admission.podCidrs()))
+                        .addAllReservedCidrs(WireFields.cidrs(admission.reservedCidrs()))
+                        .setControlCidr(WireFields.cidr(admission.controlCidr()))
+                        .addAllExportNamespaces(admission.exportNamespaces())
+                        .setRemoved(admission.removed());
+        admission.communities().forEach((name, members) ->
+                proto.addCommunities(ClusterCommunityProto.newBuilder().setName(name).addAllMembers(members)));
+        return proto.build();
+    }
+
+    static Payload admission(ClusterAdmissionProto proto) throws MalformedRecord {
+        var root = new RecordPublicKey(WireFields.bytes("admission.root", proto.getRoot(), 32));
+        var pods = WireFields.cidrs("admission.pod_cidrs", proto.getPodCidrsList());
+        var reserved = WireFields.cidrs("admission.reserved_cidrs", proto.getReservedCidrsList());
+        var control = WireFields.cidr("admission.control_cidr", proto.getControlCidr());
+        var namespaces = WireFields.set("admission.export_namespaces", proto.getExportNamespacesList(), WireFields::name);
+        var communities = new TreeMap<String, SortedSet<String>>();
+        for (var each : proto.getCommunitiesList()) {
+            communities.put(
+                    WireFields.name("admission.communities.name", each.getName()),
+                    WireFields.set("admission.communities.members", each.getMembersList(), WireFields::name));
+        }
+        return WireFields.checked("admission", () ->
+                new ClusterAdmission(proto.getName(), root, pods, reserved, control, namespaces, communities, proto.getRemoved()));
+    }
+
+    static ClusterProfileProto profile(ClusterProfile profile) {
+        var proto =
+                ClusterProfileProto.newBuilder()
+                        .setZone(profile.zone())
+                        .setRegion(profile.region())
+                        .addAllTrust(profile.trust().stream().map(WireFields::string).toList())
+                        .setLeft(profile.left());
+        for (var each : profile.connectors()) {
+            proto.addConnectors(
+                    ClusterConnectorProto.newBuilder()
+                            .setName(each.name())
+                            .setRecordKey(WireFields.string(each.recordKey().bytes()))
+                            .setIkeKey(WireFields.string(each.ikeKey().spki()))
+                            .setOffset(each.offset())
+                            .addAllPublicAddresses(WireFields.addresses(each.publicAddresses()))
+                            .setPublicPort(each.publicPort()));
+        }
+        profile.members().forEach((name, cidrs) ->
+                proto.addMembers(ClusterMemberProto.newBuilder().setName(name).addAllPodCidrs(WireFields.cidrs(cidrs))));
+        return proto.build();
+    }
+
+    static Payload profile(ClusterProfileProto proto) throws MalformedRecord {
+        var zone = WireFields.text("profile.zone", proto.getZone());
+        var region = WireFields.text("profile.region", proto.getRegion());
+        var trust = proto.getTrustList().stream().map(each -> WireFields.bytes(each)).toList();
+        var connectors = WireFields.list("profile.connectors", proto.getConnectorsList(), ClusterSetCodec::connector);
+        var members = new TreeMap<String, SortedSet<Cidr>>();
+        for (var each : proto.getMembersList()) {
+            members.put(
+                    WireFields.name("profile.members.name", each.getName()),
+                    WireFields.cidrs("profile.members.pod_cidrs", each.getPodCidrsList()));
+        }
+        return WireFields.checked("profile", () ->
+                new ClusterProfile(zone, region, trust, connectors, members, proto.getLeft()));
+    }
+
+    private static ClusterProfile.Connector connector(String field, ClusterConnectorProto proto)
+            throws MalformedRecord {
+        var key = new RecordPublicKey(WireFields.bytes(field + ".record_key", proto.getRecordKey(), 32));
+        var addresses = WireFields.addresses(field + ".public_addresses", proto.getPublicAddressesList());
+        int port = WireFields.number(field + ".public_port", proto.getPublicPort(), 0, 0xffff);
+        return WireFields.checked(field, () ->
+                new ClusterProfile.Connector(proto.getName(), key, new IkeKey(WireFields.bytes(proto.getIkeKey())), proto.getOffset(), addresses, port));
+    }
+
+    static ExportedServiceProto export(ExportedService export) {
+        return ExportedServiceProto.newBuilder().setSpec(ServiceCodec.service(export.spec())).build();
+    }
+
+    static Payload export(ExportedServiceProto proto) throws MalformedRecord {
+        return new ExportedService((ServiceSpec) ServiceCodec.service(proto.getSpec()));
+    }
+
+    static ClusterRoutesProto routes(ClusterRoutes routes) {
+        var proto = ClusterRoutesProto.newBuilder();
+        routes.clusters().forEach((cluster, route) ->
+                proto.addRoutes(
+                        ClusterRouteProto.newBuilder()
+                                .setCluster(cluster)
+                                .setState(switch (route.state()) {
+                                    case DOWN -> 0;
+                                    case DIRECT -> 1;
+                                    case RELAYED -> 2;
+                                })
+                                .setConnector(route.connector())
+                                .setSince(route.since())));
+        return proto.build();
+    }
+
+    static Payload routes(ClusterRoutesProto proto) throws MalformedRecord {
+        var routes = new TreeMap<String, ClusterRoutes.Route>();
+        for (var each : proto.getRoutesList()) {
+            var state = switch (each.getState()) {
+                case 1 -> ClusterRoutes.State.DIRECT;
+                case 2 -> ClusterRoutes.State.RELAYED;
+                default -> ClusterRoutes.State.DOWN;
+            };
+            routes.put(
+                    WireFields.name("routes.cluster", each.getCluster()),
+                    new ClusterRoutes.Route(
+                            state,
+                            WireFields.text("routes.connector", each.getConnector()),
+                            WireFields.count("routes.since", each.getSince())));
+        }
+        return new ClusterRoutes(routes);
+    }
+}

@@ -1,0 +1,135 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.replication.trust;
+
+import static io.selvedge.testing.TestCluster.BEIJING;
+import static io.selvedge.testing.TestCluster.SHANGHAI;
+import static io.selvedge.testing.TestCluster.SUZHOU;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.selvedge.model.Cidr;
+import io.selvedge.model.ClusterAdmission;
+import io.selvedge.model.RecordSlot;
+import io.selvedge.model.RecordType;
+import io.selvedge.model.RecordVersion;
+import io.selvedge.model.Scope;
+import io.selvedge.replication.record.RecordVerifier;
+import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.testing.TestCluster;
+import io.selvedge.testing.TestKeys;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeSet;
+import org.junit.jupiter.api.Test;
+
+/** Tests the chain of trust between clusters, as seen by the member Shanghai. */
+class ClusterSetViewTest {
+    private final Map<RecordSlot, SignedRecord> records = new HashMap<>();
+
+    ClusterSetViewTest() {
+        SHANGHAI.localRecords(BEIJING).forEach(this::store);
+        TestCluster.sharedRecords("all", BEIJING, SHANGHAI, SUZHOU).forEach(this::store);
+    }
+
+    private void store(SignedRecord record) {
+        records.put(record.slot(), record);
+    }
+
+    /** Returns the cluster set, and checks that adding the records one by one gives the same. */
+    private ClusterSetView view() {
+        var decoded = records.values().stream().map(each -> each.decode().orElseThrow()).toList();
+        var view = View.of(decoded, SHANGHAI.root().key());
+        var incremental = View.of(List.of(), SHANGHAI.root().key());
+        for (var record : records.values()) {
+            incremental = incremental.with(record);
+        }
+        assertThat(incremental).isEqualTo(view);
+        return view.clusterSet();
+    }
+
+    private TrustedCluster cluster(String name) {
+        return Objects.requireNonNull(view().clusters().get(name));
+    }
+
+    private static ClusterAdmission changed(ClusterAdmission old, Cidr pods, boolean removed) {
+        return new ClusterAdmission(old.name(), old.root(), new TreeSet<>(List.of(pods)), old.reservedCidrs(), old.controlCidr(), old.exportNamespaces(), old.communities(), removed);
+    }
+
+    @Test
+    void trustsTheClustersThatTheHostAdmits() {
+        assertThat(view().partners()).map(TrustedCluster::name).containsExactly("beijing", "suzhou");
+        assertThat(view().remoteCidrs()).containsExactly(BEIJING.podCidr(), SUZHOU.podCidr());
+        assertThat(cluster("suzhou").podCidrs("all")).containsExactly(Cidr.parse("10.102.0.0/23"));
+        assertThat(cluster("suzhou").podCidrs("other")).isEmpty();
+        assertThat(view().problems()).isEmpty();
+    }
+
+    @Test
+    void trustsNothingWithoutMembership() {
+        records.keySet().removeIf(slot -> slot.type().equals(RecordType.CLUSTER_MEMBERSHIP));
+        assertThat(view()).isEqualTo(ClusterSetView.NONE);
+    }
+
+    @Test
+    void ignoresPrefixOfAnotherCluster() {
+        store(SUZHOU.sign(SUZHOU.authority(), SUZHOU.profile(List.of(SUZHOU.bundle(1, SUZHOU.authority())), BEIJING.pods(1)), 2));
+        assertThat(cluster("suzhou").podCidrs("all")).containsExactly(SUZHOU.pods(0));
+    }
+
+    @Test
+    void ignoresAdmissionAndProfileThatAnotherMemberSigned() {
+        var before = view();
+        store(SUZHOU.authority().sign(ClusterAdmission.subject("beijing", "beijing"), new Scope.ClusterSet(), new RecordVersion(9, 9), changed(BEIJING.admission(), BEIJING.podCidr(), true)));
+        store(BEIJING.sign(SUZHOU.authority(), SUZHOU.profile(), 9));
+        assertThat(view()).isEqualTo(before);
+    }
+
+    @Test
+    void revocationAffectsOnlyTheClusterThatSignedIt() {
+        var trust = List.of(SUZHOU.bundle(1, SUZHOU.authority()), SUZHOU.revoke(BEIJING.authority().key()));
+        store(SUZHOU.sign(SUZHOU.authority(), SUZHOU.profile(trust, SUZHOU.pods(1)), 2));
+        store(BEIJING.sign(SUZHOU.authority(), SUZHOU.profile(trust, SUZHOU.pods(1)), 2));
+        assertThat(cluster("beijing").authorities()).contains(BEIJING.authority().key());
+        assertThat(view().clusters()).hasSize(3);
+    }
+
+    @Test
+    void revokedAuthorityCannotHideItsRevocation() {
+        var next = TestKeys.signer(99);
+        var trust = List.of(SUZHOU.bundle(2, SUZHOU.authority(), next), SUZHOU.revoke(SUZHOU.authority().key()));
+        store(SUZHOU.sign(next, SUZHOU.profile(trust, SUZHOU.pods(7)), 1));
+        store(SUZHOU.sign(SUZHOU.authority(), SUZHOU.profile(), 9));
+        assertThat(cluster("suzhou").podCidrs("all")).containsExactly(SUZHOU.pods(0), SUZHOU.pods(7));
+    }
+
+    @Test
+    void removedClusterStaysUnreachable() {
+        store(BEIJING.admit(changed(SUZHOU.admission("all"), SUZHOU.podCidr(), true), 2));
+        assertThat(view().clusters()).containsOnlyKeys("beijing", "shanghai");
+        assertThat(view().remoteCidrs()).contains(SUZHOU.podCidr());
+
+        store(BEIJING.admit(changed(SHANGHAI.admission("all"), SHANGHAI.podCidr(), true), 2));
+        assertThat(view().clusters()).isEmpty();
+        assertThat(view().remoteCidrs()).contains(BEIJING.podCidr());
+        assertThat(view().problems()).containsEntry("shanghai", "the host has removed the cluster");
+    }
+
+    @Test
+    void hostCannotGiveLocalAddressesToAnotherCluster() {
+        store(BEIJING.admit(changed(SUZHOU.admission("all"), Cidr.parse("10.96.4.0/24"), false), 2));
+        assertThat(view().clusters()).containsOnlyKeys("beijing", "shanghai");
+        assertThat(view().remoteCidrs()).containsExactly(BEIJING.podCidr());
+        assertThat(view().problems().get("suzhou")).contains("shanghai", "10.96.4.0/24");
+    }
+
+    @Test
+    void rejectsProfileWithForgedTrustBundle() {
+        var bundle = SUZHOU.bundle(1, SUZHOU.authority());
+        var forged = new SignedRecord(bundle.header(), bundle.body(), BEIJING.root().sign(bundle.body()));
+        var verifier = new RecordVerifier();
+        assertThat(verifier.verify(SUZHOU.sign(SUZHOU.authority(), SUZHOU.profile(), 2))).isTrue();
+        assertThat(verifier.verify(SUZHOU.sign(SUZHOU.authority(), SUZHOU.profile(List.of(forged), SUZHOU.pods(1)), 2))).isFalse();
+    }
+}

@@ -1,0 +1,150 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.testing;
+
+import io.selvedge.model.AuthorityConstraints;
+import io.selvedge.model.Cidr;
+import io.selvedge.model.ClusterAdmission;
+import io.selvedge.model.ClusterMembership;
+import io.selvedge.model.ClusterProfile;
+import io.selvedge.model.IkeKey;
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.Payload;
+import io.selvedge.model.RecordPublicKey;
+import io.selvedge.model.RecordVersion;
+import io.selvedge.model.Role;
+import io.selvedge.model.Scope;
+import io.selvedge.model.Subject;
+import io.selvedge.plan.Fabrics;
+import io.selvedge.replication.record.RecordSigner;
+import io.selvedge.replication.record.SignedRecord;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+
+/**
+ * Builds the signed records with which one cluster takes part in a cluster set. Cluster number
+ * {@code n} has the pod CIDR {@code 10.(100+n).0.0/16}. Its first /24 belongs to the connector
+ * {@code cloud1}, and its second /24 to the edge {@code edge1}. All clusters have the same Service
+ * and fabric CIDRs.
+ */
+public record TestCluster(String name, int number) {
+    public static final TestCluster BEIJING = new TestCluster("beijing", 0);
+    public static final TestCluster SHANGHAI = new TestCluster("shanghai", 1);
+    public static final TestCluster SUZHOU = new TestCluster("suzhou", 2);
+
+    private static final Cidr SERVICES = Cidr.parse("10.96.0.0/16");
+    private static final Cidr FABRIC = Cidr.parse("100.71.0.0/16");
+
+    public RecordSigner root() {
+        return TestKeys.signer(100 + 5 * number);
+    }
+
+    public RecordSigner authority() {
+        return TestKeys.signer(101 + 5 * number);
+    }
+
+    /** Returns the record key of the connector (node 0) or the edge (node 1). */
+    public RecordSigner signer(int node) {
+        return TestKeys.signer(102 + 5 * number + node);
+    }
+
+    public Subject subject(int node) {
+        return new Subject(name, "uid-" + node);
+    }
+
+    public Cidr podCidr() {
+        return Cidr.parse("10.%d.0.0/16".formatted(100 + number));
+    }
+
+    public Cidr pods(int node) {
+        return podCidr().block(24, node);
+    }
+
+    public IpAddress publicAddress() {
+        return IpAddress.parse("198.51.100." + (10 + number));
+    }
+
+    /** Returns this cluster's admission with {@code connector} and {@code edge1} in Communities. */
+    public ClusterAdmission admission(String... communities) {
+        var members = new TreeMap<String, SortedSet<String>>();
+        Stream.of(communities).forEach(each -> members.put(each, setOf(ClusterAdmission.CLOUD_MEMBER, "edge1")));
+        return new ClusterAdmission(
+                name, root().key(), setOf(podCidr()), setOf(SERVICES, FABRIC),
+                ClusterAdmission.CONTROL_RANGE.block(ClusterAdmission.CONTROL_LENGTH, number),
+                setOf(), members, false);
+    }
+
+    public ClusterProfile profile() {
+        return profile(List.of(bundle(1, authority())), pods(1));
+    }
+
+    public ClusterProfile profile(List<SignedRecord> trust, Cidr edgePods) {
+        var connector = new ClusterProfile.Connector("cloud1", signer(0).key(), ikeKey(0), 10, List.of(publicAddress()), 0);
+        return new ClusterProfile(
+                "zone-" + number, "china", trust.stream().map(SignedRecord::bytes).toList(), List.of(connector),
+                new TreeMap<>(Map.of(ClusterAdmission.CLOUD_MEMBER, setOf(pods(0)), "edge1", setOf(edgePods))), false);
+    }
+
+    /** Signs an admission as the host. */
+    public SignedRecord admit(ClusterAdmission admission, long version) {
+        return authority().sign(ClusterAdmission.subject(name, admission.name()), new Scope.ClusterSet(), version(version), admission);
+    }
+
+    /** Signs a profile for this cluster's scope with any key. */
+    public SignedRecord sign(RecordSigner writer, ClusterProfile profile, long version) {
+        return writer.sign(ClusterProfile.subject(name), new Scope.OfCluster(name), version(version), profile);
+    }
+
+    public SignedRecord bundle(long version, RecordSigner... authorities) {
+        var listed = Stream.of(authorities).map(each -> new Payload.TrustBundle.Authority(each.key(), new AuthorityConstraints.Unconstrained()));
+        return root().sign(new Subject(name, "trust"), new Scope.Fabric(), version(version), new Payload.TrustBundle(listed.toList()));
+    }
+
+    public SignedRecord revoke(RecordPublicKey key) {
+        return root().sign(new Subject(name, "key:" + key.hex()), new Scope.Fabric(), version(1), new Payload.Revocation(key, "test"));
+    }
+
+    /** Returns the records that stay within this cluster, including its membership. */
+    public List<SignedRecord> localRecords(TestCluster host, String... edgeCommunities) {
+        var settings = new Payload.FabricSettings(name, setOf(podCidr()), setOf(SERVICES), FABRIC, new TreeMap<>(Map.of(subject(0), List.of(publicAddress()))), 1400);
+        return List.of(
+                bundle(1, authority()),
+                authority().sign(new Subject(name, "fabric"), new Scope.Fabric(), version(1), settings),
+                authority().sign(new Subject(name, "membership"), new Scope.Fabric(), version(1), new ClusterMembership(host.name, host.root().key(), true)),
+                grant(0, "cloud1", setOf(Role.CLOUD, Role.CONNECTOR), setOf()),
+                grant(1, "edge1", setOf(Role.EDGE), setOf(edgeCommunities)));
+    }
+
+    /** Returns the admissions and profiles of a set in which all clusters share one Community. */
+    public static List<SignedRecord> sharedRecords(String community, TestCluster host, TestCluster... members) {
+        return Stream.concat(Stream.of(host), Stream.of(members))
+                .flatMap(each -> Stream.of(host.admit(each.admission(community), 1), each.sign(each.authority(), each.profile(), 1)))
+                .toList();
+    }
+
+    private SignedRecord grant(int node, String nodeName, SortedSet<Role> roles, SortedSet<String> communities) {
+        var grant = new Payload.NodeGrant(nodeName, roles, nodeName, "", "", FABRIC.address(10L + node), setOf(pods(node)), List.of(), communities, new TreeSet<>(), signer(node).key(), ikeKey(node));
+        return authority().sign(subject(node), new Scope.OfNode(subject(node)), version(1), grant);
+    }
+
+    private IkeKey ikeKey(int node) {
+        return Fabrics.ikeKey(1_000 + 5 * number + node);
+    }
+
+    private static RecordVersion version(long sequence) {
+        return new RecordVersion(1, sequence);
+    }
+
+    @SafeVarargs
+    private static <T extends Comparable<? super T>> SortedSet<T> setOf(T... values) {
+        var set = new TreeSet<T>();
+        for (T each : values) {
+            set.add(each);
+        }
+        return set;
+    }
+}
