@@ -78,6 +78,8 @@ public final class NodeCore {
     private HostNetwork underlay = HostNetwork.UNKNOWN;
     private SortedMap<Cidr, Cidr> overlapping = new TreeMap<>();
     private SortedSet<Subject> reachablePeers = new TreeSet<>();
+    private Set<IpAddress> remoteConnectors = Set.of();
+    private NodeEffect.@Nullable PublishExports localExports;
 
     /**
      * Creates a core without a view or a plan.
@@ -129,6 +131,11 @@ public final class NodeCore {
                 localRecords.put(payload.type(), payload);
                 effects.add(new NodeEffect.PublishLocalRecord(payload));
             }
+            case NodeInput.LocalExportsChanged(var parts) -> {
+                localExports = new NodeEffect.PublishExports(parts);
+                effects.add(localExports);
+            }
+            case NodeInput.RemoteConnectorsChanged(var reachable) -> setRemoteConnectors(reachable);
             case NodeInput.HostNetworkChanged(var now) -> updateHostNetwork(now);
             case NodeInput.ConnectorUnresponsive(var addresses) -> {
                 unresponsive = addresses;
@@ -281,6 +288,13 @@ public final class NodeCore {
         reportPaths();
     }
 
+    private void setRemoteConnectors(Set<IpAddress> reachable) {
+        if (!reachable.equals(remoteConnectors)) {
+            remoteConnectors = reachable;
+            effects.add(new NodeEffect.SetRemoteConnectors(reachable));
+        }
+    }
+
     private void reportPaths() {
         if (lastPaths != null) {
             report(
@@ -313,6 +327,12 @@ public final class NodeCore {
         if (view != null) {
             effects.add(new NodeEffect.UpdateView(view));
             effects.add(new NodeEffect.SetReachablePeers(reachablePeers));
+        }
+        if (!remoteConnectors.isEmpty()) {
+            effects.add(new NodeEffect.SetRemoteConnectors(remoteConnectors));
+        }
+        if (localExports != null) {
+            effects.add(localExports);
         }
         localRecords
                 .values()

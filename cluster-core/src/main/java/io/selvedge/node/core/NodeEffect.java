@@ -6,6 +6,7 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Report;
+import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.Subject;
 import io.selvedge.plan.Plan;
 import io.selvedge.plan.service.FlapDamping;
@@ -17,6 +18,7 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -84,6 +86,12 @@ public sealed interface NodeEffect {
 
     /** Publishes a record about the local node through gossip. */
     record PublishLocalRecord(Payload payload) implements NodeEffect {}
+
+    /** Gives gossip all Services that this connector exports, by part name. */
+    record PublishExports(Map<String, ServiceSpec> parts) implements NodeEffect {}
+
+    /** Gives gossip the control addresses of the remote connectors that are reachable. */
+    record SetRemoteConnectors(Set<IpAddress> reachable) implements NodeEffect {}
 
     /**
      * Warns the operator about address overlaps. The map contains each prefix of the host's network

@@ -5,6 +5,7 @@ package io.selvedge.node.core;
 import io.selvedge.model.HealthChange;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
+import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.Subject;
 import io.selvedge.paths.ObservedPaths;
 import io.selvedge.paths.PeerPath;
@@ -53,6 +54,27 @@ public sealed interface NodeInput {
 
     /** A record that the node publishes about itself has new content. */
     record LocalRecordChanged(Payload payload) implements NodeInput {}
+
+    /**
+     * The Services that this connector exports to other clusters have changed.
+     *
+     * @param parts all exports by part name, {@code NAMESPACE/NAME[#part]}
+     */
+    record LocalExportsChanged(Map<String, ServiceSpec> parts) implements NodeInput {
+        public LocalExportsChanged {
+            parts = Map.copyOf(parts);
+        }
+    }
+
+    /**
+     * The set of remote connectors to which this connector has a working tunnel has changed. The
+     * set contains their control addresses.
+     */
+    record RemoteConnectorsChanged(Set<IpAddress> reachable) implements NodeInput {
+        public RemoteConnectorsChanged {
+            reachable = Set.copyOf(reachable);
+        }
+    }
 
     /**
      * The prefixes or routes of the host's own (underlay) network have been read and may have

@@ -210,6 +210,7 @@ public final class RecordReplica {
                 writeOwn(now, random);
             }
             case ReplicaInput.Published(var records) -> publish(records, now, random);
+            case ReplicaInput.ExportsChanged _, ReplicaInput.RemoteConnectorsChanged _, ReplicaInput.RemoteDatagram _ -> {}
             case ReplicaInput.LocalRecordChanged(var payload) -> {
                 localRecords.put(payload);
                 ownRecordsDirty = true;

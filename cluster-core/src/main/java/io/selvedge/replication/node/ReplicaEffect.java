@@ -11,6 +11,7 @@ import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.service.TrustedServices;
 import io.selvedge.replication.trust.View;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** An action that the caller of a {@link RecordReplica} must perform. */
 public sealed interface ReplicaEffect {
@@ -28,6 +29,16 @@ public sealed interface ReplicaEffect {
 
     /** Sends a datagram to a fabric address. */
     record Send(IpAddress to, Bytes datagram) implements ReplicaEffect {}
+
+    /** Sends a datagram from this connector's control address to that of a remote connector. */
+    record SendRemote(IpAddress to, Bytes datagram) implements ReplicaEffect {}
+
+    /**
+     * Closes the socket for gossip between clusters, and opens a new socket unless the address is
+     * null. An address is provided only after a remote connector has become reachable, so the host
+     * already has the address.
+     */
+    record BindControlAddress(@Nullable IpAddress address) implements ReplicaEffect {}
 
     /** Broadcasts this node's announcement on the LAN. */
     record Announce(Bytes announcement) implements ReplicaEffect {}

@@ -5,12 +5,15 @@ package io.selvedge.replication.node;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
+import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.gossip.GossipSettings;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.ObservedEndpoint;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -56,6 +59,28 @@ public sealed interface ReplicaInput {
      * io.selvedge.model.LocalPods}.
      */
     record LocalRecordChanged(Payload payload) implements ReplicaInput {}
+
+    /**
+     * Sets all Services that this connector exports. Only the differences from the stored records
+     * are published. Until the first such input, the exports of an earlier run stay in effect.
+     *
+     * @param parts each export by its part name, {@code NAMESPACE/NAME[#part]}
+     */
+    record ExportsChanged(Map<String, ServiceSpec> parts) implements ReplicaInput {
+        public ExportsChanged {
+            parts = Map.copyOf(parts);
+        }
+    }
+
+    /** Sets the control addresses of the remote connectors that are currently reachable. */
+    record RemoteConnectorsChanged(Set<IpAddress> reachable) implements ReplicaInput {
+        public RemoteConnectorsChanged {
+            reachable = Set.copyOf(reachable);
+        }
+    }
+
+    /** Delivers a datagram that arrived at this connector's control address. */
+    record RemoteDatagram(IpAddress from, Bytes bytes) implements ReplicaInput {}
 
     /**
      * Delivers records from a trusted source: the node's enrollment or an authority in the same

@@ -233,6 +233,10 @@ final class NodeGuardian extends AbstractBehavior<NodeGuardian.Message> {
                     services().tell(new ServicesActor.Update(update));
             case NodeEffect.PublishLocalRecord(var payload) ->
                     replication.tell(new ReplicationActor.PublishOwn(payload));
+            case NodeEffect.PublishExports(var parts) ->
+                    replication.tell(new ReplicationActor.PublishExports(parts));
+            case NodeEffect.SetRemoteConnectors(var reachable) ->
+                    replication.tell(new ReplicationActor.UpdateRemoteConnectors(reachable));
             case NodeEffect.SetPlanningFault(var cause) -> wiring.onPlanFailure(cause);
             case NodeEffect.WarnOverlaps(var prefixes) -> wiring.onOverlap(prefixes);
             case NodeEffect.SetPathMtu(var peer, var mtu) ->

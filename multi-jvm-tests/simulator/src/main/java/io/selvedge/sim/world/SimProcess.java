@@ -165,6 +165,10 @@ public final class SimProcess {
             case NodeEffect.UpdateServices update -> services.onUpdate(update);
             case NodeEffect.PublishLocalRecord(var payload) ->
                     input(new ReplicaInput.LocalRecordChanged(payload));
+            case NodeEffect.PublishExports(var parts) ->
+                    input(new ReplicaInput.ExportsChanged(parts));
+            case NodeEffect.SetRemoteConnectors(var reachable) ->
+                    input(new ReplicaInput.RemoteConnectorsChanged(reachable));
             case NodeEffect.JoinCluster _ -> startAuthority();
             case NodeEffect.UpdateView _,
                     NodeEffect.EnqueueReports _ -> {} // Reports are not simulated.

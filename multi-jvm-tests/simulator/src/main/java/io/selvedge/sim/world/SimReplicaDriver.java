@@ -3,6 +3,7 @@
 package io.selvedge.sim.world;
 
 import io.selvedge.model.Bytes;
+import io.selvedge.model.ClusterAdmission;
 import io.selvedge.model.IpAddress;
 import io.selvedge.node.core.NodeInput;
 import io.selvedge.replication.gossip.GossipSettings;
@@ -37,6 +38,7 @@ final class SimReplicaDriver {
 
     private @Nullable RecordReplica replica;
     private @Nullable IpAddress boundAddress;
+    private @Nullable IpAddress controlAddress;
     private long incarnation;
 
     SimReplicaDriver(SimNode node, List<SignedRecord> enrollment, Consumer<NodeInput> core) {
@@ -86,6 +88,7 @@ final class SimReplicaDriver {
     private void restart() {
         replica = null;
         boundAddress = null;
+        controlAddress = null;
         incarnation++;
         node.later(RESTART_MILLIS, this::open);
     }
@@ -119,7 +122,10 @@ final class SimReplicaDriver {
     void receive(int from, IpAddress source, Bytes datagram) {
         var running = replica;
         if (running != null && boundAddress != null) {
-            var input = new ReplicaInput.Datagram(source, datagram);
+            ReplicaInput input =
+                    controlAddress != null && ClusterAdmission.CONTROL_RANGE.contains(source)
+                            ? new ReplicaInput.RemoteDatagram(source, datagram)
+                            : new ReplicaInput.Datagram(source, datagram);
             var effects = running.on(input, node.clock().monotonic(), node.random());
             world.observer().onReceived(node, from, effects);
             perform(effects);
@@ -168,7 +174,9 @@ final class SimReplicaDriver {
                 world.observer().beforeDelete(node, records);
                 store.drop(records);
             }
-            case ReplicaEffect.Send(var to, var datagram) -> send(to, datagram);
+            case ReplicaEffect.Send(var to, var datagram) -> send(boundAddress, to, datagram);
+            case ReplicaEffect.SendRemote(var to, var datagram) -> send(controlAddress, to, datagram);
+            case ReplicaEffect.BindControlAddress(var address) -> controlAddress = address;
             case ReplicaEffect.Announce(var bytes) -> world.announce(node.number(), bytes);
             case ReplicaEffect.ViewUpdated(var view) -> {
                 world.observer().onViewUpdated(node, view);
@@ -204,8 +212,7 @@ final class SimReplicaDriver {
         }
     }
 
-    private void send(IpAddress to, Bytes datagram) {
-        var own = boundAddress;
+    private void send(@Nullable IpAddress own, IpAddress to, Bytes datagram) {
         if (own != null) {
             world.observer().beforeSend(node, datagram);
             var packet =

@@ -11,10 +11,13 @@ import akka.actor.typed.javadsl.Behaviors;
 import akka.actor.typed.javadsl.Receive;
 import akka.actor.typed.javadsl.TimerScheduler;
 import io.selvedge.model.Bytes;
+import io.selvedge.model.Cidr;
+import io.selvedge.model.ClusterAdmission;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.Scope;
+import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.Subject;
 import io.selvedge.node.core.NodeInput;
 import io.selvedge.node.settings.NodeIdentity;
@@ -23,6 +26,7 @@ import io.selvedge.node.status.MonotonicClock;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.store.FileRecordStore;
 import io.selvedge.node.store.SequenceFile;
+import io.selvedge.ratelimit.FloodLimits;
 import io.selvedge.ratelimit.KeyedLimiter;
 import io.selvedge.replication.gossip.GossipSettings;
 import io.selvedge.replication.gossip.SignedDatagram;
@@ -41,6 +45,8 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.SplittableRandom;
@@ -89,6 +95,9 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
      */
     record Incoming(IpAddress from, Bytes datagram, long at) implements Command {}
 
+    /** A gossip datagram that arrived at this connector's control address. */
+    private record RemoteIncoming(IpAddress from, Bytes datagram) implements Command {}
+
     /** An announcement received on the LAN. */
     private record AnnouncementReceived(Bytes announcement) implements Command {}
 
@@ -97,6 +106,12 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
 
     /** Publishes a payload in one of this node's own records. */
     public record PublishOwn(Payload payload) implements Command {}
+
+    /** Sets all Services that this connector exports, by part name. */
+    public record PublishExports(Map<String, ServiceSpec> parts) implements Command {}
+
+    /** Sets the control addresses of the remote connectors that are currently reachable. */
+    public record UpdateRemoteConnectors(Set<IpAddress> reachable) implements Command {}
 
     /** A request for all stored records that were signed with the given key. */
     public record GetRecords(RecordPublicKey writer, CompletableFuture<List<SignedRecord>> answer)
@@ -144,8 +159,13 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
     private final LanAnnouncer lan;
     private final MailboxQuota<IpAddress> datagrams = new MailboxQuota<>();
     private final MailboxQuota<String> announcements = new MailboxQuota<>();
+
+    /** The mailbox quota for remote clusters, by control CIDR. Local gossip has its own quota. */
+    private final MailboxQuota<Cidr> remoteDatagrams = new MailboxQuota<>();
+
     private final GossipTraffic traffic = new GossipTraffic();
     private @Nullable GossipSocket socket;
+    private @Nullable GossipSocket controlSocket;
     private SortedMap<Scope, String> digests = new TreeMap<>();
     private long digestRevision = -1;
     private int ticks;
@@ -281,6 +301,13 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
                 .onMessage(
                         PublishOwn.class,
                         own -> handle(new ReplicaInput.LocalRecordChanged(own.payload())))
+                .onMessage(RemoteIncoming.class, this::onRemoteDatagram)
+                .onMessage(
+                        PublishExports.class,
+                        exports -> handle(new ReplicaInput.ExportsChanged(exports.parts())))
+                .onMessage(
+                        UpdateRemoteConnectors.class,
+                        remote -> handle(new ReplicaInput.RemoteConnectorsChanged(remote.reachable())))
                 .onMessage(GetRecords.class, this::onGetRecords)
                 .onMessage(
                         UpdateReachable.class,
@@ -341,13 +368,52 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
         return handle(new ReplicaInput.Datagram(in.from(), in.datagram()));
     }
 
+    /** Replaces the socket for gossip between clusters, which is used for nothing but gossip. */
+    private void bindControlAddress(@Nullable IpAddress address) throws IOException {
+        if (controlSocket != null) {
+            controlSocket.close();
+            controlSocket = null;
+        }
+        if (address == null) {
+            return;
+        }
+        var actor = getContext().getSelf();
+        // Rate-limit on the socket's thread, so that a flood does not even wake this actor.
+        var rates = new KeyedLimiter<Cidr>(FloodLimits.CLUSTER_GOSSIP_BYTES);
+        controlSocket =
+                GossipSocket.open(
+                        address,
+                        settings.controlPort(),
+                        "cluster-gossip",
+                        (from, datagram) -> {
+                            var cluster = controlCidrOf(from);
+                            if (!ClusterAdmission.CONTROL_RANGE.contains(from)
+                                    || !rates.tryTake(cluster, SignedDatagram.cost(datagram.size()), clock.instant())) {
+                                remoteDatagrams.shed();
+                            } else if (remoteDatagrams.tryAcquire(cluster, datagram.size())) {
+                                actor.tell(new RemoteIncoming(from, datagram));
+                            }
+                        },
+                        statusRegistry.faults());
+    }
+
+    private static Cidr controlCidrOf(IpAddress address) {
+        return Cidr.of(address, ClusterAdmission.CONTROL_LENGTH);
+    }
+
+    private Behavior<Command> onRemoteDatagram(RemoteIncoming in) throws IOException {
+        remoteDatagrams.release(controlCidrOf(in.from()), in.datagram().size());
+        traffic.received(in.datagram());
+        return handle(new ReplicaInput.RemoteDatagram(in.from(), in.datagram()));
+    }
+
     private Behavior<Command> onAnnouncement(AnnouncementReceived received) throws IOException {
         announcements.release(LAN, received.announcement().size());
         return handle(new ReplicaInput.AnnouncementReceived(received.announcement()));
     }
 
     private Behavior<Command> onTick() throws IOException {
-        int overrun = datagrams.takeOverrun() + announcements.takeOverrun();
+        int overrun = datagrams.takeOverrun() + announcements.takeOverrun() + remoteDatagrams.takeOverrun();
         if (overrun > 0) {
             handle(new ReplicaInput.QueueOverflowed(overrun));
         }
@@ -406,7 +472,9 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
                     statusRegistry.faults().clear("records");
                 }
                 case ReplicaEffect.Delete(var records) -> file.drop(records);
-                case ReplicaEffect.Send(var to, var datagram) -> send(to, datagram);
+                case ReplicaEffect.Send(var to, var datagram) -> send(socket, to, datagram);
+                case ReplicaEffect.SendRemote(var to, var datagram) -> send(controlSocket, to, datagram);
+                case ReplicaEffect.BindControlAddress(var address) -> bindControlAddress(address);
                 case ReplicaEffect.Announce(var announcement) -> lan.announce(announcement);
                 case ReplicaEffect.ViewUpdated(var view) -> onViewChanged(view);
                 case ReplicaEffect.ServicesUpdated(var services) ->
@@ -447,9 +515,9 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
         return this;
     }
 
-    private void send(IpAddress to, Bytes datagram) {
-        if (socket != null) {
-            socket.send(to, datagram);
+    private void send(@Nullable GossipSocket through, IpAddress to, Bytes datagram) {
+        if (through != null) {
+            through.send(to, datagram);
             traffic.sent(datagram);
         }
     }
@@ -458,6 +526,7 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
         if (socket != null) {
             socket.close();
         }
+        bindControlAddress(null);
         lan.close();
         file.close();
         return this;
