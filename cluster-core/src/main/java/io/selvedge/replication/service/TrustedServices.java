@@ -199,6 +199,16 @@ public final class TrustedServices {
         return shards.stream().flatMap(List::stream).filter(Part::isFirst).map(Part::name);
     }
 
+    /** Returns the {@link #names} that start with a prefix, without examining the other names. */
+    public Stream<String> namesWithPrefix(String prefix) {
+        return shards.stream()
+                .flatMap(shard ->
+                        shard.subList(lowerBound(shard, prefix), shard.size()).stream()
+                                .takeWhile(part -> part.name().startsWith(prefix)))
+                .filter(Part::isFirst)
+                .map(Part::name);
+    }
+
     public boolean isEmpty() {
         return shards.stream().allMatch(List::isEmpty);
     }

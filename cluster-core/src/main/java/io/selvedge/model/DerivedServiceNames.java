@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.model;
+
+import java.util.function.Function;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Names the derived Services, which provide the ClusterIPs of a global Service in an importing
+ * cluster. A derived Service is in the namespace of the global Service and is named {@code
+ * global-HASH-SERVICE}, or {@code global-HASH-SERVICE-CLUSTER} if it leads to only one cluster.
+ *
+ * <p>Every name is a valid Service name (RFC 1035 label). The hash covers the full name of the
+ * Service, so long names that are shortened to the same text do not collide.
+ */
+public final class DerivedServiceNames {
+    private static final String PREFIX = "global-";
+    private static final Pattern DERIVED = Pattern.compile(PREFIX + "([0-9a-f]{16})-(.+)");
+    private static final int MAX_SERVICE_LENGTH = 22;
+
+    /** Longer cluster names are replaced by a hash of 16 digits, which no shorter name equals. */
+    private static final int MAX_CLUSTER_LENGTH = 15;
+
+    private DerivedServiceNames() {}
+
+    /** Returns the name of the derived Service that leads to the nearest endpoints. */
+    public static String nearest(String service) {
+        var shortened = service.substring(0, Math.min(service.length(), MAX_SERVICE_LENGTH));
+        return PREFIX + Digests.shortHex(service) + "-" + (shortened.endsWith("-") ? shortened.substring(0, shortened.length() - 1) + "0" : shortened);
+    }
+
+    /** Returns the name of the derived Service that leads to the endpoints in one cluster. */
+    public static String inCluster(String service, String cluster) {
+        return nearest(service) + "-" + (cluster.length() <= MAX_CLUSTER_LENGTH ? cluster : Digests.shortHex(cluster));
+    }
+
+    /** Returns whether a Service name, without its namespace, is reserved for derived Services. */
+    public static boolean isDerived(String name) {
+        return name.startsWith(PREFIX) && DERIVED.matcher(name).matches();
+    }
+
+    /**
+     * Returns the name of the global Service to which a derived Service belongs, or null if it is
+     * unknown.
+     *
+     * @param namesWithPrefix returns the names of the known Services that start with a prefix; it
+     *     is called only if the name was shortened
+     */
+    public static @Nullable String serviceOf(String derived, Function<String, Stream<String>> namesWithPrefix) {
+        var matcher = DERIVED.matcher(derived);
+        if (!matcher.matches()) {
+            return null;
+        }
+        var hash = matcher.group(1);
+        var rest = matcher.group(2);
+        for (int end = 1; end <= Math.min(rest.length(), MAX_SERVICE_LENGTH); end++) {
+            if ((end == rest.length() || rest.charAt(end) == '-') && Digests.shortHex(rest.substring(0, end)).equals(hash)) {
+                return rest.substring(0, end);
+            }
+        }
+        return rest.length() < MAX_SERVICE_LENGTH
+                ? null
+                : namesWithPrefix
+                        .apply(rest.substring(0, MAX_SERVICE_LENGTH - 1))
+                        .filter(name -> Digests.shortHex(name).equals(hash))
+                        .findFirst()
+                        .orElse(null);
+    }
+}

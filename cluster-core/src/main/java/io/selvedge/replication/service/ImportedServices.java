@@ -1,0 +1,156 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.replication.service;
+
+import io.selvedge.model.Cidr;
+import io.selvedge.model.ClusterRoutes;
+import io.selvedge.model.ExportedService;
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.ServiceSpec;
+import io.selvedge.model.Subject;
+import io.selvedge.replication.trust.ClusterSetView;
+import io.selvedge.replication.trust.TrustedCluster;
+import io.selvedge.replication.trust.View;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An immutable snapshot of the Services that the partners of a cluster export to it. For each
+ * partner it uses the copy of the connector that receives the traffic, because only that connector
+ * knows which endpoints it can reach. Creating a snapshot decodes no Service.
+ */
+public final class ImportedServices {
+    private final ClusterSetView clusterSet;
+    private final SortedMap<String, Source> sources = new TreeMap<>();
+
+    /** The chosen copy of a partner's exports. */
+    private record Source(TrustedCluster cluster, TrustedServices services, boolean reachable) {}
+
+    /** Creates the snapshot for a cluster as a whole, in which any connector may provide a route. */
+    public ImportedServices(View view, TrustedExports exports) {
+        this(view, exports, connectorsOf(view));
+    }
+
+    /**
+     * Creates the snapshot for one node.
+     *
+     * @param connectors the connectors of the own cluster that the node can use, best first
+     */
+    public ImportedServices(View view, TrustedExports exports, List<Subject> connectors) {
+        this.clusterSet = view.clusterSet();
+        if (exports.isEmpty()) {
+            return;
+        }
+        var usable = connectors.stream().map(view::clusterRoutes).toList();
+        var reported = Stream.concat(usable.stream(), connectorsOf(view).stream().map(view::clusterRoutes)).toList();
+        for (var partner : clusterSet.partners()) {
+            var name = partner.name();
+            var copies = exports.of(name);
+            if (copies.isEmpty()) {
+                continue;
+            }
+            var connector =
+                    reported.stream()
+                            .sorted(Comparator.comparing(routes -> !routes.reaches(name)))
+                            .flatMap(routes -> Stream.ofNullable(routes.clusters().get(name)))
+                            .map(ClusterRoutes.Route::connector)
+                            .filter(used -> partner.connectors().stream().anyMatch(each -> each.name().equals(used)))
+                            .findFirst()
+                            .orElse(copies.firstKey());
+            sources.put(name, new Source(partner, exports.of(name, connector), usable.stream().anyMatch(routes -> routes.reaches(name))));
+        }
+    }
+
+    private static List<Subject> connectorsOf(View view) {
+        var settings = view.settings();
+        return settings == null ? List.of() : List.copyOf(settings.payload().connectors().keySet());
+    }
+
+    /** Returns the {@code namespace/name} of every Service that a partner exports. */
+    public SortedSet<String> names() {
+        return sources.values().stream().flatMap(each -> each.services().names()).collect(Collectors.toCollection(TreeSet::new));
+    }
+
+    /** Returns the {@link #names} that start with a prefix, possibly more than once. */
+    public Stream<String> namesWithPrefix(String prefix) {
+        return sources.values().stream().flatMap(each -> each.services().namesWithPrefix(prefix));
+    }
+
+    /** Returns whether a connector reports a route to a partner that exports Services. */
+    public boolean reaches(String cluster) {
+        var source = sources.get(cluster);
+        return source != null && source.reachable();
+    }
+
+    /**
+     * Merges the exports of the Service {@code namespace/name} with the local Service. Remote
+     * endpoints outside the Communities that the two clusters share are omitted; endpoints of
+     * clusters that are down are not.
+     *
+     * @param local the Service of that name in the own cluster, or null. It is ignored unless it is
+     *     global.
+     * @return null if no cluster has a global Service of that name
+     */
+    public @Nullable GlobalService get(String id, @Nullable ServiceSpec local) {
+        var own = clusterSet.own();
+        var exporters = new ArrayList<GlobalService.Exporter>();
+        var here = own == null ? null : own.profile();
+        var zone = here == null ? "" : here.zone();
+        var region = here == null ? "" : here.region();
+        if (local != null && ExportedService.isGlobal(local)) {
+            exporters.add(new GlobalService.Exporter(clusterSet.self(), zone, region, GlobalService.Proximity.CLUSTER, ExportedService.of(local, local.pods()).spec()));
+        }
+        sources.forEach((name, source) -> {
+            var exported = source.services().get(id);
+            var there = source.cluster().profile();
+            if (exported == null || there == null || own == null) {
+                return;
+            }
+            var shared = own.sharedWith(source.cluster()).stream().flatMap(community -> source.cluster().podCidrs(community).stream()).toList();
+            var pods = exported.spec().pods().stream().filter(pod -> isWithin(pod.address(), shared)).toList();
+            var proximity =
+                    !zone.isEmpty() && zone.equals(there.zone())
+                            ? GlobalService.Proximity.ZONE
+                            : !region.isEmpty() && region.equals(there.region()) ? GlobalService.Proximity.REGION : GlobalService.Proximity.ALL;
+            exporters.add(new GlobalService.Exporter(name, there.zone(), there.region(), proximity, exported.spec().withPods(pods)));
+        });
+        exporters.sort(Comparator.comparing(GlobalService.Exporter::isRemote).thenComparing(each -> !each.cluster().equals(clusterSet.host())));
+        return exporters.isEmpty() ? null : new GlobalService(exporters);
+    }
+
+    private static boolean isWithin(@Nullable IpAddress address, List<Cidr> prefixes) {
+        return address != null && prefixes.stream().anyMatch(prefix -> prefix.contains(address));
+    }
+
+    /**
+     * Returns the Services whose exports, or the state of whose exporters, may differ from an
+     * earlier snapshot.
+     */
+    public Set<String> changedSince(ImportedServices before) {
+        var changed = new HashSet<String>();
+        boolean sameOwn = Objects.equals(clusterSet.own(), before.clusterSet.own()) && clusterSet.host().equals(before.clusterSet.host());
+        var clusters = new TreeSet<>(sources.keySet());
+        clusters.addAll(before.sources.keySet());
+        for (var cluster : clusters) {
+            var now = sources.get(cluster);
+            var then = before.sources.get(cluster);
+            if (sameOwn && now != null && then != null && now.reachable() == then.reachable() && now.cluster().equals(then.cluster())) {
+                changed.addAll(now.services().changedSince(then.services()));
+            } else {
+                Stream.of(now, then).filter(Objects::nonNull).flatMap(each -> each.services().names()).forEach(changed::add);
+            }
+        }
+        return changed;
+    }
+}
