@@ -79,6 +79,9 @@ public record IkeWorkerDaemon(int number) {
         var resources = new TreeMap<String, PlannedResource<IpsecResource>>();
         if (areEnabled(plan)) {
             resources.putAll(plan.relay());
+            plan.clusterPaths().tunnels().stream()
+                    .flatMap(ClusterPathPlan.Tunnel::connections)
+                    .forEach(connection -> resources.remove(connection.key()));
             for (var peer : plan.peers().values()) {
                 var assigned = peer.alternates().assigned();
                 if (peer.connection() != null

@@ -29,6 +29,7 @@ public final class IncrementalPlanner {
     private final HostNetworkSettings config;
     private final ViewDiff viewDiff = new ViewDiff();
     private final IncrementalPeerPlanner peers;
+    private final ClusterPathPlanner clusterPaths;
     private final PacketFilterPlanner pairs;
     private final Map<Subject, IpAddress> authorities = new HashMap<>();
     private SortedSet<IpAddress> rateLimitExempt = new TreeSet<>();
@@ -44,6 +45,7 @@ public final class IncrementalPlanner {
     public IncrementalPlanner(Subject self, HostNetworkSettings config) {
         this.self = self;
         this.config = config;
+        this.clusterPaths = new ClusterPathPlanner(config);
         this.peers = new IncrementalPeerPlanner(self, config);
         this.pairs = new PacketFilterPlanner(self);
     }
@@ -54,7 +56,7 @@ public final class IncrementalPlanner {
      */
     public Plan next(View view) {
         try {
-            return compute(view);
+            return clusterPaths.addTo(compute(view), view);
         } catch (RuntimeException bug) {
             reset();
             throw bug;

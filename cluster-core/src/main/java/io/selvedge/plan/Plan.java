@@ -6,6 +6,7 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.Subject;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.Map;
 import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -19,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param relay the resources of the IKE daemon for tunnels to connectors
  * @param direct the resources of the IKE daemon for direct tunnels
  * @param peers the plan for each peer, by subject
+ * @param clusterPaths the remote clusters to reach; their connections are part of {@code relay}
  */
 public record Plan(
         Subject self,
@@ -29,7 +31,8 @@ public record Plan(
         SortedMap<String, PlannedResource<IpsecResource>> relay,
         SortedMap<String, PlannedResource<IpsecResource>> direct,
         SortedMap<Subject, PeerPlan> peers,
-        CloudPlan cloud) {
+        CloudPlan cloud,
+        ClusterPathPlan clusterPaths) {
     public Plan {
         ip = Collections.unmodifiableSortedMap(ip);
         filter = Collections.unmodifiableSortedMap(filter);
@@ -37,6 +40,27 @@ public record Plan(
         relay = Collections.unmodifiableSortedMap(relay);
         direct = Collections.unmodifiableSortedMap(direct);
         peers = Collections.unmodifiableSortedMap(peers);
+    }
+
+    /** Creates a plan without remote clusters. */
+    public Plan(
+            Subject self,
+            @Nullable IpAddress ownAddress,
+            SortedMap<String, PlannedResource<IpResource>> ip,
+            SortedMap<String, PlannedResource<FilterResource>> filter,
+            SortedMap<String, PlannedResource<Conflist>> cni,
+            SortedMap<String, PlannedResource<IpsecResource>> relay,
+            SortedMap<String, PlannedResource<IpsecResource>> direct,
+            SortedMap<Subject, PeerPlan> peers,
+            CloudPlan cloud) {
+        this(self, ownAddress, ip, filter, cni, relay, direct, peers, cloud, ClusterPathPlan.NONE);
+    }
+
+    /** Returns a copy with paths to remote clusters and the IKE connections that they need. */
+    Plan with(ClusterPathPlan paths, Map<String, PlannedResource<IpsecResource>> connections) {
+        var otherRelay = new TreeMap<>(relay);
+        otherRelay.putAll(connections);
+        return new Plan(self, ownAddress, ip, filter, cni, otherRelay, direct, peers, cloud, paths);
     }
 
     /** Returns whether both plans require the same resources on the host, ignoring the reasons. */
@@ -58,7 +82,7 @@ public record Plan(
             SortedMap<String, PlannedResource<FilterResource>> otherFilter,
             CloudPlan otherCloud) {
         return new Plan(
-                self, ownAddress, otherIp, otherFilter, cni, relay, direct, peers, otherCloud);
+                self, ownAddress, otherIp, otherFilter, cni, relay, direct, peers, otherCloud, clusterPaths);
     }
 
     /**
@@ -77,7 +101,7 @@ public record Plan(
             otherRelay.remove(Objects.requireNonNull(previous.connection()).key());
             otherRelay.put(connection.key(), new PlannedResource<>(connection, peer.reason()));
         }
-        return new Plan(self, ownAddress, ip, filter, cni, otherRelay, direct, otherPeers, cloud);
+        return new Plan(self, ownAddress, ip, filter, cni, otherRelay, direct, otherPeers, cloud, clusterPaths);
     }
 
     /**

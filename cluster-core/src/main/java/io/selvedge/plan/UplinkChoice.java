@@ -115,7 +115,8 @@ public record UplinkChoice(
                 relay,
                 direct,
                 peers,
-                plan.cloud());
+                plan.cloud(),
+                plan.clusterPaths());
     }
 
     /**

@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.plan;
+
+import io.selvedge.model.Cidr;
+import io.selvedge.model.ClusterRoutes;
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.Subject;
+import io.selvedge.plan.IpsecResource.Connection;
+import java.util.Collections;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The part of a node's plan that lists the remote clusters that the node should reach, and on a
+ * connector the tunnels to their connectors. The routes are chosen at run time from probe results.
+ *
+ * @param controlAddress this connector's control address; null on other nodes, and until the
+ *     cluster's profile lists this connector
+ * @param clusters the remote clusters, by name
+ * @param localPods on a connector, the pod CIDRs of this cluster's other nodes that receive traffic
+ *     from remote clusters through the overlay, each with the fabric address of its node
+ * @param sources the source addresses for packets from the host itself, one per IP family
+ * @param problems on a connector, the reason why a cluster is not trusted, by cluster name
+ */
+public record ClusterPathPlan(
+        @Nullable IpAddress controlAddress,
+        SortedMap<String, RemoteCluster> clusters,
+        SortedMap<Cidr, IpAddress> localPods,
+        List<IpAddress> sources,
+        SortedMap<String, String> problems) {
+
+    public static final ClusterPathPlan NONE =
+            new ClusterPathPlan(null, new TreeMap<>(), new TreeMap<>(), List.of(), new TreeMap<>());
+
+    public ClusterPathPlan {
+        clusters = Collections.unmodifiableSortedMap(clusters);
+        localPods = Collections.unmodifiableSortedMap(localPods);
+        sources = List.copyOf(sources);
+        problems = Collections.unmodifiableSortedMap(problems);
+    }
+
+    /**
+     * Another cluster of the cluster set.
+     *
+     * @param partner whether the cluster shares a Community with this cluster
+     * @param prefixes the pod CIDRs that this node routes to the cluster through the overlay
+     * @param tunnels the tunnels to the cluster's connectors in order of preference; empty unless
+     *     this node is a connector
+     * @param reported the route to the cluster that each connector of this cluster has published
+     */
+    public record RemoteCluster(
+            String name,
+            boolean host,
+            boolean partner,
+            SortedSet<Cidr> prefixes,
+            List<Tunnel> tunnels,
+            SortedMap<Subject, ClusterRoutes.Route> reported) {
+        public RemoteCluster {
+            prefixes = Collections.unmodifiableSortedSet(prefixes);
+            tunnels = List.copyOf(tunnels);
+            reported = Collections.unmodifiableSortedMap(reported);
+        }
+    }
+
+    /**
+     * The tunnel to one connector of a remote cluster. Either end may initiate it.
+     *
+     * @param connector the node name of the remote connector
+     * @param address the control address of the remote connector
+     * @param preferred whether this end initiates first and resolves duplicate IKE SAs
+     * @param inbound the connection that accepts the remote connector from any address
+     * @param outbound one connection for each public address of the remote connector
+     */
+    public record Tunnel(
+            String cluster,
+            String connector,
+            IpAddress address,
+            boolean preferred,
+            Connection inbound,
+            List<Connection> outbound) {
+        public Tunnel {
+            outbound = List.copyOf(outbound);
+        }
+
+        /** Returns the IKE identity of the remote connector, which is unique in the cluster set. */
+        public String id() {
+            return inbound.remoteId();
+        }
+
+        public Stream<Connection> connections() {
+            return Stream.concat(Stream.of(inbound), outbound.stream());
+        }
+    }
+
+    /** Returns the tunnels to the connectors of all remote clusters. */
+    public List<Tunnel> tunnels() {
+        return clusters.values().stream().flatMap(each -> each.tunnels().stream()).toList();
+    }
+}

@@ -1,0 +1,259 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.plan;
+
+import io.selvedge.model.Cidr;
+import io.selvedge.model.ClusterAdmission;
+import io.selvedge.model.ClusterProfile.Connector;
+import io.selvedge.model.ClusterRoutes;
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.Payload.FabricSettings;
+import io.selvedge.model.Payload.NodeGrant;
+import io.selvedge.model.Subject;
+import io.selvedge.plan.ClusterPathPlan.RemoteCluster;
+import io.selvedge.plan.ClusterPathPlan.Tunnel;
+import io.selvedge.plan.IpsecResource.Connection;
+import io.selvedge.replication.trust.ClusterSetView;
+import io.selvedge.replication.trust.TrustedCluster;
+import io.selvedge.replication.trust.View;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Adds the {@link ClusterPathPlan} and the IKE connections to remote connectors to a node's plan.
+ * The result depends only on the arguments, and unchanged parts are reused. Not thread-safe.
+ */
+final class ClusterPathPlanner {
+    /**
+     * The longest node name that an IKE identity contains in full. The identity is part of the
+     * connection name, which VICI limits to 255 bytes.
+     */
+    private static final int MAX_NAME_LENGTH = 128;
+
+    private final HostNetworkSettings config;
+
+    private @Nullable Inputs inputs;
+    private Map<String, List<Tunnel>> tunnels = Map.of();
+    private Map<String, PlannedResource<IpsecResource>> connections = Map.of();
+    private @Nullable Plan base;
+    private @Nullable Plan result;
+
+    /** The inputs on which the tunnels depend. */
+    private record Inputs(ClusterSetView set, FabricSettings settings, NodeGrant own) {}
+
+    ClusterPathPlanner(HostNetworkSettings config) {
+        this.config = config;
+    }
+
+    /** Returns the plan with the paths to remote clusters, or the same plan if it needs none. */
+    @SuppressWarnings("ReferenceEquality") // A plan is replaced whenever it changes.
+    Plan addTo(Plan plan, View view) {
+        var settings = view.settings();
+        var own = view.grant(plan.self());
+        if (!view.clusterSet().isMember()
+                || settings == null
+                || own == null
+                || plan.ownAddress() == null) {
+            return plan;
+        }
+        var next = new Inputs(view.clusterSet(), settings.payload(), own.payload());
+        if (!next.equals(inputs)) {
+            inputs = null; // If planning fails, the next call must not reuse a part of the tunnels.
+            result = null;
+            planTunnels(next);
+            inputs = next;
+        }
+        var paths = paths(next, view, plan.self());
+        if (result == null || plan != base || !paths.equals(result.clusterPaths())) {
+            base = plan;
+            result = paths.equals(ClusterPathPlan.NONE) ? plan : plan.with(paths, connections);
+        }
+        return result;
+    }
+
+    private ClusterPathPlan paths(Inputs in, View view, Subject self) {
+        var set = in.set();
+        var home = set.own();
+        boolean connector = in.own().isConnector();
+        var clusters = new TreeMap<String, RemoteCluster>();
+        var problems = connector ? set.problems() : new TreeMap<String, String>();
+        var communities = home == null ? List.<String>of() : communities(in.own(), home);
+        if (home == null || (!connector && communities.isEmpty())) {
+            return new ClusterPathPlan(null, clusters, new TreeMap<>(), List.of(), problems);
+        }
+        var reports = new TreeMap<Subject, ClusterRoutes>();
+        in.settings().connectors().keySet().forEach(each -> reports.put(each, view.clusterRoutes(each)));
+        boolean usesOverlay = connector || !in.settings().cloud().usesForeignCni(in.own());
+        for (var remote : set.clusters().values()) {
+            var name = remote.name();
+            if (set.arePeers(set.self(), name)
+                    && (connector || communities.stream().anyMatch(remote.admission().communities()::containsKey))) {
+                boolean partner = !home.sharedWith(remote).isEmpty();
+                boolean routed = usesOverlay && (partner || set.isHost());
+                clusters.put(
+                        name,
+                        new RemoteCluster(
+                                name,
+                                name.equals(set.host()),
+                                partner,
+                                routed ? config.supported(Cidr.merged(remote.admission().podCidrs())) : new TreeSet<>(),
+                                tunnels.getOrDefault(name, List.of()),
+                                routesTo(name, reports)));
+            }
+        }
+        var listed = listed(in);
+        return new ClusterPathPlan(
+                listed == null ? null : home.admission().controlAddress(listed),
+                clusters,
+                connector ? localPods(in, view, self, home) : new TreeMap<>(),
+                in.settings().cloud().usesForeignCni(in.own())
+                        ? in.settings().cloud().probeAddresses(in.own())
+                        : config.supported(in.own().podCidrs()).stream().map(Cidr::gateway).toList(),
+                problems);
+    }
+
+    private static SortedMap<Subject, ClusterRoutes.Route> routesTo(
+            String cluster, Map<Subject, ClusterRoutes> reports) {
+        var routes = new TreeMap<Subject, ClusterRoutes.Route>();
+        reports.forEach((connector, report) -> {
+            var route = report.clusters().get(cluster);
+            if (route != null) {
+                routes.put(connector, route);
+            }
+        });
+        return routes;
+    }
+
+    /** Returns the shared Communities that include the pods of one of this cluster's nodes. */
+    private static List<String> communities(NodeGrant node, TrustedCluster home) {
+        var member = node.isEdge() ? node.name() : ClusterAdmission.CLOUD_MEMBER;
+        return home.admission().communities().entrySet().stream()
+                .filter(community -> community.getValue().contains(member))
+                .map(Map.Entry::getKey)
+                .toList();
+    }
+
+    private SortedMap<Cidr, IpAddress> localPods(Inputs in, View view, Subject self, TrustedCluster home) {
+        var members = new TreeSet<String>();
+        home.admission().communities().values().forEach(members::addAll);
+        var pods = new TreeMap<Cidr, IpAddress>();
+        if (members.isEmpty()) {
+            return pods;
+        }
+        view.grants().forEach((node, trusted) -> {
+            var grant = trusted.payload();
+            if (members.contains(grant.isEdge() ? grant.name() : ClusterAdmission.CLOUD_MEMBER)
+                    && !node.equals(self)
+                    && !in.settings().cloud().usesForeignCni(grant)) {
+                config.supported(grant.podCidrs()).forEach(cidr -> pods.put(cidr, grant.fabricAddress()));
+            }
+        });
+        return pods;
+    }
+
+    /** Returns this node's entry in the cluster's profile, or null if the profile lacks it. */
+    private static @Nullable Connector listed(Inputs in) {
+        var home = in.set().own();
+        return home == null || !in.own().isConnector()
+                ? null
+                : home.connectors().stream()
+                        .filter(each -> each.name().equals(in.own().name()))
+                        .filter(each -> each.ikeKey().equals(in.own().ikeKey()))
+                        .findFirst()
+                        .orElse(null);
+    }
+
+    private void planTunnels(Inputs in) {
+        tunnels = new HashMap<>();
+        connections = new HashMap<>();
+        var listed = listed(in);
+        if (listed == null) {
+            return;
+        }
+        var set = in.set();
+        var home = Objects.requireNonNull(set.own());
+        for (var remote : set.clusters().values()) {
+            if (set.arePeers(set.self(), remote.name())) {
+                var planned = new ArrayList<Tunnel>();
+                remote.connectors().forEach(each -> planned.add(tunnel(in, home, listed, remote, each)));
+                // Connectors at the same position prefer each other, which spreads the load.
+                Collections.rotate(planned, -home.connectors().indexOf(listed));
+                tunnels.put(remote.name(), planned);
+                var reason =
+                        new PlanReason(
+                                "connects to cluster " + remote.name(),
+                                Stream.concat(home.records().stream(), remote.records().stream()).toList());
+                planned.stream()
+                        .flatMap(Tunnel::connections)
+                        .forEach(each -> connections.put(each.key(), new PlannedResource<>(each, reason)));
+            }
+        }
+    }
+
+    /**
+     * Plans one end of a tunnel. No connection is marked as the initiator, because the IKE daemon
+     * must not re-establish a tunnel that the other end may already have replaced.
+     */
+    private Tunnel tunnel(Inputs in, TrustedCluster home, Connector here, TrustedCluster remote, Connector there) {
+        var address = remote.admission().controlAddress(there);
+        var inbound =
+                new Connection(
+                        identity(home, here),
+                        here.ikeKey(),
+                        identity(remote, there),
+                        there.ikeKey(),
+                        List.of(),
+                        Connection.IKE_PORT,
+                        false,
+                        new TreeSet<>(Set.of(home.admission().controlAddress(here).asCidr())),
+                        new TreeSet<>(Set.of(address.asCidr())));
+        int port = there.publicPort() == 0 ? Connection.IKE_PORT : there.publicPort();
+        var outbound =
+                there.publicAddresses().stream()
+                        .distinct()
+                        .filter(each -> isUnderlay(each, in))
+                        .map(each -> inbound.withRemote(List.of(each), port))
+                        .toList();
+        // The host is the most likely end to be reachable, so members initiate to it.
+        boolean first =
+                remote.name().equals(in.set().host())
+                        || (!in.set().isHost() && home.name().compareTo(remote.name()) < 0);
+        boolean preferred =
+                here.publicAddresses().isEmpty() || (first && !there.publicAddresses().isEmpty());
+        return new Tunnel(remote.name(), there.name(), address, preferred, inbound, outbound);
+    }
+
+    /**
+     * Returns a connector's IKE identity, {@code NODE@CLUSTER}. Node names repeat among clusters,
+     * and they cannot contain {@code @}, so the identity differs from that of every local node.
+     */
+    private static String identity(TrustedCluster cluster, Connector connector) {
+        var name = connector.name();
+        return (name.length() <= MAX_NAME_LENGTH ? name : name.substring(0, MAX_NAME_LENGTH) + connector.offset())
+                + "@"
+                + cluster.name();
+    }
+
+    /** Returns whether IKE packets for the address would leave the host outside any tunnel. */
+    private boolean isUnderlay(IpAddress address, Inputs in) {
+        return address.isRoutable()
+                && config.supports(address.asCidr())
+                && Stream.of(
+                                in.settings().clusterCidrs(),
+                                in.settings().serviceCidrs(),
+                                in.set().remoteCidrs(),
+                                Set.of(in.settings().fabricCidr(), ClusterAdmission.CONTROL_RANGE))
+                        .flatMap(Set::stream)
+                        .noneMatch(cidr -> cidr.contains(address));
+    }
+}
