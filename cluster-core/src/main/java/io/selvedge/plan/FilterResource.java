@@ -32,6 +32,7 @@ public sealed interface FilterResource extends HostResource {
      * @param rateLimitExempt on a connector or cloud node, the fabric addresses that are exempt
      *     from the TCP rate limit: the node's own and those of the authority nodes; empty on other
      *     nodes, which have no such limit
+     * @param overlay whether the node has the {@link IpResource.OverlayDevice}
      */
     record FixedRules(
             SortedSet<String> tunnelDevices,
@@ -42,13 +43,53 @@ public sealed interface FilterResource extends HostResource {
             int apiPort,
             boolean asymmetric,
             SortedSet<Cidr> protectedCidrs,
-            SortedSet<IpAddress> rateLimitExempt)
+            SortedSet<IpAddress> rateLimitExempt,
+            boolean overlay)
             implements FilterResource {
         public FixedRules {
             rateLimitExempt = Collections.unmodifiableSortedSet(new TreeSet<>(rateLimitExempt));
             protectedCidrs = Collections.unmodifiableSortedSet(new TreeSet<>(protectedCidrs));
             tunnelDevices = Collections.unmodifiableSortedSet(new TreeSet<>(tunnelDevices));
             localDevices = Collections.unmodifiableSortedSet(new TreeSet<>(localDevices));
+        }
+
+        /** Creates the rules of a node without the overlay. */
+        public FixedRules(
+                SortedSet<String> tunnelDevices,
+                SortedSet<String> localDevices,
+                int controlPort,
+                int gatewayPort,
+                int clusterPort,
+                int apiPort,
+                boolean asymmetric,
+                SortedSet<Cidr> protectedCidrs,
+                SortedSet<IpAddress> rateLimitExempt) {
+            this(
+                    tunnelDevices,
+                    localDevices,
+                    controlPort,
+                    gatewayPort,
+                    clusterPort,
+                    apiPort,
+                    asymmetric,
+                    protectedCidrs,
+                    rateLimitExempt,
+                    false);
+        }
+
+        /** Returns a copy for a node in a cluster set. */
+        public FixedRules inClusterSet(SortedSet<Cidr> allProtected, boolean withOverlay) {
+            return new FixedRules(
+                    tunnelDevices,
+                    localDevices,
+                    controlPort,
+                    gatewayPort,
+                    clusterPort,
+                    apiPort,
+                    asymmetric,
+                    allProtected,
+                    rateLimitExempt,
+                    withOverlay);
         }
 
         public boolean limitsTcpRate() {
@@ -66,6 +107,7 @@ public sealed interface FilterResource extends HostResource {
                                     clusterPort,
                                     apiPort)
                     + (asymmetric ? " one-way" : "")
+                    + (overlay ? " overlay" : "")
                     + protectedCidrs.stream()
                             .map(prefix -> " " + prefix)
                             .collect(Collectors.joining())
@@ -174,6 +216,29 @@ public sealed interface FilterResource extends HostResource {
         @Override
         public String key() {
             return "open " + cidr;
+        }
+    }
+
+    /**
+     * A pod CIDR of a remote cluster. Every packet from the overlay must have such a source or
+     * destination. A {@link ClusterCidr} with the same prefix protects it.
+     */
+    record RemoteCidr(Cidr cidr) implements FilterResource {
+        @Override
+        public String key() {
+            return "remote " + cidr;
+        }
+    }
+
+    /**
+     * Allows the node with a fabric or control address to send packets with the given source prefix
+     * through the overlay. The two may have different IP families. The prefixes of one sender must
+     * not overlap.
+     */
+    record OverlaySender(IpAddress sender, Cidr source) implements FilterResource {
+        @Override
+        public String key() {
+            return "sender " + sender.asCidr() + " " + source;
         }
     }
 

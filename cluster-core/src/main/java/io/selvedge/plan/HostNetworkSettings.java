@@ -105,6 +105,24 @@ public record HostNetworkSettings(
     /** The routing table that contains the routes to peers through the selected uplink. */
     public static final int UPLINK_TABLE = 224;
 
+    /** The routing table that contains the {@link IpResource.InboundOverlayRoute}s. */
+    public static final int INBOUND_OVERLAY_TABLE = 225;
+
+    /**
+     * The name of the device that encapsulates pod traffic between clusters. Calico's detection of
+     * the node address ignores names that start with {@code tunl}.
+     */
+    public static final String OVERLAY_DEVICE = "tunl-selvedge";
+
+    /** The UDP port of the overlay, which IANA has assigned to VXLAN-GPE. */
+    public static final int OVERLAY_PORT = 4790;
+
+    /**
+     * The MTU of the overlay, in bytes. It leaves room in a tunnel for an IPv6, a UDP and a
+     * VXLAN-GPE header, so it is the same in clusters with IPv4 and IPv6 fabric addresses.
+     */
+    public static final int OVERLAY_MTU = TUNNEL_MTU - 40 - 8 - 8;
+
     /**
      * The metric of Selvedge's uplink routes. The unusual value distinguishes them from the host's
      * own routes.

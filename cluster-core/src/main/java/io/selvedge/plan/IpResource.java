@@ -152,6 +152,83 @@ public sealed interface IpResource extends HostResource {
         }
     }
 
+    /**
+     * The VXLAN-GPE device {@link HostNetworkSettings#OVERLAY_DEVICE}, which encapsulates pod
+     * traffic between clusters. It has no addresses, because each route names the outer addresses.
+     */
+    record OverlayDevice() implements IpResource {
+        /** Returns whether the node has the device, and may thus have {@link OverlayRoute}s. */
+        public static boolean isPlanned(Plan plan) {
+            return plan.ip().containsKey(new OverlayDevice().key());
+        }
+
+        @Override
+        public String key() {
+            return "overlay-device";
+        }
+    }
+
+    /**
+     * A route that sends packets for a prefix of a remote cluster into the overlay. Like a {@link
+     * PathRoute}, it depends on the health of tunnels, is not part of the plan, and is installed in
+     * {@link HostNetworkSettings#PATH_TABLE}. The outer packet is routed like any other packet, so
+     * a route must lead {@code outerDestination} into a tunnel.
+     *
+     * <p>Only nodes with an {@link OverlayDevice} have these routes, one for each pod CIDR in the
+     * admission of a reachable cluster:
+     *
+     * <ul>
+     *   <li>An edge, or a cloud node whose CNI plugin is Selvedge, sends from its fabric address to
+     *       the fabric address of a connector that reaches the cluster.
+     *   <li>A connector sends from its control address to the control address of a connector of
+     *       that cluster, or of a host connector that relays. It may also send from its fabric
+     *       address to the fabric address of another connector of its own cluster.
+     * </ul>
+     *
+     * <p>The plan contains all other routes: the {@link InboundOverlayRoute}s of connectors, and
+     * the {@link EdgeRoute}s of cloud nodes that run Flannel or Calico.
+     *
+     * @param source the source address of packets from the host itself, which must be a local
+     *     address in the cluster's pod CIDRs and in the IP family of {@code to}; null if the node
+     *     has none
+     */
+    record OverlayRoute(
+            Cidr to, IpAddress outerSource, IpAddress outerDestination, @Nullable IpAddress source)
+            implements IpResource {
+        @Override
+        public String key() {
+            return "overlay %s dev %s from %s to %s%s"
+                    .formatted(
+                            to,
+                            HostNetworkSettings.OVERLAY_DEVICE,
+                            outerSource,
+                            outerDestination,
+                            source == null ? "" : " src " + source);
+        }
+    }
+
+    /**
+     * A route on a connector that passes packets from the overlay on to the node of its own cluster
+     * that has the prefix. It applies only to packets that came from the overlay, so traffic within
+     * the cluster is not encapsulated. Both outer addresses are fabric addresses. The route is part
+     * of the plan, because the route of the outer packet selects the tunnel.
+     */
+    record InboundOverlayRoute(Cidr to, IpAddress outerSource, IpAddress outerDestination)
+            implements IpResource {
+        @Override
+        public String key() {
+            return "inbound " + to + " from " + outerSource + " to " + outerDestination;
+        }
+    }
+
+    /** A routing rule that applies the {@link InboundOverlayRoute}s to packets from the overlay. */
+    record InboundOverlayRule(boolean v6, int priority) implements Rule {
+        @Override
+        public String key() {
+            return "inbound-rule " + (v6 ? "v6" : "v4") + " priority " + priority;
+        }
+    }
+
     /** A route that sends only probes, of any size, to a peer through an established tunnel. */
     record ProbeRoute(IpAddress to, String device, IpAddress source) implements IpResource {
         @Override

@@ -95,6 +95,13 @@ public final class SimKernelDriver<R extends HostResource> implements Driver<R> 
                             existing instanceof IpResource.PathRoute(var to, _, _, _)
                                     && to.equals(route.to()));
         }
+        if (resource instanceof IpResource.OverlayRoute route) {
+            installed
+                    .values()
+                    .removeIf(existing ->
+                            existing instanceof IpResource.OverlayRoute other
+                                    && other.to().equals(route.to()));
+        }
         installed.put(resource.key(), resource);
     }
 }

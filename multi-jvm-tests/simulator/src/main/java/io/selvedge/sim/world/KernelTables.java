@@ -69,6 +69,8 @@ public record KernelTables(
                         FilterResource.Underlay _,
                         FilterResource.CloudPods _,
                         FilterResource.OpenEdge _,
+                        FilterResource.RemoteCidr _,
+                        FilterResource.OverlaySender _,
                         FilterResource.Lan _ -> {}
             }
         }

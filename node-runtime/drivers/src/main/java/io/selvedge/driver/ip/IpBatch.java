@@ -21,6 +21,7 @@ import java.util.Map;
  * @param devices the lines that create devices, which run before all other lines
  * @param first the lines that run before the routing rules
  * @param last the lines that run after the routing rules
+ * @param overlay the lines that need the overlay device
  * @param sysctls the sysctl assignments, as {@code name=value}
  */
 record IpBatch(
@@ -29,6 +30,7 @@ record IpBatch(
         List<String> rules4,
         List<String> rules6,
         List<String> last,
+        List<String> overlay,
         List<String> sysctls) {
     /** The routing protocol number that marks kernel routes and rules as managed by Selvedge. */
     static final int PROTOCOL = 83;
@@ -51,6 +53,7 @@ record IpBatch(
     static IpBatch of(HostResourceDiff<IpResource> diff, Map<String, List<String>> bridges) {
         var batch =
                 new IpBatch(
+                        new ArrayList<>(),
                         new ArrayList<>(),
                         new ArrayList<>(),
                         new ArrayList<>(),
@@ -94,13 +97,15 @@ record IpBatch(
     private static int creationOrder(IpResource resource) {
         return switch (resource) {
             case IpResource.UnreachableRoute _ -> 0;
-            case IpResource.Device _ -> 1;
+            case IpResource.Device _, IpResource.OverlayDevice _ -> 1;
             case IpResource.Address _, IpResource.PodBridge _, IpResource.ProbePod _ -> 2;
             case IpResource.DeviceRoute _ -> 3;
             case IpResource.Rule _, IpResource.BypassRule _ -> 4;
             case IpResource.PathRoute _,
                     IpResource.ProbeRoute _,
                     IpResource.EdgeRoute _,
+                    IpResource.OverlayRoute _,
+                    IpResource.InboundOverlayRoute _,
                     IpResource.UplinkRoute _ ->
                     5;
             case IpResource.DeviceForwarding _, IpResource.Sysctl _ -> 6;
@@ -153,6 +158,11 @@ record IpBatch(
             case IpResource.EdgeRoute route -> last.add("route replace " + edgeRoute(route));
             case IpResource.PathRoute route -> first.add("route replace " + pathRoute(route));
             case IpResource.ProbeRoute route -> first.add("route replace " + probeRoute(route));
+            case IpResource.OverlayRoute route -> first.add("route replace " + overlayRoute(route));
+            case IpResource.InboundOverlayRoute route ->
+                    overlay.add("route replace " + inboundRoute(route));
+            // IpDriver creates the device separately, to explain a failure.
+            case IpResource.OverlayDevice _ -> {}
             case IpResource.DeviceForwarding(var device) ->
                     ForwardingSysctls.settings(device)
                             .forEach((name, value) -> sysctls.add(name + "=" + value));
@@ -178,6 +188,15 @@ record IpBatch(
             case IpResource.EdgeRoute route -> last.add("route del " + edgeRoute(route));
             case IpResource.PathRoute route -> last.add("route del " + pathRoute(route));
             case IpResource.ProbeRoute route -> last.add("route del " + probeRoute(route));
+            case IpResource.OverlayRoute route ->
+                    last.add("route del " + inTable(route.to(), HostNetworkSettings.PATH_TABLE));
+            case IpResource.InboundOverlayRoute route ->
+                    last.add(
+                            "route del "
+                                    + inTable(
+                                            route.to(), HostNetworkSettings.INBOUND_OVERLAY_TABLE));
+            case IpResource.OverlayDevice _ ->
+                    last.add("link del dev " + HostNetworkSettings.OVERLAY_DEVICE);
             // A sysctl always has a value, so it can be overwritten but not removed.
             case IpResource.DeviceForwarding _, IpResource.Sysctl _ -> {}
         }
@@ -211,6 +230,11 @@ record IpBatch(
                     case IpResource.SourceRule source ->
                             "from %s lookup %d".formatted(source.from(), source.table());
                     case IpResource.NonDefaultRoutesRule _ -> "lookup main suppress_prefixlength 0";
+                    case IpResource.InboundOverlayRule _ ->
+                            "iif %s lookup %d"
+                                    .formatted(
+                                            HostNetworkSettings.OVERLAY_DEVICE,
+                                            HostNetworkSettings.INBOUND_OVERLAY_TABLE);
                 };
         (isV6(rule) ? rules6 : rules4).add("rule " + verb + " " + rule(selector, rule.priority()));
     }
@@ -225,6 +249,7 @@ record IpBatch(
             case IpResource.ProbeRejectRule each -> each.from().isV6();
             case IpResource.SourceRule each -> each.from().isV6();
             case IpResource.NonDefaultRoutesRule each -> each.v6();
+            case IpResource.InboundOverlayRule each -> each.v6();
         };
     }
 
@@ -245,6 +270,36 @@ record IpBatch(
                         PROTOCOL,
                         HostNetworkSettings.PATH_TABLE,
                         route.mtu() == 0 ? "" : " mtu " + route.mtu());
+    }
+
+    private static String overlayRoute(IpResource.OverlayRoute route) {
+        return inTable(route.to(), HostNetworkSettings.PATH_TABLE)
+                + encapsulation(route.outerSource(), route.outerDestination())
+                + (route.source() == null ? "" : " src " + route.source());
+    }
+
+    private static String inboundRoute(IpResource.InboundOverlayRoute route) {
+        return inTable(route.to(), HostNetworkSettings.INBOUND_OVERLAY_TABLE)
+                + encapsulation(route.outerSource(), route.outerDestination());
+    }
+
+    private static String inTable(Cidr to, int table) {
+        return "%s proto %d table %d".formatted(to, PROTOCOL, table);
+    }
+
+    /**
+     * Returns the arguments that lead a route into the overlay. The MTU is locked, so a tunnel with
+     * a smaller MTU fragments the outer packets. Only the first node of a path then has to report a
+     * packet as too big, and no ICMP error has to cross into another cluster.
+     */
+    private static String encapsulation(IpAddress from, IpAddress to) {
+        return " encap %s id 1 src %s dst %s dev %s mtu lock %d"
+                .formatted(
+                        to.isV6() ? "ip6" : "ip",
+                        from,
+                        to,
+                        HostNetworkSettings.OVERLAY_DEVICE,
+                        HostNetworkSettings.OVERLAY_MTU);
     }
 
     private static String edgeRoute(IpResource.EdgeRoute route) {

@@ -116,6 +116,7 @@ public final class IpDriver implements Driver<IpResource> {
         IpJsonParser.routes(routes).forEach(found::add);
         IpJsonParser.edgeRoutes(routes).forEach(found::add);
         IpJsonParser.uplinkRoutes(routes).forEach(found::add);
+        IpJsonParser.inboundOverlayRoutes(routes).forEach(found::add);
         IpJsonParser.rules(IpJsonParser.objects(listings.get(2)), false).forEach(found::add);
         if (IpJsonParser.isIpv6Supported()) {
             IpJsonParser.rules(list("-6", "-d", "rule", "show"), true).forEach(found::add);
@@ -205,6 +206,41 @@ public final class IpDriver implements Driver<IpResource> {
                         each instanceof IpResource.DeviceForwarding
                                 || each instanceof IpResource.PodBridge)) {
             repairDevices();
+        }
+        // The overlay comes last, so that a kernel without VXLAN gets all other resources.
+        if (diff.add().stream()
+                .anyMatch(each -> each.resource() instanceof IpResource.OverlayDevice)) {
+            createOverlayDevice(links);
+        }
+        batch(batch.overlay());
+    }
+
+    /** Creates the overlay device, or restores the state and MTU of the existing device. */
+    private void createOverlayDevice(List<Map<String, Object>> links) throws IOException {
+        var name = HostNetworkSettings.OVERLAY_DEVICE;
+        if (links.stream().noneMatch(link -> name.equals(link.get("ifname")))) {
+            // ESP protects the outer packets, so they need no UDP checksum.
+            batch(
+                    "link add dev %s type vxlan external gpe dstport %d udp6zerocsumrx"
+                            .formatted(name, HostNetworkSettings.OVERLAY_PORT),
+                    "failed to create device %s for traffic between clusters; the kernel needs the"
+                                    .formatted(name)
+                            + " module vxlan (CONFIG_VXLAN), so load it with 'modprobe vxlan'");
+        }
+        batch(
+                "link set dev %s alias %s mtu %d up"
+                        .formatted(name, IpBatch.ALIAS, HostNetworkSettings.OVERLAY_MTU),
+                "failed to start device %s for traffic between clusters; make sure that no other"
+                                .formatted(name)
+                        + " program uses UDP port "
+                        + HostNetworkSettings.OVERLAY_PORT);
+    }
+
+    private void batch(String line, String failure) throws IOException {
+        var output = commands.attempt(Map.of(), line + "\n", List.of("ip", "-batch", "-"));
+        if (output.exit() != 0) {
+            throw new IOException(
+                    "%s (%s)".formatted(failure, output.stderr().lines().findFirst().orElse("")));
         }
     }
 
@@ -319,6 +355,8 @@ public final class IpDriver implements Driver<IpResource> {
             if (planned.resource() instanceof IpResource.EdgeRoute(var to, _)) {
                 // '!' follows ' ' in ASCII, so this range covers all keys with the prefix.
                 remove.subSet("edge " + to + " ", "edge " + to + "!").clear();
+            } else if (planned.resource() instanceof IpResource.InboundOverlayRoute route) {
+                remove.subSet("inbound " + route.to() + " ", "inbound " + route.to() + "!").clear();
             } else if (planned.resource() instanceof IpResource.UplinkRoute(var to, var table, _)) {
                 var keyPrefix = "uplink " + to + " table " + table;
                 remove.subSet(keyPrefix + " ", keyPrefix + "!").clear();

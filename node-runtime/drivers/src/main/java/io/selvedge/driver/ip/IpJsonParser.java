@@ -63,6 +63,11 @@ final class IpJsonParser {
                 .filter(IpJsonParser::isManaged)
                 .flatMap(link -> {
                     var name = text(link, "ifname");
+                    if (name.equals(HostNetworkSettings.OVERLAY_DEVICE)) {
+                        return isUp(link) && number(link, "mtu") == HostNetworkSettings.OVERLAY_MTU
+                                ? Stream.<IpResource>of(new IpResource.OverlayDevice())
+                                : Stream.<IpResource>of();
+                    }
                     var device = Stream.<IpResource>of(new IpResource.Device(name));
                     var addresses =
                             addresses(link, Set.of("global", "host"))
@@ -275,6 +280,47 @@ final class IpJsonParser {
                 });
     }
 
+    /**
+     * Returns a connector's routes for packets from the overlay, from {@code ip -j -d route show
+     * table all proto 83}.
+     */
+    static Stream<IpResource> inboundOverlayRoutes(List<Map<String, Object>> routes) {
+        return overlayRoutes(routes, HostNetworkSettings.INBOUND_OVERLAY_TABLE)
+                .map(route ->
+                        new IpResource.InboundOverlayRoute(
+                                route.to(), route.outerSource(), route.outerDestination()));
+    }
+
+    /** Returns the routes of one table that lead into the overlay. */
+    static Stream<IpResource.OverlayRoute> overlayRoutes(
+            List<Map<String, Object>> routes, int table) {
+        return routes.stream()
+                .filter(route ->
+                        text(route, "table").equals("" + table)
+                                && encapsulation(route).containsKey("src"))
+                .map(route ->
+                        new IpResource.OverlayRoute(
+                                cidr(text(route, "dst"), null, route.containsKey("pref")),
+                                IpAddress.parse(text(encapsulation(route), "src")),
+                                IpAddress.parse(outerDestination(route)),
+                                route.containsKey("prefsrc")
+                                        ? IpAddress.parse(text(route, "prefsrc"))
+                                        : null));
+    }
+
+    /** Returns the encapsulation of a route. Newer versions of ip(8) print it as an object. */
+    private static Map<String, Object> encapsulation(Map<String, Object> route) {
+        return switch (route.get("encap")) {
+            case Map<?, ?> nested -> object(nested);
+            case String _ -> route;
+            case null, default -> Map.of();
+        };
+    }
+
+    private static String outerDestination(Map<String, Object> route) {
+        return text(encapsulation(route), route.containsKey("encap-dst") ? "encap-dst" : "dst");
+    }
+
     private static IpResource.@Nullable NextHop hop(Map<String, Object> route) {
         return route.containsKey("gateway") && route.containsKey("prefsrc")
                 ? new IpResource.NextHop(
@@ -308,6 +354,9 @@ final class IpJsonParser {
                             ? new IpResource.RuleToMain(to, priority)
                             : new IpResource.UnderlayRule(to, from, priority));
         }
+        if (text(rule, "iif").equals(HostNetworkSettings.OVERLAY_DEVICE)) {
+            return Stream.of(new IpResource.InboundOverlayRule(v6, priority));
+        }
         if (number(rule, "tos") == IpResource.PROBE_TOS) {
             var from = IpAddress.parse(text(rule, "src"));
             return text(rule, "action").equals("unreachable")
@@ -340,6 +389,7 @@ final class IpJsonParser {
     static Stream<IpResource> paths(List<Map<String, Object>> routes) {
         return routes.stream()
                 .filter(route -> route.containsKey("dev") && route.containsKey("prefsrc"))
+                .filter(route -> !route.containsKey("encap"))
                 .flatMap(route -> {
                     var source = IpAddress.parse(text(route, "prefsrc"));
                     var to = cidr(text(route, "dst"), null, source.isV6());

@@ -41,6 +41,21 @@ final class IpResourceKeyParser {
                                     fields[3],
                                     IpAddress.parse(fields[5]),
                                     fields.length > 6 ? Integer.parseInt(fields[7]) : 0);
+                    case "overlay-device" -> new IpResource.OverlayDevice();
+                    case "overlay" ->
+                            new IpResource.OverlayRoute(
+                                    Cidr.parse(fields[1]),
+                                    IpAddress.parse(fields[5]),
+                                    IpAddress.parse(fields[7]),
+                                    fields.length > 8 ? IpAddress.parse(fields[9]) : null);
+                    case "inbound" ->
+                            new IpResource.InboundOverlayRoute(
+                                    Cidr.parse(fields[1]),
+                                    IpAddress.parse(fields[3]),
+                                    IpAddress.parse(fields[5]));
+                    case "inbound-rule" ->
+                            new IpResource.InboundOverlayRule(
+                                    fields[1].equals("v6"), Integer.parseInt(fields[3]));
                     case "probed" ->
                             new IpResource.ProbeRoute(
                                     IpAddress.parse(fields[1]),

@@ -4,6 +4,7 @@ package io.selvedge.driver.ip;
 
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.Driver;
+import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.HostResourceDiff;
 import io.selvedge.plan.IpResource;
 import java.io.IOException;
@@ -13,6 +14,7 @@ import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Reconciles the routes of healthy paths and of health probes, each in a dedicated routing table,
@@ -36,7 +38,10 @@ public final class PathRouteDriver implements Driver<IpResource> {
         var protocol = Integer.toString(IpBatch.PROTOCOL);
         var routes =
                 commands.run("", "ip", "-j", "route", "show", "table", "all", "proto", protocol);
-        return IpJsonParser.paths(IpJsonParser.objects(routes))
+        var listed = IpJsonParser.objects(routes);
+        return Stream.concat(
+                        IpJsonParser.paths(listed),
+                        IpJsonParser.overlayRoutes(listed, HostNetworkSettings.PATH_TABLE))
                 .map(IpResource::key)
                 .collect(Collectors.toCollection(TreeSet::new));
     }

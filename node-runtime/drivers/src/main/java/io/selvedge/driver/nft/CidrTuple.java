@@ -11,7 +11,7 @@ import java.util.stream.Collectors;
 
 /**
  * The prefixes of one filter set element: either a single prefix, or a source and a destination
- * prefix of the same address family.
+ * prefix, or an outer and an inner source. The first prefix determines the address family.
  */
 record CidrTuple(List<Cidr> sides) implements Comparable<CidrTuple> {
     private static final Comparator<CidrTuple> ORDER =
@@ -20,10 +20,6 @@ record CidrTuple(List<Cidr> sides) implements Comparable<CidrTuple> {
 
     CidrTuple {
         sides = List.copyOf(sides);
-        if (sides.stream().map(Cidr::isV6).distinct().count() != 1) {
-            throw new IllegalArgumentException(
-                    "all prefixes must have the same address family: " + sides);
-        }
     }
 
     static CidrTuple of(Cidr... sides) {

@@ -20,7 +20,12 @@ enum FilterSet {
     UNDERLAY(5, 1),
     LAN(6, 1),
     CLOUD(7, 1),
-    OPEN(8, 1);
+    OPEN(8, 1),
+    REMOTE(9, 1),
+    /** The senders of IPv4 packets through the overlay. The set's family is the outer family. */
+    IP_SENDERS(10, 2),
+    /** The senders of IPv6 packets through the overlay. */
+    IP6_SENDERS(11, 2);
 
     /**
      * The number that identifies this set in the nftables bookkeeping set, which records planned
@@ -55,7 +60,25 @@ enum FilterSet {
             case LAN -> new FilterResource.Lan(cidrs.getFirst());
             case CLOUD -> new FilterResource.CloudPods(cidrs.getFirst());
             case OPEN -> new FilterResource.OpenEdge(cidrs.getFirst());
+            case REMOTE -> new FilterResource.RemoteCidr(cidrs.getFirst());
+            case IP_SENDERS, IP6_SENDERS ->
+                    new FilterResource.OverlaySender(cidrs.getFirst().base(), cidrs.getLast());
         };
+    }
+
+    /** Returns whether the second part of an element is the inner source of an overlay packet. */
+    boolean listsSenders() {
+        return this == IP_SENDERS || this == IP6_SENDERS;
+    }
+
+    /**
+     * Returns the expression for the outer and inner source of an overlay packet. The inner header
+     * follows 8 bytes of UDP and 8 bytes of VXLAN-GPE.
+     */
+    String senderKey(boolean v6) {
+        return (v6 ? "ip6" : "ip")
+                + " saddr . "
+                + (this == IP_SENDERS ? "@th,224,32" : "@th,192,128");
     }
 
     /** Returns the nftables name of this set for one address family. */

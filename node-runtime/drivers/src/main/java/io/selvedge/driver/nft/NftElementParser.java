@@ -23,11 +23,20 @@ final class NftElementParser {
      * range that is not a single prefix.
      */
     static List<CidrTuple> tuples(Object element) {
+        return tuples(element, 32);
+    }
+
+    /**
+     * Returns the prefix tuples of a set element in which numbers represent addresses.
+     *
+     * @param bits the length of those addresses
+     */
+    static List<CidrTuple> tuples(Object element, int bits) {
         var tuples = new ArrayList<List<Cidr>>(List.of(List.of()));
         for (Object side : sides(element)) {
             var longer = new ArrayList<List<Cidr>>();
             for (var start : tuples) {
-                for (var prefix : prefixes(side)) {
+                for (var prefix : prefixes(side, bits)) {
                     var sides = new ArrayList<>(start);
                     sides.add(prefix);
                     longer.add(sides);
@@ -63,18 +72,24 @@ final class NftElementParser {
         };
     }
 
-    private static List<Cidr> prefixes(Object side) {
+    private static List<Cidr> prefixes(Object side, int bits) {
         if (side instanceof Map<?, ?> map) {
             if (map.get("prefix") instanceof Map<?, ?> prefix) {
                 return List.of(Cidr.parse(prefix.get("addr") + "/" + prefix.get("len")));
             }
             if (map.get("range") instanceof List<?> range) {
-                return prefixes(
-                        IpAddress.parse(String.valueOf(range.getFirst())),
-                        IpAddress.parse(String.valueOf(range.getLast())));
+                return prefixes(parse(range.getFirst(), bits), parse(range.getLast(), bits));
             }
         }
-        return List.of(IpAddress.parse(side.toString()).asCidr());
+        return List.of(parse(side, bits).asCidr());
+    }
+
+    private static IpAddress parse(Object value, int bits) {
+        var text = value.toString();
+        if (text.startsWith("0x")) {
+            return address(new BigInteger(text.substring(2), 16), bits);
+        }
+        return value instanceof Number ? address(new BigInteger(text), bits) : IpAddress.parse(text);
     }
 
     /** Returns the smallest list of prefixes that exactly covers an address range. */

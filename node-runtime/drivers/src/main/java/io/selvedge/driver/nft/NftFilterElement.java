@@ -4,6 +4,7 @@ package io.selvedge.driver.nft;
 
 import io.selvedge.model.Cidr;
 import io.selvedge.plan.FilterResource;
+import java.math.BigInteger;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
@@ -32,6 +33,12 @@ record NftFilterElement(FilterSet set, CidrTuple tuple) implements Comparable<Nf
             case FilterResource.Underlay(var cidr) -> single(FilterSet.UNDERLAY, cidr);
             case FilterResource.CloudPods(var cidr) -> single(FilterSet.CLOUD, cidr);
             case FilterResource.OpenEdge(var cidr) -> single(FilterSet.OPEN, cidr);
+            case FilterResource.RemoteCidr(var cidr) -> single(FilterSet.REMOTE, cidr);
+            case FilterResource.OverlaySender(var sender, var source) ->
+                    Stream.of(
+                            new NftFilterElement(
+                                    source.isV6() ? FilterSet.IP6_SENDERS : FilterSet.IP_SENDERS,
+                                    CidrTuple.of(sender.asCidr(), source)));
             case FilterResource.Lan(var cidr) -> single(FilterSet.LAN, cidr);
             case FilterResource.ServiceCidr(var cidr) -> single(FilterSet.SERVICES, cidr);
         };
@@ -48,8 +55,10 @@ record NftFilterElement(FilterSet set, CidrTuple tuple) implements Comparable<Nf
         var fields = List.of(key.split(" ", -1));
         var sides = fields.subList(1, fields.size()).stream().map(Cidr::parse).toList();
         for (var set : FilterSet.values()) {
-            if (sides.size() == set.sides && set.resource(sides).key().equals(key)) {
-                return Stream.of(new NftFilterElement(set, new CidrTuple(sides)));
+            if (sides.size() == set.sides
+                    && set.listsSenders() == key.startsWith("sender ")
+                    && set.resource(sides).key().equals(key)) {
+                return of(set.resource(sides));
             }
         }
         throw new IllegalArgumentException("invalid filter resource key: " + key);
@@ -57,6 +66,19 @@ record NftFilterElement(FilterSet set, CidrTuple tuple) implements Comparable<Nf
 
     String key() {
         return set.resource(tuple.sides()).key();
+    }
+
+    /** Formats the element in nft syntax, in which raw packet bytes are numbers. */
+    String text() {
+        if (!set.listsSenders()) {
+            return tuple.toString();
+        }
+        var source = tuple.sides().getLast();
+        var first = source.base().toBigInteger();
+        var size = BigInteger.ONE.shiftLeft(source.base().bits() - source.length());
+        var last = first.add(size).subtract(BigInteger.ONE);
+        return "%s . 0x%x".formatted(tuple.sides().getFirst(), first)
+                + (last.equals(first) ? "" : "-0x%x".formatted(last));
     }
 
     boolean isV6() {

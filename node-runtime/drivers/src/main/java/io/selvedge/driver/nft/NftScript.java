@@ -33,7 +33,10 @@ final class NftScript {
         for (boolean v6 : FAMILIES) {
             SETS.add(coveredSet(v6));
             for (var set : FilterSet.values()) {
-                SETS.add(set.nftName(v6));
+                // Older versions of nft(8) cannot declare these sets, so only the overlay has them.
+                if (!set.listsSenders()) {
+                    SETS.add(set.nftName(v6));
+                }
             }
         }
     }
@@ -87,6 +90,12 @@ final class NftScript {
             var type = v6 ? "ipv6_addr" : "ipv4_addr";
             for (var set : FilterSet.values()) {
                 var key = set.sides == 2 ? "type " + type + " . " + type : addressKey(v6);
+                if (set.listsSenders()) {
+                    if (skeleton == null || !skeleton.overlay()) {
+                        continue;
+                    }
+                    key = "typeof " + set.senderKey(v6);
+                }
                 text.append("\tset %s { %s; flags interval; }\n".formatted(set.nftName(v6), key));
             }
             text.append(
@@ -222,8 +231,7 @@ final class NftScript {
                         Collectors.groupingBy(
                                 each -> each.set().nftName(each.isV6()),
                                 TreeMap::new,
-                                Collectors.mapping(
-                                        each -> each.tuple().toString(), Collectors.toList())));
+                                Collectors.mapping(NftFilterElement::text, Collectors.toList())));
     }
 
     private static Map<String, List<String>> deniedElements(

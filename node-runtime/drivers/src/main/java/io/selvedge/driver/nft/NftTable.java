@@ -122,7 +122,7 @@ record NftTable(
         }
 
         private void addInstalled(String name, FilterSet set, Object element) {
-            var tuples = NftElementParser.tuples(element);
+            var tuples = NftElementParser.tuples(element, set == FilterSet.IP6_SENDERS ? 128 : 32);
             tuples.forEach(tuple -> installed.add(new NftFilterElement(set, tuple)));
             if (tuples.size() > 1) {
                 setsWithRanges.add(name);

@@ -80,7 +80,11 @@ class IpDriverNetnsIT extends IpContract {
             case IpResource.PodBridge(var name, _) ->
                     node.exec("ip address flush dev %s scope global".formatted(name));
             case IpResource.ProbePod _ -> node.exec("ip link del selvedge-probe");
-            case IpResource.PathRoute _, IpResource.ProbeRoute _ ->
+            case IpResource.OverlayDevice _,
+                    IpResource.InboundOverlayRoute _,
+                    IpResource.InboundOverlayRule _ ->
+                    throw new AssertionError("covered by OverlayNetnsIT");
+            case IpResource.PathRoute _, IpResource.ProbeRoute _, IpResource.OverlayRoute _ ->
                     throw new AssertionError("managed by another driver");
             case IpResource.DeviceForwarding _, IpResource.Sysctl _ ->
                     throw new AssertionError("a kernel setting cannot be removed");
