@@ -19,11 +19,21 @@ public record Intent(
         FabricIntent fabric,
         SortedMap<String, NodeIntent> nodes,
         SortedMap<String, CommunityIntent> communities,
-        SortedMap<String, ServiceIntent> services) {
+        SortedMap<String, ServiceIntent> services,
+        ClusterSetIntent clusterSet) {
     public Intent {
         nodes = Collections.unmodifiableSortedMap(new TreeMap<>(nodes));
         communities = Collections.unmodifiableSortedMap(new TreeMap<>(communities));
         services = Collections.unmodifiableSortedMap(new TreeMap<>(services));
+    }
+
+    /** Creates the intent of a fabric that declares nothing about other clusters. */
+    public Intent(
+            FabricIntent fabric,
+            SortedMap<String, NodeIntent> nodes,
+            SortedMap<String, CommunityIntent> communities,
+            SortedMap<String, ServiceIntent> services) {
+        this(fabric, nodes, communities, services, ClusterSetIntent.NONE);
     }
 
     /** Creates an intent without services. */
@@ -229,6 +239,6 @@ public record Intent(
     public Intent withSplitServices() {
         var parts = new TreeMap<>(services);
         services.forEach((id, service) -> parts.putAll(ServiceRecordSplitter.split(id, service)));
-        return new Intent(fabric, nodes, communities, parts);
+        return new Intent(fabric, nodes, communities, parts, clusterSet);
     }
 }

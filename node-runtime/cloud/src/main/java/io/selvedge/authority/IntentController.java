@@ -385,7 +385,7 @@ final class IntentController implements AutoCloseable {
         }
         var services = outages.next(desired.services(), unknownNodes, uptimeMillis());
         outagesDue = outages.due();
-        return new Intent(desired.fabric(), desired.nodes(), desired.communities(), services);
+        return new Intent(desired.fabric(), desired.nodes(), desired.communities(), services, desired.clusterSet());
     }
 
     private Duration nextRunDelay() {

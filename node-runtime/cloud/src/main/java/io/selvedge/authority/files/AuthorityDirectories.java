@@ -69,6 +69,11 @@ public record AuthorityDirectories(
         return state.resolve("kubernetes-version");
     }
 
+    /** Returns the store of the clusters that this cluster has joined or admitted. */
+    public ClusterSetStore clusterSet() {
+        return ClusterSetStore.in(state);
+    }
+
     public Path key() {
         return state.resolve(KEY_FILE);
     }

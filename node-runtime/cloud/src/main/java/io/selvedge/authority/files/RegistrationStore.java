@@ -64,7 +64,7 @@ public record RegistrationStore(Path directory) {
                 members.removeAll(revokedMembers);
                 return new CommunityIntent(name, members);
             });
-            return new Intent(intent.fabric(), nodes, communities, intent.services());
+            return new Intent(intent.fabric(), nodes, communities, intent.services(), intent.clusterSet());
         }
     }
 

@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.model;
+
+import java.util.Collections;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/**
+ * The part of the desired state that concerns other clusters.
+ *
+ * @param zone the zone of this cluster, or empty
+ * @param region the region of this cluster, or empty
+ * @param nodeCidrs the declared ranges of this cluster's host addresses, which the pod CIDRs of
+ *     other clusters must not overlap
+ * @param clusters the Cluster objects by name, which may include this cluster
+ * @param communities the members of each Community that lists a member of another cluster. Members
+ *     are written as {@code cluster.edge} or {@code cluster.connector}.
+ * @param deletedNodes the nodes whose deletion is not confirmed yet; they are in no Community
+ * @param records the memberships, admissions and profiles to publish, by entity ID. They are
+ *     derived from the other components and from the clusters that have joined.
+ */
+public record ClusterSetIntent(
+        String zone,
+        String region,
+        SortedSet<Cidr> nodeCidrs,
+        SortedMap<String, DeclaredCluster> clusters,
+        SortedMap<String, SortedSet<String>> communities,
+        SortedSet<String> deletedNodes,
+        SortedMap<String, Payload> records) {
+
+    public static final ClusterSetIntent NONE =
+            new ClusterSetIntent("", "", new TreeSet<>(), new TreeMap<>(), new TreeMap<>(), new TreeSet<>(), new TreeMap<>());
+
+    public ClusterSetIntent {
+        nodeCidrs = Collections.unmodifiableSortedSet(new TreeSet<>(nodeCidrs));
+        clusters = Collections.unmodifiableSortedMap(new TreeMap<>(clusters));
+        communities = Collections.unmodifiableSortedMap(new TreeMap<>(communities));
+        deletedNodes = Collections.unmodifiableSortedSet(new TreeSet<>(deletedNodes));
+        records = Collections.unmodifiableSortedMap(new TreeMap<>(records));
+    }
+
+    /**
+     * The limits that a Cluster object sets.
+     *
+     * @param cidrs the prefixes in which the cluster's pods must be; if empty, the cluster is
+     *     limited to the pod CIDRs with which it joined
+     * @param exportNamespaces see {@link ClusterAdmission#exportNamespaces}
+     */
+    public record DeclaredCluster(SortedSet<Cidr> cidrs, SortedSet<String> exportNamespaces) {
+        public DeclaredCluster {
+            cidrs = Collections.unmodifiableSortedSet(new TreeSet<>(cidrs));
+            exportNamespaces = Collections.unmodifiableSortedSet(new TreeSet<>(exportNamespaces));
+        }
+    }
+
+    public ClusterSetIntent withRecords(SortedMap<String, Payload> desired) {
+        return new ClusterSetIntent(zone, region, nodeCidrs, clusters, communities, deletedNodes, desired);
+    }
+}

@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.authority.clusterset;
+
+import io.selvedge.model.ClusterAdmission;
+import io.selvedge.model.ClusterMembership;
+import io.selvedge.model.Payload;
+import io.selvedge.model.RecordPublicKey;
+import io.selvedge.replication.record.SignedRecord;
+import java.util.Collections;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The results of all joins in which this cluster took part.
+ *
+ * @param members the clusters that joined this cluster, by name, including removed clusters
+ * @param host the host that this cluster joined last, or null if it never joined a cluster set
+ */
+public record ClusterSetState(SortedMap<String, JoinedMember> members, @Nullable JoinedHost host) {
+    public static final ClusterSetState EMPTY = new ClusterSetState(new TreeMap<>(), null);
+
+    public ClusterSetState {
+        members = Collections.unmodifiableSortedMap(new TreeMap<>(members));
+    }
+
+    /** Returns whether this cluster has joined a host and has not left it. */
+    public boolean isMember() {
+        return host != null && !host.left();
+    }
+
+    /** Returns the members that are not removed. */
+    public List<JoinedMember> activeMembers() {
+        return members.values().stream().filter(member -> !member.removed()).toList();
+    }
+
+    public ClusterSetState with(JoinedMember member) {
+        var all = new TreeMap<>(members);
+        all.put(member.name(), member);
+        return new ClusterSetState(all, host);
+    }
+
+    public ClusterSetState with(JoinedHost joined) {
+        return new ClusterSetState(members, joined);
+    }
+
+    /**
+     * Returns one message for each overlap of a cluster with the host or with another member.
+     *
+     * @param own the ranges of this cluster, which is the host
+     */
+    public List<String> overlaps(ClusterRanges joining, ClusterRanges own) {
+        return joining.overlaps(
+                Stream.concat(Stream.of(own), activeMembers().stream().map(JoinedMember::ranges)).toList());
+    }
+
+    /**
+     * Returns the state after a cluster has joined, possibly again and with a new root key. The
+     * caller must have checked for {@link #overlaps}.
+     *
+     * @param profile the signed profile from the join request
+     * @throws IllegalArgumentException if all control CIDRs are in use
+     */
+    public ClusterSetState admit(ClusterRanges joining, RecordPublicKey root, SignedRecord profile) {
+        var before = members.get(joining.name());
+        var used = members.values().stream().map(JoinedMember::controlIndex).collect(Collectors.toSet());
+        int index = before != null
+                ? before.controlIndex()
+                : IntStream.range(1, JoinedMember.CONTROL_CIDRS)
+                        .filter(each -> !used.contains(each))
+                        .findFirst()
+                        .orElseThrow(() -> new IllegalArgumentException(
+                                "a host can admit at most %d clusters, including removed clusters; reuse the name of a removed cluster"
+                                        .formatted(JoinedMember.CONTROL_CIDRS - 1)));
+        return with(new JoinedMember(joining, root, index, new TreeSet<>(), profile, false, false));
+    }
+
+    /** Returns the records of other clusters that this cluster's nodes need in order to connect. */
+    public List<SignedRecord> remoteRecords() {
+        return host != null && !host.left()
+                ? host.records()
+                : activeMembers().stream().flatMap(member -> Stream.ofNullable(member.profile())).toList();
+    }
+
+    /**
+     * Returns this state completed from a membership or an admission that this cluster published,
+     * so that a lost file does not end a membership. Other payloads are ignored.
+     *
+     * @param self the name of this cluster
+     * @param replace whether the record also overrides an existing entry, because this state comes
+     *     from a backup and may be older
+     */
+    public ClusterSetState recovered(String self, Payload published, boolean replace) {
+        if (published instanceof ClusterMembership(var name, var root, var active)) {
+            if (name.equals(self)) {
+                return replace && host != null ? with(host.asLeft()) : this;
+            }
+            var records = host != null && host.root().equals(root) ? host.records() : List.<SignedRecord>of();
+            return host == null || replace ? with(new JoinedHost(name, root, records, !active)) : this;
+        }
+        if (!(published instanceof ClusterAdmission admission) || admission.name().equals(self)) {
+            return this;
+        }
+        var before = members.get(admission.name());
+        var same = before != null && before.root().equals(admission.root()) ? before : null;
+        return before != null && !replace
+                ? this
+                : with(new JoinedMember(
+                        ClusterRanges.of(admission),
+                        admission.root(),
+                        (int) ClusterAdmission.CONTROL_RANGE.blockIndex(ClusterAdmission.CONTROL_LENGTH, admission.controlCidr().base()),
+                        admission.exportNamespaces(),
+                        same == null ? null : same.profile(),
+                        same != null && same.declared(),
+                        admission.removed()));
+    }
+}

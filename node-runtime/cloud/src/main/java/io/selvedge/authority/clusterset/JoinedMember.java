@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.authority.clusterset;
+
+import io.selvedge.model.Cidr;
+import io.selvedge.model.ClusterAdmission;
+import io.selvedge.model.RecordPublicKey;
+import io.selvedge.replication.record.SignedRecord;
+import java.util.Collections;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A cluster that has joined this host.
+ *
+ * @param controlIndex the index of the cluster's /16 in {@link ClusterAdmission#CONTROL_RANGE};
+ *     index 0 belongs to the host
+ * @param exportNamespaces the last accepted limit from the Cluster object
+ * @param profile the profile with which the cluster joined; null if the entry was recovered from
+ *     the published admission
+ * @param declared whether a Cluster object has existed since the join, so that its absence means
+ *     that it was deleted
+ * @param removed whether the membership has ended
+ */
+public record JoinedMember(
+        ClusterRanges ranges,
+        RecordPublicKey root,
+        int controlIndex,
+        SortedSet<String> exportNamespaces,
+        @Nullable SignedRecord profile,
+        boolean declared,
+        boolean removed) {
+
+    /** The number of control CIDRs, which limits the size of a cluster set. */
+    static final int CONTROL_CIDRS = (int) ClusterAdmission.CONTROL_RANGE.blocks(ClusterAdmission.CONTROL_LENGTH);
+
+    public JoinedMember {
+        if (controlIndex < 1 || controlIndex >= CONTROL_CIDRS) {
+            throw new IllegalArgumentException(
+                    "the control index must be between 1 and %d, got %d".formatted(CONTROL_CIDRS - 1, controlIndex));
+        }
+        exportNamespaces = Collections.unmodifiableSortedSet(new TreeSet<>(exportNamespaces));
+    }
+
+    public String name() {
+        return ranges.name();
+    }
+
+    public JoinedMember asRemoved() {
+        return new JoinedMember(ranges, root, controlIndex, exportNamespaces, profile, declared, true);
+    }
+
+    static Cidr controlCidr(int index) {
+        return ClusterAdmission.CONTROL_RANGE.block(ClusterAdmission.CONTROL_LENGTH, index);
+    }
+}
