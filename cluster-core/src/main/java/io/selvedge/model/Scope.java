@@ -105,6 +105,16 @@ public sealed interface Scope extends Comparable<Scope> {
         return this instanceof OfService && OfService.SHARDS.contains(this);
     }
 
+    /** Returns false for the scopes of Services and exports, which are too large for the view. */
+    default boolean isInView() {
+        return !isServiceShard() && !(this instanceof OfExports);
+    }
+
+    /** Returns whether the records of this scope are replicated between clusters. */
+    default boolean spansClusters() {
+        return this instanceof ClusterSet || this instanceof OfCluster || this instanceof OfExports;
+    }
+
     static Scope parse(String text) {
         int colon = text.indexOf(':');
         String kind = colon < 0 ? text : text.substring(0, colon);

@@ -19,6 +19,7 @@ import io.selvedge.plan.TcpFallbackPlanRewriter;
 import io.selvedge.plan.UplinkChoice;
 import io.selvedge.plan.service.FlapDamping;
 import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.service.TrustedExports;
 import io.selvedge.replication.service.TrustedServices;
 import io.selvedge.replication.trust.View;
 import io.selvedge.report.ChangeReporter;
@@ -67,6 +68,7 @@ public final class NodeCore {
     private final Map<RecordType, Payload> localRecords = new TreeMap<>();
     private @Nullable View view;
     private @Nullable TrustedServices services;
+    private TrustedExports exports = TrustedExports.NONE;
     private Map<Subject, FlapDamping.ProbeResult> probed = Map.of();
     private NodeInput.@Nullable PathsObserved lastPaths;
     private @Nullable IpAddress boundAddress;
@@ -117,6 +119,10 @@ public final class NodeCore {
             case NodeInput.ViewUpdated(var view) -> updateView(view);
             case NodeInput.ServicesUpdated(var now) -> {
                 services = now;
+                updateServices();
+            }
+            case NodeInput.ExportsUpdated(var now) -> {
+                exports = now;
                 updateServices();
             }
             case NodeInput.PeersProbed(var peers) -> {

@@ -14,6 +14,7 @@ import io.selvedge.plan.Plan;
 import io.selvedge.plan.UplinkChoice;
 import io.selvedge.plan.service.FlapDamping;
 import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.service.TrustedExports;
 import io.selvedge.replication.service.TrustedServices;
 import io.selvedge.replication.trust.View;
 import java.util.Collection;
@@ -30,6 +31,12 @@ public sealed interface NodeInput {
 
     /** The set of services in the node's records has changed. */
     record ServicesUpdated(TrustedServices services) implements NodeInput {}
+
+    /**
+     * The exported Services in the node's records have changed. At startup this event precedes the
+     * first {@link ServicesUpdated}.
+     */
+    record ExportsUpdated(TrustedExports exports) implements NodeInput {}
 
     /**
      * The health or latency of a peer has changed. The map contains the probe results of all peers.

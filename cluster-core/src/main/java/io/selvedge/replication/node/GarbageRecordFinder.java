@@ -21,7 +21,7 @@ final class GarbageRecordFinder {
     static List<SignedRecord> all(RecordSet stored, View view) {
         var garbage =
                 inScopes(
-                        stored.scopes().stream().filter(scope -> !scope.isServiceShard()).toList(),
+                        stored.scopes().stream().filter(Scope::isInView).toList(),
                         stored,
                         view);
         // Service records are numerous and become garbage only when their writer is revoked, so

@@ -21,6 +21,7 @@ import io.selvedge.replication.record.Sha256;
 import io.selvedge.replication.record.SignatureVerifier;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.Signer;
+import io.selvedge.replication.service.ExportReader;
 import io.selvedge.replication.service.ServiceReader;
 import io.selvedge.replication.trust.View;
 import io.selvedge.wire.GossipMessage;
@@ -69,6 +70,7 @@ public final class RecordReplica {
     private final SigningKeyCloneDetector duplicateKeyGuard = new SigningKeyCloneDetector();
     private final AuthorityHandover handover;
     private final ServiceReader services = new ServiceReader();
+    private final ExportReader exports = new ExportReader();
     private final RejectionCounts rejections = new RejectionCounts();
     private final TreeSet<Subject> reachable = new TreeSet<>();
     private final TreeSet<Scope> changed = new TreeSet<>();
@@ -127,7 +129,7 @@ public final class RecordReplica {
         this.view =
                 View.of(
                         stored.scopes().stream()
-                                .filter(scope -> !scope.isServiceShard())
+                                .filter(Scope::isInView)
                                 .flatMap(scope -> stored.decoded(scope).stream())
                                 .toList(),
                         self.root());
@@ -219,6 +221,10 @@ public final class RecordReplica {
         }
         if (!changed.isEmpty()) {
             updateView(now, random);
+        }
+        var exported = exports.read(records(), view.clusterSet());
+        if (exported != null) {
+            effects.add(new ReplicaEffect.ExportsUpdated(exported));
         }
         // Services are not read in start(), because that would delay tunnel setup.
         var served = services.read(records(), view.trust());
@@ -388,6 +394,8 @@ public final class RecordReplica {
     private void markChanged(SignedRecord record) {
         if (record.scope().isServiceShard()) {
             services.markChanged(record);
+        } else if (record.scope() instanceof Scope.OfExports) {
+            exports.markChanged(record);
         } else {
             changed.add(record.scope());
         }

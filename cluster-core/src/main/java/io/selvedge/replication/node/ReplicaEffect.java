@@ -8,6 +8,7 @@ import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.gossip.RejectionReason;
 import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.service.TrustedExports;
 import io.selvedge.replication.service.TrustedServices;
 import io.selvedge.replication.trust.View;
 import java.util.List;
@@ -48,6 +49,9 @@ public sealed interface ReplicaEffect {
 
     /** Provides the new set of trusted services. */
     record ServicesUpdated(TrustedServices services) implements ReplicaEffect {}
+
+    /** Provides the new set of Services that the clusters of the cluster set export. */
+    record ExportsUpdated(TrustedExports exports) implements ReplicaEffect {}
 
     /** Signals that a received datagram or record was rejected. */
     record Rejected(String from, RejectionReason cause, String detail) implements ReplicaEffect {}

@@ -184,6 +184,8 @@ final class SimReplicaDriver {
             }
             case ReplicaEffect.ServicesUpdated(var services) ->
                     core.accept(new NodeInput.ServicesUpdated(services));
+            case ReplicaEffect.ExportsUpdated(var exports) ->
+                    core.accept(new NodeInput.ExportsUpdated(exports));
             case ReplicaEffect.PeerLeftDirectPath(var peer) ->
                     core.accept(new NodeInput.PeerFellBackToRelay(peer));
             case ReplicaEffect.Rejected(var from, var cause, var detail) ->

@@ -479,6 +479,8 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
                 case ReplicaEffect.ViewUpdated(var view) -> onViewChanged(view);
                 case ReplicaEffect.ServicesUpdated(var services) ->
                         core.accept(new NodeInput.ServicesUpdated(services));
+                case ReplicaEffect.ExportsUpdated(var exports) ->
+                        core.accept(new NodeInput.ExportsUpdated(exports));
                 case ReplicaEffect.PeerLeftDirectPath(var peer) ->
                         core.accept(new NodeInput.PeerFellBackToRelay(peer));
                 case ReplicaEffect.Rejected(var from, var cause, var detail) -> {
