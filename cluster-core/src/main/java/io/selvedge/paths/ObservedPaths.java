@@ -3,6 +3,7 @@
 package io.selvedge.paths;
 
 import io.selvedge.model.IpAddress;
+import io.selvedge.plan.ClusterPathPlan;
 import io.selvedge.plan.IpsecResource.Connection;
 import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.PeerPlan.Daemon;
@@ -97,6 +98,11 @@ public final class ObservedPaths {
     public List<IkeSa> with(PeerPlan peer) {
         var byPeer = peer.daemon() == Daemon.RELAY ? relayByPeer : directByPeer;
         return Collections.unmodifiableList(byPeer.getOrDefault(peer.name(), List.of()));
+    }
+
+    /** Returns the IKE SAs with a connector of a remote cluster. */
+    public List<IkeSa> withRemoteConnector(ClusterPathPlan.Tunnel tunnel) {
+        return Collections.unmodifiableList(relayByPeer.getOrDefault(tunnel.id(), List.of()));
     }
 
     /** Returns the CHILD_SAs of the relay daemon, grouped by the peer's fabric address. */

@@ -19,27 +19,30 @@ import org.jspecify.annotations.Nullable;
  * The part of a node's plan that lists the remote clusters that the node should reach, and on a
  * connector the tunnels to their connectors. The routes are chosen at run time from probe results.
  *
+ * @param connector whether this node is a connector
+ * @param host whether this cluster is the host
  * @param controlAddress this connector's control address; null on other nodes, and until the
  *     cluster's profile lists this connector
  * @param clusters the remote clusters, by name
- * @param localPods on a connector, the pod CIDRs of this cluster's other nodes that receive traffic
- *     from remote clusters through the overlay, each with the fabric address of its node
+ * @param ownConnectors the connectors of this cluster
  * @param sources the source addresses for packets from the host itself, one per IP family
  * @param problems on a connector, the reason why a cluster is not trusted, by cluster name
  */
 public record ClusterPathPlan(
+        boolean connector,
+        boolean host,
         @Nullable IpAddress controlAddress,
         SortedMap<String, RemoteCluster> clusters,
-        SortedMap<Cidr, IpAddress> localPods,
+        List<Subject> ownConnectors,
         List<IpAddress> sources,
         SortedMap<String, String> problems) {
 
     public static final ClusterPathPlan NONE =
-            new ClusterPathPlan(null, new TreeMap<>(), new TreeMap<>(), List.of(), new TreeMap<>());
+            new ClusterPathPlan(false, false, null, new TreeMap<>(), List.of(), List.of(), new TreeMap<>());
 
     public ClusterPathPlan {
         clusters = Collections.unmodifiableSortedMap(clusters);
-        localPods = Collections.unmodifiableSortedMap(localPods);
+        ownConnectors = List.copyOf(ownConnectors);
         sources = List.copyOf(sources);
         problems = Collections.unmodifiableSortedMap(problems);
     }

@@ -73,7 +73,7 @@ final class ClusterPathPlanner {
             planTunnels(next);
             inputs = next;
         }
-        var paths = paths(next, view, plan.self());
+        var paths = paths(next, view, plan);
         if (result == null || plan != base || !paths.equals(result.clusterPaths())) {
             base = plan;
             result = paths.equals(ClusterPathPlan.NONE) ? plan : plan.with(paths, connections);
@@ -81,7 +81,7 @@ final class ClusterPathPlanner {
         return result;
     }
 
-    private ClusterPathPlan paths(Inputs in, View view, Subject self) {
+    private ClusterPathPlan paths(Inputs in, View view, Plan plan) {
         var set = in.set();
         var home = set.own();
         boolean connector = in.own().isConnector();
@@ -89,7 +89,7 @@ final class ClusterPathPlanner {
         var problems = connector ? set.problems() : new TreeMap<String, String>();
         var communities = home == null ? List.<String>of() : communities(in.own(), home);
         if (home == null || (!connector && communities.isEmpty())) {
-            return new ClusterPathPlan(null, clusters, new TreeMap<>(), List.of(), problems);
+            return new ClusterPathPlan(connector, false, null, clusters, List.of(), List.of(), problems);
         }
         var reports = new TreeMap<Subject, ClusterRoutes>();
         in.settings().connectors().keySet().forEach(each -> reports.put(each, view.clusterRoutes(each)));
@@ -113,12 +113,12 @@ final class ClusterPathPlanner {
         }
         var listed = listed(in);
         return new ClusterPathPlan(
+                connector,
+                set.isHost(),
                 listed == null ? null : home.admission().controlAddress(listed),
                 clusters,
-                connector ? localPods(in, view, self, home) : new TreeMap<>(),
-                in.settings().cloud().usesForeignCni(in.own())
-                        ? in.settings().cloud().probeAddresses(in.own())
-                        : config.supported(in.own().podCidrs()).stream().map(Cidr::gateway).toList(),
+                List.copyOf(reports.keySet()),
+                in.own().podCidrs().stream().map(Cidr::gateway).filter(plan::hasAddress).toList(),
                 problems);
     }
 
@@ -141,24 +141,6 @@ final class ClusterPathPlanner {
                 .filter(community -> community.getValue().contains(member))
                 .map(Map.Entry::getKey)
                 .toList();
-    }
-
-    private SortedMap<Cidr, IpAddress> localPods(Inputs in, View view, Subject self, TrustedCluster home) {
-        var members = new TreeSet<String>();
-        home.admission().communities().values().forEach(members::addAll);
-        var pods = new TreeMap<Cidr, IpAddress>();
-        if (members.isEmpty()) {
-            return pods;
-        }
-        view.grants().forEach((node, trusted) -> {
-            var grant = trusted.payload();
-            if (members.contains(grant.isEdge() ? grant.name() : ClusterAdmission.CLOUD_MEMBER)
-                    && !node.equals(self)
-                    && !in.settings().cloud().usesForeignCni(grant)) {
-                config.supported(grant.podCidrs()).forEach(cidr -> pods.put(cidr, grant.fabricAddress()));
-            }
-        });
-        return pods;
     }
 
     /** Returns this node's entry in the cluster's profile, or null if the profile lacks it. */

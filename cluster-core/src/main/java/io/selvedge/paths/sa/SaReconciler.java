@@ -15,9 +15,11 @@ import io.selvedge.plan.PeerPlan.Daemon;
 import io.selvedge.plan.Plan;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.Predicate;
 
 /**
@@ -103,7 +105,9 @@ public final class SaReconciler {
                 planned.put(connection.name(), peer);
             }
         }
-        deleteUnplanned(observed, planned, replaced, now, actions);
+        var remoteConnectors = new HashSet<String>();
+        plan.clusterPaths().tunnels().forEach(tunnel -> remoteConnectors.add(tunnel.id()));
+        deleteUnplanned(observed, planned, remoteConnectors, replaced, now, actions);
         for (var peer : planned.values()) {
             var connection = Objects.requireNonNull(peer.connection());
             var sas = IkeSas.of(connection.name(), observed.with(peer));
@@ -132,11 +136,12 @@ public final class SaReconciler {
 
     /**
      * Deletes the IKE SAs of unplanned connections, at the latest when the planned SA has replaced
-     * them.
+     * them. {@link ClusterSaManager} handles the SAs with planned remote connectors.
      */
     private void deleteUnplanned(
             ObservedPaths observed,
             Map<String, PeerPlan> planned,
+            Set<String> remoteConnectors,
             Predicate<PeerPlan> replaced,
             long now,
             List<PathAction> actions) {
@@ -151,7 +156,7 @@ public final class SaReconciler {
                     new OrphanSaCleaner.Context(daemon, observed, plannedPeers, replaced, now);
             for (var sa : daemonSas) {
                 var name = IkeSas.peerOf(sa.connection());
-                if (name != null && !planned.containsKey(sa.connection())) {
+                if (name != null && !remoteConnectors.contains(name) && !planned.containsKey(sa.connection())) {
                     var reason = orphans.deletionReason(sa, name, context);
                     var action =
                             reason == null

@@ -361,6 +361,11 @@ public final class PathSelector {
         return path != null && (path.type() == PathType.DIRECT || path.type() == PathType.LAN);
     }
 
+    /** Returns the connector that relayed this node's traffic as of the last step, or null. */
+    public @Nullable PeerPlan activeConnector() {
+        return relays.connector();
+    }
+
     /** Returns the path to each peer as of the last step, by peer name. */
     public SortedMap<String, PeerPath> paths() {
         return new TreeMap<>(paths);

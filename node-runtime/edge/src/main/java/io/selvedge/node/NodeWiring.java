@@ -51,6 +51,7 @@ import io.selvedge.node.status.MonotonicClock;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.uplinks.UplinkController;
 import io.selvedge.node.uplinks.UplinksActor;
+import io.selvedge.paths.ClusterProbe;
 import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.Plan;
 import io.selvedge.replication.trust.View;
@@ -154,6 +155,10 @@ record NodeWiring(
                         probers(
                                 Purpose.CONNECTOR,
                                 new ProbeRate(MonotonicClock::nowMillis, () -> false)),
+                        kind ->
+                                probers(
+                                        kind == ClusterProbe.SLOW ? Purpose.IDLE_CLUSTER : Purpose.CLUSTER,
+                                        new ProbeRate(MonotonicClock::nowMillis, () -> false)),
                         UdpIkeProber::new,
                         reflected ->
                                 new HostNatTraversal(

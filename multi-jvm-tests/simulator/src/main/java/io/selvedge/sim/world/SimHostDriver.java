@@ -97,6 +97,9 @@ final class SimHostDriver {
                                                 listener,
                                                 connectorProbeRate,
                                                 SimProber.CONNECTOR_MILLIS),
+                                kind ->
+                                        (source, _, listener) ->
+                                                new SimProber(node, source, listener, kind),
                                 ikeProber::withListener,
                                 traversal::withListener,
                                 node.clock()),

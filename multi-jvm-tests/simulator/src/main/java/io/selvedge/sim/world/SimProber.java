@@ -6,10 +6,12 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.node.paths.FpingProber;
 import io.selvedge.node.paths.ProbeRate;
 import io.selvedge.node.paths.Prober;
+import io.selvedge.paths.ClusterProbe;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Simulates ICMP probing by tracing echo packets through the simulated network, where each probe
@@ -39,6 +41,7 @@ final class SimProber implements Prober {
     private SortedSet<IpAddress> watched = new TreeSet<>();
     private SortedSet<IpAddress> idleTargets = new TreeSet<>();
     private int round;
+    private @Nullable ClusterProbe clusterProbe;
 
     SimProber(
             SimNode node,
@@ -54,6 +57,19 @@ final class SimProber implements Prober {
         this.listener = listener;
         this.probeRate = probeRate;
         probeRate.addListener(onAlert);
+    }
+
+    /** Creates a prober for remote connectors, which probes at a constant rate. */
+    SimProber(SimNode node, IpAddress source, FpingProber.Listener listener, ClusterProbe kind) {
+        this(
+                node,
+                source,
+                kind.tos() != 0,
+                listener,
+                new ProbeRate(node.clock()::monotonicMillis, () -> false),
+                kind.periodMillis());
+        clusterProbe = kind;
+        probeRate.removeListener(onAlert);
     }
 
     @Override
@@ -82,7 +98,7 @@ final class SimProber implements Prober {
     }
 
     private void probe(int ownRound) {
-        boolean fast = probeRate.isFast();
+        boolean fast = clusterProbe == null && probeRate.isFast();
         var targets = fast ? watched : idleTargets;
         if (ownRound != round || targets.isEmpty()) {
             return;
@@ -96,7 +112,7 @@ final class SimProber implements Prober {
                 answering.add(address);
                 node.later(world.roundTripMillis(), () -> listener.answered(address));
             } else {
-                node.later(TIMEOUT_MILLIS, () -> listener.missed(address));
+                node.later(clusterProbe == null ? TIMEOUT_MILLIS : ClusterProbe.TIMEOUT_MILLIS, () -> listener.missed(address));
                 if (answering.remove(address)) {
                     probeRate.startFastMode();
                 }

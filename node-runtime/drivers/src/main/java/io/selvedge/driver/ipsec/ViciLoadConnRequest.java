@@ -152,6 +152,10 @@ final class ViciLoadConnRequest {
      * of peers.
      */
     private static int reqid(Selectors selectors) {
+        var reserved = XfrmChildConfig.remoteConnectorReqid(selectors.remote());
+        if (reserved.isPresent()) {
+            return reserved.getAsInt();
+        }
         var sum = new CRC32();
         sum.update(
                 (selectors(selectors.local()) + " " + selectors(selectors.remote()))

@@ -4,9 +4,11 @@ package io.selvedge.driver.ipsec;
 
 import io.selvedge.jvici.ViciMessage;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.ClusterAdmission;
 import io.selvedge.plan.IpsecResource.Connection;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.OptionalInt;
 import java.util.SortedSet;
 import java.util.zip.CRC32;
 
@@ -38,6 +40,8 @@ final class XfrmChildConfig {
      */
     private static final int PEER_MARK_COUNT = 0x7ff;
 
+    private static final int REQID_REMOTE_CONNECTOR = 0x4000_0000;
+
     private XfrmChildConfig() {}
 
     /**
@@ -55,7 +59,9 @@ final class XfrmChildConfig {
         // Relaying peers all use the same reqid, because the kernel requires this for their
         // identical policies. Every other peer gets its own reqid, so that the SAs of peers that
         // share a NAT address are not confused.
-        child.put("reqid", Long.toString(relays ? interfaceId : checksum(connection.remoteId())))
+        var reserved = remoteConnectorReqid(remote);
+        long ownReqid = reserved.isPresent() ? reserved.getAsInt() : checksum(connection.remoteId());
+        child.put("reqid", Long.toString(relays ? interfaceId : ownReqid))
                 .put("if_id_in", Integer.toString(interfaceId))
                 .put("if_id_out", Integer.toString(interfaceId));
         if (connection.transit() != null) {
@@ -65,6 +71,17 @@ final class XfrmChildConfig {
                                     DECRYPTED_BIT + (relays ? peerMark(connection) : 0), MARK_MASK);
             child.put("mark_in", mark).put("set_mark_in", mark);
         }
+    }
+
+    /**
+     * Returns the reqid for a tunnel to a remote connector, or empty for other selectors. The reqid
+     * contains the position of the control address in its range. Unlike a checksum, it is thus
+     * unique, and a remote cluster cannot choose the reqid of another cluster.
+     */
+    static OptionalInt remoteConnectorReqid(SortedSet<Cidr> remote) {
+        return remote.size() == 1 && ClusterAdmission.CONTROL_RANGE.contains(remote.first())
+                ? OptionalInt.of(REQID_REMOTE_CONNECTOR | (int) ClusterAdmission.CONTROL_RANGE.index(remote.first().base()))
+                : OptionalInt.empty();
     }
 
     private static long checksum(String name) {

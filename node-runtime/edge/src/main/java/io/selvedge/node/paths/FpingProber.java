@@ -5,6 +5,7 @@ package io.selvedge.node.paths;
 import io.selvedge.driver.ChildProcess;
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.model.IpAddress;
+import io.selvedge.paths.ClusterProbe;
 import io.selvedge.paths.HealthProbeHistory;
 import java.io.IOException;
 import java.time.InstantSource;
@@ -91,7 +92,11 @@ public final class FpingProber implements Prober {
         /** Checks that pod traffic passes, which the probes of the tunnel itself do not show. */
         HEALTH(15_000, 500),
         /** Checks pod traffic within the cloud, where probes use no tunnel and are cheap. */
-        IN_CLOUD(500, 400);
+        IN_CLOUD(500, 400),
+        /** Checks a path to a remote cluster on which pod traffic depends, at a constant rate. */
+        CLUSTER(ClusterProbe.FAST.periodMillis(), ClusterProbe.TIMEOUT_MILLIS),
+        /** Checks any other tunnel to a remote cluster, at a constant rate. */
+        IDLE_CLUSTER(ClusterProbe.SLOW.periodMillis(), ClusterProbe.TIMEOUT_MILLIS);
 
         private final int periodMillis;
         private final int timeoutMillis;
@@ -334,6 +339,9 @@ public final class FpingProber implements Prober {
          * path probes always use the same rate for all addresses.
          */
         private List<IpAddress> fastTargets() {
+            if (purpose == Purpose.CLUSTER || purpose == Purpose.IDLE_CLUSTER) {
+                return List.of();
+            }
             return purpose == Purpose.PATH || all.size() <= FAST_ALL_MAX_ADDRESSES
                     ? all
                     : all.size() <= FAST_MAX_ADDRESSES ? List.copyOf(suspects) : List.of();

@@ -11,6 +11,9 @@ import io.selvedge.model.Subject;
 import io.selvedge.node.core.NodeInput;
 import io.selvedge.node.status.DriverOperationCounter;
 import io.selvedge.node.status.FlightRecorder;
+import io.selvedge.paths.ClusterPath;
+import io.selvedge.paths.ClusterPathDecision;
+import io.selvedge.paths.ClusterProbe;
 import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.paths.IkeSa;
 import io.selvedge.paths.ObservedPaths;
@@ -21,13 +24,16 @@ import io.selvedge.paths.PeerPath.State;
 import io.selvedge.paths.SaListDebouncer;
 import io.selvedge.paths.StunResult;
 import io.selvedge.paths.liveness.ProbeLog;
+import io.selvedge.paths.select.ClusterPathSelector;
 import io.selvedge.paths.select.PathSelector;
 import io.selvedge.plan.HostResourceDiff;
 import io.selvedge.plan.IpResource;
 import io.selvedge.plan.PeerPlan.Daemon;
 import io.selvedge.plan.Plan;
+import io.selvedge.plan.PlannedResource;
 import java.io.IOException;
 import java.time.InstantSource;
+import java.util.Collections;
 import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.HashMap;
@@ -38,11 +44,13 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -88,6 +96,8 @@ public final class PathController implements AutoCloseable {
      *     tunnels
      * @param core receives the result of each reconciliation and reports of suspected drift
      * @param connectorProbers creates the probers that compare connectors
+     * @param clusterProbers creates the probers for remote connectors, which probe at the constant
+     *     rate of their kind
      * @param traversals creates the NAT traversal, given a listener for STUN results that may be
      *     called from any thread
      */
@@ -100,6 +110,7 @@ public final class PathController implements AutoCloseable {
             Consumer<NodeInput> core,
             ProberFactory probers,
             ProberFactory connectorProbers,
+            Function<ClusterProbe, ProberFactory> clusterProbers,
             IkeProberFactory ikeProbers,
             Function<Consumer<StunResult>, NatTraversal> traversals,
             InstantSource clock) {}
@@ -110,6 +121,11 @@ public final class PathController implements AutoCloseable {
     private final Map<RecordType, Payload> published = new HashMap<>();
     private final PathSelector logic;
     private final PathProbes probes;
+    private final ClusterPathSelector clusters = new ClusterPathSelector();
+    private final ClusterProbers clusterProbers;
+    private SortedMap<String, ClusterPath> clusterPaths = new TreeMap<>();
+    private Set<IpAddress> remoteConnectors = Set.of();
+    private boolean clusterPathChanged;
     private @Nullable Plan plan;
     private @Nullable SortedSet<String> routes;
     private @Nullable SortedSet<String> appliedRoutes;
@@ -142,6 +158,17 @@ public final class PathController implements AutoCloseable {
         var log = new ProbeLog();
         this.logic = new PathSelector(log);
         this.probes = new PathProbes(deps, logic, log, millis, mailbox);
+        this.clusterProbers =
+                new ClusterProbers(
+                        deps.clusterProbers(),
+                        (kind, address, answered) -> {
+                            long at = millis.getAsLong();
+                            mailbox.accept(() -> {
+                                boolean changed = clusters.onProbe(kind, address, answered, at);
+                                clusterPathChanged |= changed;
+                                return changed;
+                            });
+                        });
         this.traversal =
                 deps.traversals().apply(result -> mailbox.accept(() -> logic.onStunResult(result)));
     }
@@ -154,6 +181,19 @@ public final class PathController implements AutoCloseable {
     /** Returns the path to each peer as of the last reconciliation, by peer name. */
     public SortedMap<String, PeerPath> paths() {
         return logic.paths();
+    }
+
+    /** Returns the path to each remote cluster as of the last reconciliation, by name. */
+    public SortedMap<String, ClusterPath> clusterPaths() {
+        return clusterPaths;
+    }
+
+    /**
+     * Returns whether a path to a remote cluster has failed or recovered since the last
+     * reconciliation. The next reconciliation must then not be delayed.
+     */
+    public boolean hasClusterPathChanged() {
+        return clusterPathChanged;
     }
 
     /**
@@ -237,6 +277,7 @@ public final class PathController implements AutoCloseable {
             return;
         }
         forceNext = false;
+        clusterPathChanged = false;
         var current = Objects.requireNonNull(plan, "cannot reconcile paths before a plan is set");
         try {
             var observed = observe().matchedTo(current);
@@ -246,8 +287,19 @@ public final class PathController implements AutoCloseable {
             if (decision.driftSuspected()) {
                 deps.core().accept(new NodeInput.DriftSuspected());
             }
-            applyRoutes(observed, decision);
-            for (var action : decision.actions()) {
+            var remote =
+                    clusters.step(
+                            current,
+                            observed,
+                            logic.activeConnector(),
+                            decision.unresponsive(),
+                            millis.getAsLong(),
+                            deps.clock().instant().getEpochSecond());
+            var allRoutes = new TreeMap<>(decision.routes());
+            allRoutes.putAll(remote.routes());
+            applyRoutes(observed, allRoutes, decision);
+            applyClusterDecision(remote, current);
+            for (var action : Stream.concat(decision.actions().stream(), remote.actions().stream()).toList()) {
                 if (!unavailable.contains(action.daemon())) {
                     execute(action);
                 }
@@ -267,7 +319,21 @@ public final class PathController implements AutoCloseable {
     @Override
     public void close() {
         probes.close();
+        clusterProbers.close();
         traversal.close();
+    }
+
+    private void applyClusterDecision(ClusterPathDecision decision, Plan current) {
+        clusterProbers.watch(current.clusterPaths().controlAddress(), decision.probes());
+        clusterPaths = Collections.unmodifiableSortedMap(decision.paths());
+        var report = decision.report();
+        if (report != null && !report.equals(published.put(report.type(), report))) {
+            deps.core().accept(new NodeInput.LocalRecordChanged(report));
+        }
+        if (!decision.reachable().equals(remoteConnectors)) {
+            remoteConnectors = decision.reachable();
+            deps.core().accept(new NodeInput.RemoteConnectorsChanged(remoteConnectors));
+        }
     }
 
     private void notifyCore(PathDecision decision, Plan current) {
@@ -361,9 +427,11 @@ public final class PathController implements AutoCloseable {
         }
     }
 
-    private void applyRoutes(ObservedPaths observed, PathDecision decision) throws IOException {
-        var diff = HostResourceDiff.between(observed.routes(), decision.routes());
-        var desired = new TreeSet<>(decision.routes().keySet());
+    private void applyRoutes(
+            ObservedPaths observed, SortedMap<String, PlannedResource<IpResource>> allRoutes, PathDecision decision)
+            throws IOException {
+        var diff = HostResourceDiff.between(observed.routes(), allRoutes);
+        var desired = new TreeSet<>(allRoutes.keySet());
         if (diff.isEmpty()) {
             appliedRoutes = desired;
             return;

@@ -142,6 +142,9 @@ public final class PathsActor extends AbstractBehavior<PathsActor.Command> {
     }
 
     private Behavior<Command> onReconcile() {
+        if (controller.hasClusterPathChanged()) {
+            return reconcile();
+        }
         if (!throttle.isDue(MonotonicClock.nowMillis())) {
             return this; // The request stays pending, so no new request is queued before the next
             // tick.
@@ -156,7 +159,11 @@ public final class PathsActor extends AbstractBehavior<PathsActor.Command> {
     }
 
     private Behavior<Command> onProbeResult(ProbeResult result) {
+        boolean queued = controller.hasClusterPathChanged();
         if (result.task().getAsBoolean()) {
+            if (!queued && controller.hasClusterPathChanged()) {
+                pending.set(false); // A pending request may have been postponed to the next tick.
+            }
             requestReconcile();
         }
         return this;
@@ -191,7 +198,7 @@ public final class PathsActor extends AbstractBehavior<PathsActor.Command> {
     private Behavior<Command> reconcile() {
         pending.set(false);
         long startedAt = MonotonicClock.nowMillis();
-        if (controller.plan() == null || !throttle.isDue(startedAt)) {
+        if (controller.plan() == null || !(throttle.isDue(startedAt) || controller.hasClusterPathChanged())) {
             return this;
         }
         boolean succeeded = true;
@@ -209,6 +216,7 @@ public final class PathsActor extends AbstractBehavior<PathsActor.Command> {
         throttle.recordPoll(connector ? established : 0, startedAt, MonotonicClock.nowMillis());
         statusRegistry.publish(
                 new StatusRegistry.Paths(paths, succeeded && established == paths.size()));
+        statusRegistry.publish(new StatusRegistry.Clusters(controller.clusterPaths()));
         return this;
     }
 

@@ -6,6 +6,7 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Scope;
+import io.selvedge.paths.ClusterPath;
 import io.selvedge.paths.HealthProbeHistory;
 import io.selvedge.paths.PathHealth;
 import io.selvedge.paths.PeerHealth;
@@ -77,6 +78,9 @@ public final class StatusRegistry {
      * plan is reachable.
      */
     public record Paths(SortedMap<String, PeerPath> peers, boolean complete) {}
+
+    /** The current path to each remote cluster, by cluster name. */
+    public record Clusters(SortedMap<String, ClusterPath> paths) {}
 
     /** The health of pod traffic through each tunnel, by peer name. */
     public record Tunnels(SortedMap<String, PeerHealth> health) {
@@ -171,6 +175,7 @@ public final class StatusRegistry {
     private volatile HostState host = new HostState(null, false);
     private final CompletableFuture<Void> started = new CompletableFuture<>();
     private volatile Tunnels tunnels = new Tunnels(new TreeMap<>());
+    private volatile Clusters clusters = new Clusters(new TreeMap<>());
     private volatile Paths paths = new Paths(new TreeMap<>(), false);
 
     public FlightRecorder flightRecorder() {
@@ -362,6 +367,14 @@ public final class StatusRegistry {
 
     public void publish(Paths snapshot) {
         paths = snapshot;
+    }
+
+    public Clusters clusters() {
+        return clusters;
+    }
+
+    public void publish(Clusters snapshot) {
+        clusters = snapshot;
     }
 
     public Tunnels tunnels() {

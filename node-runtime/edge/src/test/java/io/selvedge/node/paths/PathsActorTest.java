@@ -87,6 +87,7 @@ class PathsActorTest {
                                             return new FakeProber();
                                         },
                                         (_, _, _) -> new FakeProber(),
+                                        _ -> (_, _, _) -> new FakeProber(),
                                         _ -> new FakeIkeProber(),
                                         _ -> _ -> {},
                                         InstantSource.system()),
@@ -171,6 +172,7 @@ class PathsActorTest {
                         _ -> {},
                         (_, _, _) -> new FakeProber(),
                         (_, _, _) -> new FakeProber(),
+                        _ -> (_, _, _) -> new FakeProber(),
                         _ -> new FakeIkeProber(),
                         _ -> _ -> {},
                         InstantSource.system());

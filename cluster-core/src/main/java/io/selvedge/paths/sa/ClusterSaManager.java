@@ -1,0 +1,188 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.paths.sa;
+
+import io.selvedge.model.Backoff;
+import io.selvedge.paths.IkeSa;
+import io.selvedge.paths.IkeSas;
+import io.selvedge.paths.PathAction;
+import io.selvedge.plan.ClusterPathPlan.Tunnel;
+import io.selvedge.plan.PeerPlan.Daemon;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Maintains one IKE SA with one remote connector. Either end may initiate. An SA with the planned
+ * keys and control addresses stays in use while it works, even if the connection from which it was
+ * created is no longer planned. Not thread-safe. Times are milliseconds on a monotonic clock.
+ */
+public final class ClusterSaManager {
+    /** The time for which the end that is not preferred waits before it initiates. */
+    public static final long INITIATE_DELAY_MILLIS = 2_000;
+
+    /** The time after which an attempt to connect is replaced by one to the next address. */
+    private static final long ATTEMPT_MILLIS = 6_000;
+
+    /** The number of attempts after which each attempt lasts {@link #SLOW_ATTEMPT_MILLIS}. */
+    private static final int FAST_ATTEMPTS = 10;
+
+    private static final long SLOW_ATTEMPT_MILLIS = 30_000;
+
+    /** The longest delay between rejected attempts. It stays within the IKE_AUTH rate limit. */
+    private static final long RETRY_MAX_MILLIS = 5_000;
+
+    /** The time for which an unhealthy SA is retained. It doubles until a probe is answered. */
+    private static final long RENEWAL_MIN_MILLIS = 4_000;
+
+    private static final long RENEWAL_MAX_MILLIS = 60_000;
+
+    /** The time without inbound packets that shows that the other end does not use an SA. */
+    private static final long IDLE_MILLIS = 3_000;
+
+    /** The time for which the two ends may send through different SAs. */
+    private static final long CROSSED_MILLIS = 5_000;
+
+    private Map<Long, Activity> activities = Map.of();
+    private @Nullable RetryState attempt;
+    private @Nullable Long missingSince;
+    private long healthyAt = Long.MIN_VALUE;
+    private long rekeyedAt = Long.MIN_VALUE;
+    private long renewalMillis = RENEWAL_MIN_MILLIS;
+
+    /**
+     * The inbound activity of an IKE SA.
+     *
+     * @param since the time at which the SA was first seen, or at which {@code usable} changed
+     */
+    private record Activity(boolean usable, long since, long packets, long lastPacketAt) {}
+
+    /** Returns the SAs that can transport the tunnel's packets, with the SA in use last. */
+    public static List<IkeSa> usable(Tunnel tunnel, List<IkeSa> sas) {
+        return sas.stream()
+                .filter(sa -> IkeSas.isUsable(sa) && matches(sa, tunnel))
+                .sorted(Comparator.comparingLong(IkeSa::newestChildId))
+                .toList();
+    }
+
+    private static boolean matches(IkeSa sa, Tunnel tunnel) {
+        return IkeSas.haveSameKeys(sa.connection(), tunnel.inbound().name())
+                && IkeSas.isAccepted(sa, tunnel.inbound());
+    }
+
+    /**
+     * Adds the actions that the tunnel needs now.
+     *
+     * @param sas all IKE SAs with the remote connector
+     * @param healthy whether the remote connector responds to probes through the tunnel
+     */
+    public void step(Tunnel tunnel, List<IkeSa> sas, boolean healthy, long now, List<PathAction> actions) {
+        observe(sas, now);
+        boolean pending = false;
+        for (var sa : sas) {
+            if (sa.state() == IkeSa.State.ENDING || (IkeSas.isConnecting(sa) && !sa.initiator())) {
+                continue; // The IKE daemon deletes these SAs itself.
+            }
+            if (!matches(sa, tunnel)) {
+                terminate(sa, "its keys or control addresses are no longer accepted", actions);
+            } else if (!IkeSas.isUsable(sa)) {
+                pending = true;
+                boolean slow = attempt != null && attempt.tries() > FAST_ATTEMPTS;
+                if (now - activity(sa).since() >= (slow ? SLOW_ATTEMPT_MILLIS : ATTEMPT_MILLIS)) {
+                    terminate(sa, "the remote connector does not respond", actions);
+                } else if (IkeSas.isConnecting(sa)
+                        && tunnel.connections().noneMatch(each -> each.name().equals(sa.connection()))) {
+                    terminate(sa, "the address of the remote connector has changed", actions);
+                }
+            }
+        }
+        var usable = usable(tunnel, sas);
+        if (usable.isEmpty()) {
+            initiateIfDue(tunnel, pending, now, actions);
+            return;
+        }
+        missingSince = null;
+        attempt = null;
+        if (healthy) {
+            healthyAt = now;
+            renewalMillis = RENEWAL_MIN_MILLIS;
+        }
+        if (now - Math.max(healthyAt, activity(usable.getLast()).since()) >= renewalMillis) {
+            usable.forEach(sa -> terminate(sa, "the tunnel does not respond to probes", actions));
+            renewalMillis = Backoff.delayAfter(renewalMillis, 1, RENEWAL_MAX_MILLIS);
+        } else {
+            deleteDuplicates(tunnel, usable, now, actions);
+        }
+    }
+
+    private void initiateIfDue(Tunnel tunnel, boolean pending, long now, List<PathAction> actions) {
+        if (missingSince == null) {
+            missingSince = now;
+        }
+        if (pending
+                || tunnel.outbound().isEmpty()
+                || !RetryState.isDue(attempt, now)
+                || (!tunnel.preferred() && now - missingSince < INITIATE_DELAY_MILLIS)) {
+            return;
+        }
+        var connection = tunnel.outbound().get(attempt == null ? 0 : attempt.tries() % tunnel.outbound().size());
+        attempt = RetryState.afterWithSlowGrowth(attempt, now, SaReconciler.RETRY_MIN_MILLIS, RETRY_MAX_MILLIS);
+        actions.add(
+                new PathAction.Initiate(
+                        Daemon.RELAY, connection, "tunnel to %s is planned but not established".formatted(tunnel.id())));
+    }
+
+    /**
+     * Deletes the SAs through which neither end sends, so that no packet is lost. Each end sends
+     * through its newest CHILD_SA. If both ends initiated at the same time, they can disagree on
+     * the newest. The preferred end then rekeys its choice, which makes it the newest at both ends.
+     */
+    private void deleteDuplicates(Tunnel tunnel, List<IkeSa> usable, long now, List<PathAction> actions) {
+        var newest = usable.getLast();
+        long since = Math.max(rekeyedAt, usable.stream().mapToLong(sa -> activity(sa).since()).max().orElseThrow());
+        boolean crossed = false;
+        for (var older : usable.subList(0, usable.size() - 1)) {
+            if (now - activity(older).lastPacketAt() < IDLE_MILLIS) {
+                crossed = true;
+            } else if (IkeSas.packetsIn(newest) > 0 || usable.size() > 2) {
+                terminate(older, "duplicate of a newer IKE SA", actions);
+            }
+        }
+        if (crossed && tunnel.preferred() && now - since >= CROSSED_MILLIS) {
+            rekeyedAt = now;
+            actions.add(
+                    new PathAction.Prefer(
+                            Daemon.RELAY,
+                            newest.newestChildId(),
+                            newest.connection(),
+                            "the remote connector sends through another IKE SA"));
+        }
+    }
+
+    private void observe(List<IkeSa> sas, long now) {
+        var next = new HashMap<Long, Activity>();
+        for (var sa : sas) {
+            var known = activities.get(sa.id());
+            boolean usable = IkeSas.isUsable(sa);
+            long packets = IkeSas.packetsIn(sa);
+            next.put(
+                    sa.id(),
+                    known == null || known.usable() != usable
+                            ? new Activity(usable, now, packets, now)
+                            : new Activity(
+                                    usable, known.since(), packets, packets == known.packets() ? known.lastPacketAt() : now));
+        }
+        activities = next;
+    }
+
+    private Activity activity(IkeSa sa) {
+        return Objects.requireNonNull(activities.get(sa.id()));
+    }
+
+    private static void terminate(IkeSa sa, String reason, List<PathAction> actions) {
+        actions.add(SaReconciler.terminate(Daemon.RELAY, sa, reason));
+    }
+}

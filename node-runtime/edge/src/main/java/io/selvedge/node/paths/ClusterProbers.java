@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.paths;
+
+import io.selvedge.model.IpAddress;
+import io.selvedge.paths.ClusterProbe;
+import java.util.Collections;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SortedSet;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs a connector's probers for remote connectors. A prober exists only while it has addresses to
+ * probe. Used only by the thread of the owning {@link PathController}.
+ */
+final class ClusterProbers implements AutoCloseable {
+    private final Function<ClusterProbe, PathController.ProberFactory> factories;
+    private final Listener listener;
+    private final Map<ClusterProbe, Prober> probers = new EnumMap<>(ClusterProbe.class);
+    private @Nullable IpAddress source;
+
+    /** Receives the result of each probe. May be called from any thread. */
+    @FunctionalInterface
+    interface Listener {
+        void probed(ClusterProbe kind, IpAddress address, boolean answered);
+    }
+
+    ClusterProbers(Function<ClusterProbe, PathController.ProberFactory> factories, Listener listener) {
+        this.factories = factories;
+        this.listener = listener;
+    }
+
+    /** Sets the addresses that are probed from this connector's control address. */
+    void watch(@Nullable IpAddress controlAddress, Map<ClusterProbe, SortedSet<IpAddress>> targets) {
+        if (!Objects.equals(controlAddress, source)) {
+            close();
+            source = controlAddress;
+        }
+        for (var kind : ClusterProbe.values()) {
+            var addresses = targets.getOrDefault(kind, Collections.emptySortedSet());
+            if (controlAddress != null && !addresses.isEmpty()) {
+                probers.computeIfAbsent(kind, _ -> open(kind, controlAddress)).watch(addresses, addresses);
+            } else if (probers.containsKey(kind)) {
+                probers.remove(kind).close();
+            }
+        }
+    }
+
+    private Prober open(ClusterProbe kind, IpAddress from) {
+        var results =
+                new FpingProber.Listener() {
+                    @Override
+                    public void answered(IpAddress address) {
+                        listener.probed(kind, address, true);
+                    }
+
+                    @Override
+                    public void missed(IpAddress address) {
+                        listener.probed(kind, address, false);
+                    }
+                };
+        return factories.apply(kind).open(from, kind.tos(), results);
+    }
+
+    @Override
+    public void close() {
+        probers.values().forEach(Prober::close);
+        probers.clear();
+    }
+}
