@@ -3,6 +3,7 @@
 package io.selvedge.plan;
 
 import io.selvedge.model.Cidr;
+import io.selvedge.model.ClusterAdmission;
 import io.selvedge.model.IpAddress;
 import java.util.Collections;
 import java.util.SortedSet;
@@ -195,6 +196,15 @@ public sealed interface IpResource extends HostResource {
     record OverlayRoute(
             Cidr to, IpAddress outerSource, IpAddress outerDestination, @Nullable IpAddress source)
             implements IpResource {
+        /**
+         * Returns whether the route leads to a control address. Such a route applies only to
+         * packets with {@link #PROBE_TOS}, which verify that the host relays between two members.
+         * All other packets for the address use its own tunnel.
+         */
+        public boolean isForProbes() {
+            return ClusterAdmission.CONTROL_RANGE.contains(to);
+        }
+
         @Override
         public String key() {
             return "overlay %s dev %s from %s to %s%s"

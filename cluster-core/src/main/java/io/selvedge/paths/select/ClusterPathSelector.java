@@ -257,7 +257,7 @@ public final class ClusterPathSelector {
                 }
                 if (hop != null && IpResource.OverlayDevice.isPlanned(plan)) {
                     add(
-                            new IpResource.RelayProbeRoute(tunnel.address(), hop.from(), hop.to()),
+                            new IpResource.OverlayRoute(tunnel.address().asCidr(), hop.from(), hop.to(), null),
                             "probes verify that the host relays to cluster " + cluster.name());
                 }
             }

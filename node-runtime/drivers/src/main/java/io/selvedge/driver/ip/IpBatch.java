@@ -189,7 +189,7 @@ record IpBatch(
             case IpResource.PathRoute route -> last.add("route del " + pathRoute(route));
             case IpResource.ProbeRoute route -> last.add("route del " + probeRoute(route));
             case IpResource.OverlayRoute route ->
-                    last.add("route del " + inTable(route.to(), HostNetworkSettings.PATH_TABLE));
+                    last.add("route del " + overlaySelector(route));
             case IpResource.InboundOverlayRoute route ->
                     last.add(
                             "route del "
@@ -272,8 +272,13 @@ record IpBatch(
                         route.mtu() == 0 ? "" : " mtu " + route.mtu());
     }
 
-    private static String overlayRoute(IpResource.OverlayRoute route) {
+    private static String overlaySelector(IpResource.OverlayRoute route) {
         return inTable(route.to(), HostNetworkSettings.PATH_TABLE)
+                + (route.isForProbes() ? " tos 0x%x".formatted(IpResource.PROBE_TOS) : "");
+    }
+
+    private static String overlayRoute(IpResource.OverlayRoute route) {
+        return overlaySelector(route)
                 + encapsulation(route.outerSource(), route.outerDestination())
                 + (route.source() == null ? "" : " src " + route.source());
     }
