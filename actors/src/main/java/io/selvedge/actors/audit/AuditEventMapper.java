@@ -80,7 +80,7 @@ record AuditEventMapper(
             case FabricEvent of -> FabricEventMapper.read(of);
             case NodeEvent of -> NodeEventMapper.read(entity, of);
             case TunnelEvent of -> TunnelEventMapper.read(entity, of);
-            case ResourceEvent of -> ResourceEventMapper.read(of);
+            case ResourceEvent of -> ResourceEventMapper.read(entity, of);
             default -> summarize(event.toString());
         };
     }

@@ -59,6 +59,8 @@ public final class AuditProjections implements ClusterComponent {
     record Source(EntityKind kind, ProjectionSlice slice) {
         static final List<Source> ALL =
                 Stream.of(EntityKind.values())
+                        .map(PersistenceIds::taggedAs)
+                        .distinct()
                         .flatMap(kind ->
                                 ProjectionSlice.all().stream()
                                         .map(slice -> new Source(kind, slice)))

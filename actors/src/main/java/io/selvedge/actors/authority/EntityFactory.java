@@ -10,6 +10,7 @@ import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.fabric.FabricEntity;
 import io.selvedge.actors.node.NodeEntity;
 import io.selvedge.actors.resource.CommunityEntity;
+import io.selvedge.actors.resource.MembershipEntity;
 import io.selvedge.actors.resource.ResourceCommand;
 import io.selvedge.actors.resource.ServiceEntity;
 import io.selvedge.actors.tunnel.TunnelEntity;
@@ -46,6 +47,9 @@ public record EntityFactory(String cluster, Signer signer) {
             case COMMUNITY ->
                     new EntityDefinition<>(
                             new CommunityEntity(cluster, id.id(), signer), ResourceCommand.class);
+            case MEMBERSHIP ->
+                    new EntityDefinition<>(
+                            new MembershipEntity(cluster, id.id(), signer), ResourceCommand.class);
             case SERVICE ->
                     new EntityDefinition<>(
                             new ServiceEntity(cluster, id.id(), signer), ResourceCommand.class);

@@ -25,7 +25,6 @@ import io.selvedge.model.Intent.NodeIntent;
 import io.selvedge.model.Intent.ServiceIntent;
 import io.selvedge.model.Payload.Community;
 import io.selvedge.model.ServiceRecordSplitter;
-import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.wire.RecordCodec;
@@ -204,8 +203,8 @@ public final class IntentRouter {
      * because its text form is long and there may be thousands of services.
      */
     private static int size(EntityCommand command) {
-        return command instanceof ResourceCommand.Declare(_, ServiceSpec spec)
-                ? 2 * RecordCodec.payload(spec).size()
+        return command instanceof ResourceCommand.Declare(_, var payload) && !(payload instanceof Community)
+                ? 2 * RecordCodec.payload(payload).size()
                 : MessageChunks.size(command.toString());
     }
 
@@ -254,7 +253,7 @@ public final class IntentRouter {
         return switch (kind) {
             case CLUSTER -> new FabricCommand.Found(records);
             case NODE -> new NodeCommand.Found(records);
-            case COMMUNITY, SERVICE -> new ResourceCommand.Found(kind, records);
+            case COMMUNITY, SERVICE, MEMBERSHIP -> new ResourceCommand.Found(kind, records);
             case TUNNEL ->
                     throw new IllegalArgumentException("a Tunnel entity does not publish records");
         };
@@ -287,12 +286,15 @@ public final class IntentRouter {
             routeNodes();
             intent.communities().values().forEach(this::route);
             intent.services().forEach(this::route);
+            intent.clusterSet().records().forEach((name, payload) ->
+                    send(new EntityId(EntityKind.MEMBERSHIP, name), new ResourceCommand.Declare(directory.mandate(), payload)));
             for (var entity : directory.named().values()) {
                 var declared =
                         entity.kind() == EntityKind.COMMUNITY
                                 ? intent.communities()
                                 : intent.services();
-                if (!declared.containsKey(entity.id())) {
+                // A membership ends through a new version of its record, never through omission.
+                if (entity.kind() != EntityKind.MEMBERSHIP && !declared.containsKey(entity.id())) {
                     send(entity, new ResourceCommand.Remove(entity.kind(), directory.mandate()));
                 }
             }

@@ -4,6 +4,9 @@ package io.selvedge.actors.backup;
 
 import io.selvedge.model.RecordPublicKey;
 import java.time.Instant;
+import java.util.Collections;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,10 +18,22 @@ import org.jspecify.annotations.Nullable;
  * @param authority the public key that verifies the records in the journal
  * @param key the authority's encrypted private key and other secrets, or null if the backup does
  *     not include them
+ * @param clusterSet the text of the files about joined clusters, by file name
  */
 public record BackupHeader(
         String fabric,
         RecordPublicKey root,
         RecordPublicKey authority,
         Instant takenAt,
-        @Nullable EncryptedKey key) {}
+        @Nullable EncryptedKey key,
+        SortedMap<String, String> clusterSet) {
+
+    public BackupHeader {
+        clusterSet = Collections.unmodifiableSortedMap(new TreeMap<>(clusterSet));
+    }
+
+    /** Creates the header for a fabric that is in no cluster set. */
+    public BackupHeader(String fabric, RecordPublicKey root, RecordPublicKey authority, Instant takenAt, @Nullable EncryptedKey key) {
+        this(fabric, root, authority, takenAt, key, new TreeMap<>());
+    }
+}

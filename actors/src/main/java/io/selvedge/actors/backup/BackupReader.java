@@ -16,6 +16,7 @@ import java.security.MessageDigest;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.util.HexFormat;
+import java.util.TreeMap;
 import java.util.zip.ZipException;
 import org.jspecify.annotations.Nullable;
 
@@ -118,6 +119,8 @@ public final class BackupReader implements BackupRowSource {
 
     private static BackupHeader header(JsonNode first) {
         var key = first.path("key");
+        var clusterSet = new TreeMap<String, String>();
+        first.path("clusterSet").properties().forEach(file -> clusterSet.put(file.getKey(), file.getValue().asText()));
         return new BackupHeader(
                 first.required("fabric").asText(),
                 RecordPublicKey.ofHex(first.required("root").asText()),
@@ -129,7 +132,8 @@ public final class BackupReader implements BackupRowSource {
                                 Bytes.ofHex(key.required("salt").asText()),
                                 Bytes.ofHex(key.required("nonce").asText()),
                                 Bytes.ofHex(key.required("sealed").asText()))
-                        : null);
+                        : null,
+                clusterSet);
     }
 
     /**

@@ -41,6 +41,9 @@ public final class BackupWriter {
                     .put("nonce", key.nonce().hex())
                     .put("sealed", key.sealed().hex());
         }
+        if (!header.clusterSet().isEmpty()) {
+            header.clusterSet().forEach(line.putObject("clusterSet")::put);
+        }
         write(line);
     }
 

@@ -34,6 +34,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 
 /**
@@ -155,6 +156,17 @@ public final class IntentReconciler {
             var node = new Subject(directory.cluster(), member.uid());
             entityIds.add(new EntityId(EntityKind.NODE, node.toString()));
         }
+        return published(entityIds);
+    }
+
+    /** Returns the published records of the membership entities whose IDs match the filter. */
+    public List<SignedRecord> publishedMemberships(Predicate<String> filter) throws NoReplyException, InterruptedException {
+        return published(directory().named().values().stream()
+                .filter(entity -> entity.kind() == EntityKind.MEMBERSHIP && filter.test(entity.id()))
+                .toList());
+    }
+
+    private List<SignedRecord> published(Collection<EntityId> entityIds) throws NoReplyException, InterruptedException {
         var published = new ArrayList<SignedRecord>();
         for (var entity : entityIds) {
             int size;

@@ -12,5 +12,8 @@ public enum EntityKind {
     NODE,
     TUNNEL,
     SERVICE,
-    COMMUNITY
+    COMMUNITY,
+
+    /** An admission to a cluster set, or this cluster's own membership or profile. */
+    MEMBERSHIP
 }

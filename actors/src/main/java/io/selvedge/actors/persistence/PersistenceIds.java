@@ -25,6 +25,7 @@ public final class PersistenceIds {
             case TUNNEL -> "Tunnel";
             case SERVICE -> "Service";
             case COMMUNITY -> "Community";
+            case MEMBERSHIP -> "Membership";
         };
     }
 
@@ -57,6 +58,14 @@ public final class PersistenceIds {
      * determines which of the parallel audit projections reads the events.
      */
     public static String tag(EntityId entity) {
-        return ProjectionSlice.of(of(entity)).tag(kind(entity.kind()));
+        return ProjectionSlice.of(of(entity)).tag(kind(taggedAs(entity.kind())));
+    }
+
+    /**
+     * Returns the kind whose tags the events of a kind have. Memberships use the tags of
+     * Communities, because projections of their own would poll the journal in every fabric.
+     */
+    public static EntityKind taggedAs(EntityKind kind) {
+        return kind == EntityKind.MEMBERSHIP ? EntityKind.COMMUNITY : kind;
     }
 }

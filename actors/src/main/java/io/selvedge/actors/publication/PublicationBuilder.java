@@ -16,6 +16,7 @@ import io.selvedge.replication.record.Signer;
 import io.selvedge.replication.trust.Rosters;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -37,15 +38,20 @@ public final class PublicationBuilder {
 
     private final Signer signer;
     private final String cluster;
-    private final Scope scope;
+    private final @Nullable Scope scope;
     private final List<SignedRecord> records = new ArrayList<>();
     private final List<String> problems = new ArrayList<>();
     private final SortedSet<Bytes> live = new TreeSet<>();
     private PublicationState published;
     private long publicationNumber;
 
+    /**
+     * Creates a builder for the next batch.
+     *
+     * @param scope the entity's own scope, or null if the entity publishes only in shared scopes
+     */
     public PublicationBuilder(
-            PublicationState published, Signer signer, String cluster, Scope scope) {
+            PublicationState published, Signer signer, String cluster, @Nullable Scope scope) {
         this.published = published;
         this.signer = signer;
         this.cluster = cluster;
@@ -69,11 +75,12 @@ public final class PublicationBuilder {
      * that do not read rosters.
      */
     public void publishUnlisted(Subject subject, Payload payload) {
+        var own = Objects.requireNonNull(scope, "the entity has no scope of its own");
         if (!isPublished(subject, payload)) {
             if (publicationNumber == 0) {
-                publicationNumber = published.publication(scope) + 1;
+                publicationNumber = published.publication(own) + 1;
             }
-            sign(scope, subject, publicationNumber, payload);
+            sign(own, subject, publicationNumber, payload);
         }
     }
 
@@ -126,7 +133,9 @@ public final class PublicationBuilder {
         if (published.isStale()) {
             return List.of();
         }
-        publishRoster();
+        if (scope != null) {
+            publishRoster(scope);
+        }
         return List.copyOf(records);
     }
 
@@ -138,8 +147,8 @@ public final class PublicationBuilder {
         return List.copyOf(problems);
     }
 
-    private void publishRoster() {
-        long number = published.publication(scope);
+    private void publishRoster(Scope own) {
+        long number = published.publication(own);
         if (number == 0) {
             return;
         }
@@ -147,7 +156,7 @@ public final class PublicationBuilder {
         if (!current.equals(slices(number)) || !isCurrent(current.size())) {
             boolean isNumberUsed = !current.isEmpty() && current.getFirst().publication() == number;
             for (var slice : slices(isNumberUsed ? number + 1 : number)) {
-                sign(scope, roster(slice.slice()), 0, slice);
+                sign(own, roster(slice.slice()), 0, slice);
             }
         }
     }

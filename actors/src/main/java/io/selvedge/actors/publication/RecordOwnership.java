@@ -4,6 +4,9 @@ package io.selvedge.actors.publication;
 
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
+import io.selvedge.model.ClusterAdmission;
+import io.selvedge.model.ClusterProfile;
+import io.selvedge.model.Payload;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordSlot;
 import io.selvedge.model.RecordType;
@@ -13,6 +16,7 @@ import io.selvedge.model.Subject;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Maps each record slot (the identity of a record across its versions) to the one entity that may
@@ -22,7 +26,8 @@ import java.util.function.Function;
  *
  * <p>A node or Community writes every record in its own scope, including the list of live records.
  * A service writes the records about that service. A node also writes the revocations of its own
- * keys in the fabric scope. The Fabric entity writes all other records in the fabric scope.
+ * keys in the fabric scope. Each admission, the membership and the profile have an entity of their
+ * own. The Fabric entity writes all other records in the fabric scope.
  */
 public final class RecordOwnership {
     private final String cluster;
@@ -46,7 +51,40 @@ public final class RecordOwnership {
         this(cluster, _ -> Optional.empty());
     }
 
+    /** Returns the ID of the entity that publishes an admission, a membership or a profile. */
+    public static String membershipId(String cluster, Payload payload) {
+        return Objects.requireNonNull(membershipOf(payload.type(), membershipSubject(cluster, payload)));
+    }
+
+    /** Returns the subject under which a cluster publishes an admission, its membership or its profile. */
+    public static Subject membershipSubject(String cluster, Payload payload) {
+        return switch (payload) {
+            case ClusterAdmission admission -> ClusterAdmission.subject(cluster, admission.name());
+            case ClusterProfile _ -> ClusterProfile.subject(cluster);
+            default -> new Subject(cluster, "membership");
+        };
+    }
+
+    /**
+     * Returns the ID of the membership entity that owns a record, or null for other record types.
+     * The admission of another cluster has that cluster's name as its ID. The records about this
+     * cluster have IDs such as {@code beijing/profile}, because its name identifies the Fabric.
+     */
+    private static @Nullable String membershipOf(RecordType type, Subject subject) {
+        if (type.equals(RecordType.CLUSTER_ADMISSION)) {
+            var admitted = subject.uid().substring(subject.uid().indexOf(':') + 1);
+            return admitted.equals(subject.cluster()) ? admitted + "/admission" : admitted;
+        }
+        return type.equals(RecordType.CLUSTER_MEMBERSHIP) || type.equals(RecordType.CLUSTER_PROFILE)
+                ? subject.toString()
+                : null;
+    }
+
     public EntityId of(RecordSlot slot) {
+        var membership = membershipOf(slot.type(), slot.subject());
+        if (membership != null) {
+            return new EntityId(EntityKind.MEMBERSHIP, membership);
+        }
         return switch (slot.scope()) {
             case Scope.OfNode(var node) -> new EntityId(EntityKind.NODE, node.toString());
             case Scope.OfCommunity(var name) -> new EntityId(EntityKind.COMMUNITY, name);

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * The entity of one Community. It publishes the members of the Community, which are the nodes that
  * may communicate with each other.
  */
-public final class CommunityEntity extends ResourceEntity {
+public final class CommunityEntity extends RemovableEntity {
     public CommunityEntity(String cluster, String name, Signer signer) {
         super(EntityKind.COMMUNITY, RecordType.COMMUNITY, cluster, name, signer);
     }

@@ -5,12 +5,15 @@ package io.selvedge.actors.resource;
 import io.selvedge.actors.entity.EntityCommand;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.entity.IntentVersion;
+import io.selvedge.model.ClusterAdmission;
+import io.selvedge.model.ClusterMembership;
+import io.selvedge.model.ClusterProfile;
 import io.selvedge.model.Payload;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.replication.record.SignedRecord;
 import java.util.List;
 
-/** A command for the entity of a Community or service. */
+/** A command for the entity of a Community, service or cluster membership. */
 public sealed interface ResourceCommand extends EntityCommand {
     /** Declares the desired state of the Community or Service. */
     record Declare(IntentVersion mandate, Payload wanted) implements ResourceCommand {
@@ -19,6 +22,7 @@ public sealed interface ResourceCommand extends EntityCommand {
             return switch (wanted) {
                 case Payload.Community _ -> EntityKind.COMMUNITY;
                 case ServiceSpec _ -> EntityKind.SERVICE;
+                case ClusterAdmission _, ClusterMembership _, ClusterProfile _ -> EntityKind.MEMBERSHIP;
                 default ->
                         throw new IllegalArgumentException(
                                 "no entity exists for record type " + wanted.type());

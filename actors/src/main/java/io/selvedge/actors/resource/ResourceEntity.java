@@ -16,57 +16,40 @@ import io.selvedge.actors.resource.ResourceState.Removed;
 import io.selvedge.actors.resource.ResourceState.Unknown;
 import io.selvedge.actors.resource.ResourceState.Wanted;
 import io.selvedge.model.Payload;
-import io.selvedge.model.RecordType;
-import io.selvedge.model.Scope;
-import io.selvedge.model.ServiceRecordSplitter;
-import io.selvedge.model.Subject;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.Signer;
 import java.util.List;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /**
- * The logic that {@link ServiceEntity} and {@link CommunityEntity} share. The entity publishes a
- * record whenever the declaration of its resource changes, and a final, empty record when the
- * resource is removed.
+ * The logic that the entities of Communities, Services and cluster memberships share. The entity
+ * publishes a record whenever the declaration of its resource changes.
  */
 public abstract sealed class ResourceEntity
         implements Entity<ResourceCommand, ResourceEvent, ResourceState>
-        permits ServiceEntity, CommunityEntity {
+        permits RemovableEntity, MembershipEntity {
     private final EntityKind kind;
-    private final RecordType type;
-    private final String cluster;
-    private final String name;
-    private final Signer signer;
+    final String cluster;
+    final String name;
+    final Signer signer;
 
-    ResourceEntity(EntityKind kind, RecordType type, String cluster, String name, Signer signer) {
+    ResourceEntity(EntityKind kind, String cluster, String name, Signer signer) {
         this.kind = kind;
-        this.type = type;
         this.cluster = cluster;
         this.name = name;
         this.signer = signer;
     }
 
-    /**
-     * Returns the replication scope, which determines the nodes that store the record of the named
-     * Community or Service.
-     */
-    abstract Scope recordScope(String name);
+    /** Signs the records that the state requires and that are not published yet. */
+    abstract PublicationBuilder publication(ResourceState state);
 
-    /**
-     * Returns the replication scope that belongs only to the named Community or Service. The
-     * scope's name is also used as the subject of the resource's record. Services published in this
-     * scope only in earlier releases, and now use a shared scope.
-     */
-    abstract Scope exclusiveScope(String name);
+    /** Returns whether this entity may have signed a record that nodes store under its subject. */
+    boolean isOwn(SignedRecord record) {
+        return true;
+    }
 
-    /**
-     * Returns the empty payload to publish when the resource is removed, or null if nothing was
-     * ever published. It signals the removal to nodes that do not detect deletions from the list of
-     * live records (the roster).
-     */
-    abstract @Nullable Payload tombstone(@Nullable Payload last);
+    /** Returns the resource's kind and name for use in messages. */
+    abstract String title();
 
     @Override
     public ResourceState empty() {
@@ -93,7 +76,7 @@ public abstract sealed class ResourceEntity
                 }
             }
             case ResourceCommand.Found(_, var records) ->
-                    RecordRecovery.missingRecords(signer.key(), state.published(), records)
+                    RecordRecovery.missingRecords(signer.key(), state.published(), records.stream().filter(this::isOwn).toList())
                             .forEach(record -> builder.emit(new ResourceEvent.Recovered(record)));
         }
         publish(builder);
@@ -162,32 +145,13 @@ public abstract sealed class ResourceEntity
     }
 
     private void publish(DecisionBuilder<ResourceEvent, ResourceState> builder) {
-        var published = builder.state().published();
-        var scope = exclusiveScope(name);
-        var publication = new PublicationBuilder(published, signer, cluster, scope);
-        var subject = new Subject(cluster, scope.toString());
-        switch (builder.state()) {
-            case Unknown _ -> {
-                return;
-            }
-            case Wanted desired ->
-                    publication.publish(recordScope(name), subject, desired.wanted());
-            case Removed _ -> {
-                var last = tombstone(published.payload(type, subject));
-                if (last != null) {
-                    publication.publishUnlisted(recordScope(name), subject, last);
-                }
-            }
+        if (builder.state() instanceof Unknown) {
+            return;
         }
+        var publication = publication(builder.state());
         publication.records().forEach(record -> builder.emit(new ResourceEvent.Published(record)));
         publication
                 .problems()
                 .forEach(problem -> builder.warn(title() + " was not updated: " + problem));
-    }
-
-    private String title() {
-        return kind == EntityKind.SERVICE
-                ? "Service " + ServiceRecordSplitter.serviceOf(name)
-                : "Community " + name;
     }
 }

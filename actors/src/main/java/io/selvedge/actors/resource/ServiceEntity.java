@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * of live records, so its records cannot be deleted. A removed Service is instead represented by an
  * empty record, which remains in the shard.
  */
-public final class ServiceEntity extends ResourceEntity {
+public final class ServiceEntity extends RemovableEntity {
     public ServiceEntity(String cluster, String name, Signer signer) {
         super(EntityKind.SERVICE, RecordType.SERVICE_SPEC, cluster, name, signer);
     }

@@ -11,6 +11,9 @@ import com.fasterxml.jackson.databind.SerializerProvider;
 import com.fasterxml.jackson.databind.deser.std.StdDeserializer;
 import com.fasterxml.jackson.databind.ser.BeanPropertyWriter;
 import com.fasterxml.jackson.databind.ser.BeanSerializerModifier;
+import io.selvedge.model.ClusterAdmission;
+import io.selvedge.model.ClusterMembership;
+import io.selvedge.model.ClusterProfile;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.Community;
 import io.selvedge.model.ServiceSpec;
@@ -27,8 +30,12 @@ final class PayloadMixin {
     static final String COMMUNITY = "community";
     static final String SERVICE = "spec";
 
+    static final String ADMISSION = "admission";
+    static final String MEMBERSHIP = "membership";
+    static final String PROFILE = "profile";
+
     private static final Map<String, Class<? extends Payload>> TYPES =
-            Map.of(COMMUNITY, Community.class, SERVICE, ServiceSpec.class);
+            Map.of(COMMUNITY, Community.class, SERVICE, ServiceSpec.class, ADMISSION, ClusterAdmission.class, MEMBERSHIP, ClusterMembership.class, PROFILE, ClusterProfile.class);
 
     private PayloadMixin() {}
 

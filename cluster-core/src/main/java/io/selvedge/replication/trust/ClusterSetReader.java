@@ -102,7 +102,7 @@ final class ClusterSetReader {
             remoteCidrs.addAll(admission.podCidrs());
         }
         var problem = admission.removed()
-                ? "the host has removed the cluster"
+                ? ClusterSetView.REMOVED
                 : conflict == null ? conflictWithAdmitted(admission) : conflict;
         if (problem != null) {
             problems.put(name, problem);
@@ -110,8 +110,9 @@ final class ClusterSetReader {
         }
         var trust = trustOf(name, admission.root());
         var profile = AuthorizedPayload.first(ClusterProfile.class, stored.getOrDefault(new Scope.OfCluster(name), List.of()), trust);
-        if (profile != null && profile.payload().left()) {
-            problems.put(name, "the cluster has left the cluster set");
+        // This cluster's own tunnels end with its membership, so that they can still deliver its last profile.
+        if (remote && profile != null && profile.payload().left()) {
+            problems.put(name, ClusterSetView.LEFT);
             return;
         }
         var records = Stream.concat(Stream.of(claim.toTrusted().record()), Stream.ofNullable(profile).map(each -> each.toTrusted().record()));

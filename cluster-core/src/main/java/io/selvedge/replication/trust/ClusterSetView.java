@@ -38,6 +38,12 @@ public record ClusterSetView(
     public static final ClusterSetView NONE =
             new ClusterSetView("", "", new TreeMap<>(), new TreeSet<>(), new TreeMap<>());
 
+    /** The entry in {@link #problems} for a cluster that has announced that it left. */
+    public static final String LEFT = "the cluster has left the cluster set";
+
+    /** The entry in {@link #problems} for a cluster whose admission is marked as removed. */
+    public static final String REMOVED = "the host has removed the cluster";
+
     public ClusterSetView {
         clusters = Collections.unmodifiableSortedMap(clusters);
         remoteCidrs = Collections.unmodifiableSortedSet(remoteCidrs);

@@ -23,6 +23,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
@@ -117,6 +118,11 @@ final class FakeNodes implements Operator.Host {
     @Override
     public @Nullable Intent intent() {
         return wanted;
+    }
+
+    @Override
+    public Map<String, SortedSet<Cidr>> admittedCidrs() {
+        return Map.of();
     }
 
     @Override

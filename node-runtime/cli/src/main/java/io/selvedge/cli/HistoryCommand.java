@@ -48,8 +48,8 @@ final class HistoryCommand implements Callable<Integer> {
             arity = "1..2",
             paramLabel = "NAME",
             description =
-                    "Name of a node or Community, or NAMESPACE/SERVICE. For a tunnel, give"
-                            + " the names of both nodes.")
+                    "Name of a node, Community or remote cluster, or NAMESPACE/SERVICE. For a"
+                            + " tunnel, give the names of both nodes.")
     private List<String> names = List.of();
 
     @Option(
@@ -57,7 +57,7 @@ final class HistoryCommand implements Callable<Integer> {
             paramLabel = "KIND",
             description =
                     "Kind of object, if the name is ambiguous: node, tunnel,"
-                            + " service, community or cluster.")
+                            + " service, community, cluster or membership.")
     private @Nullable String kind;
 
     @Option(

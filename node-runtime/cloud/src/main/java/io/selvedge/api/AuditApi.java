@@ -260,7 +260,7 @@ public final class AuditApi {
                 .orElseThrow(() ->
                         new IllegalArgumentException(
                                 ("unknown kind '%s': use node, tunnel, service,"
-                                                + " community or cluster")
+                                                + " community, cluster or membership")
                                         .formatted(text)));
     }
 }

@@ -22,14 +22,17 @@ import io.selvedge.kube.status.KubeStatusWriter;
 import io.selvedge.membership.ClusterComponent;
 import io.selvedge.membership.ReloadingTlsContext;
 import io.selvedge.membership.TlsStores;
+import io.selvedge.model.Bytes;
 import io.selvedge.model.Intent;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.node.NodeAuthority;
 import io.selvedge.node.RecordLookup;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
 import io.selvedge.node.report.ReportSink;
 import io.selvedge.node.status.IntentSourceState;
 import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.trust.View;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
@@ -147,16 +150,17 @@ public final class CloudAuthority implements NodeAuthority {
     public static CloudAuthority open(
             Parameters parameters, RecordLookup lookup, Consumer<List<SignedRecord>> publish)
             throws IOException {
-        return open(parameters, lookup, publish, ObjectListener.NONE);
+        var noRecords = View.of(List.of(), new RecordPublicKey(Bytes.of(new byte[32])));
+        return open(parameters, new ClusterSetRecords(() -> noRecords, lookup), publish, ObjectListener.NONE);
     }
 
     /**
      * Opens the authority like the other overload, and also passes the watched Kubernetes objects
-     * to a listener.
+     * to a listener. The authority can be in a cluster set, because it has the node's view.
      */
     public static CloudAuthority open(
             Parameters parameters,
-            RecordLookup lookup,
+            ClusterSetRecords records,
             Consumer<List<SignedRecord>> publish,
             ObjectListener objects)
             throws IOException {
@@ -194,7 +198,8 @@ public final class CloudAuthority implements NodeAuthority {
                                     parameters.directories(),
                                     cores,
                                     entities,
-                                    lookup,
+                                    records,
+                                    publish,
                                     status,
                                     objects,
                                     now -> {

@@ -7,6 +7,7 @@ import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.Scope;
 import io.selvedge.node.RecordLookup;
 import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.trust.TrustedCluster;
 import io.selvedge.replication.trust.View;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -71,6 +72,11 @@ public record ClusterSetRecords(Supplier<View> view, RecordLookup lookup) {
             }
             Thread.sleep(POLL_INTERVAL);
         }
+    }
+
+    /** Returns the profiles that the authorities of an admitted cluster have signed. */
+    List<SignedRecord> profiles(TrustedCluster cluster) throws InterruptedException, ExecutionException, TimeoutException {
+        return signedBy(cluster.authorities()).stream().filter(record -> record.scope().equals(new Scope.OfCluster(cluster.name()))).toList();
     }
 
     private List<SignedRecord> signedBy(Collection<RecordPublicKey> writers)

@@ -5,6 +5,8 @@ package io.selvedge.authority;
 import io.selvedge.actors.authority.EntityFactory;
 import io.selvedge.actors.behavior.EntityClient;
 import io.selvedge.actors.behavior.IntentReconciler;
+import io.selvedge.authority.clusterset.ClusterSetPlanner;
+import io.selvedge.authority.clusterset.RemoteRangeCheck;
 import io.selvedge.authority.files.AuthorityDirectories;
 import io.selvedge.authority.files.RegistrationStore;
 import io.selvedge.intent.DeclaredObject;
@@ -13,7 +15,7 @@ import io.selvedge.intent.ImmutableFields;
 import io.selvedge.intent.IntentResult;
 import io.selvedge.intent.IntentSource;
 import io.selvedge.intent.LastGoodObjects;
-import io.selvedge.intent.LastGoodObjects.AcceptedObject;
+import io.selvedge.intent.ManifestError;
 import io.selvedge.intent.ManifestErrorSummary;
 import io.selvedge.intent.ReservedCidrs;
 import io.selvedge.intent.directory.DirectoryIntentSource;
@@ -24,10 +26,10 @@ import io.selvedge.intent.kubernetes.ObjectListener;
 import io.selvedge.intent.manifest.EffectiveIntentBuilder;
 import io.selvedge.intent.manifest.HostResolver;
 import io.selvedge.kube.status.KubeStatusWriter;
+import io.selvedge.model.ClusterSetIntent;
 import io.selvedge.model.Intent;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.ServiceSpec;
-import io.selvedge.node.RecordLookup;
 import io.selvedge.node.status.IntentSourceState;
 import io.selvedge.plan.service.EndpointOutageTracker;
 import io.selvedge.replication.record.DecodedRecord;
@@ -35,6 +37,7 @@ import io.selvedge.replication.record.SignedRecord;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -81,6 +84,7 @@ final class IntentController implements AutoCloseable {
     private final JournalLossCheck lossCheck;
     private final IntentSource source;
     private final RegistrationStore registrations;
+    private final ClusterSetController clusterSet;
     private final Semaphore wakeUps = new Semaphore(0);
 
     private final ChangeIdGenerator changeIds = new ChangeIdGenerator();
@@ -101,7 +105,7 @@ final class IntentController implements AutoCloseable {
             new AtomicReference<>();
 
     private volatile RegistrationStore.@Nullable Snapshot keys;
-    private @Nullable DirectoryWatcher watch;
+    private final List<DirectoryWatcher> watchers = new ArrayList<>();
     private @Nullable Thread thread;
     private final long started = System.nanoTime();
     private ReservedCidrs reservedCidrs = new ReservedCidrs(LastGoodObjects.EMPTY);
@@ -115,7 +119,13 @@ final class IntentController implements AutoCloseable {
     private volatile @Nullable Intent intent;
     private SortedSet<String> unfulfilled = new TreeSet<>();
     private volatile Progress lastProgress = Progress.NONE;
-    private Map<String, AcceptedObject> acceptedObjects = Map.of();
+    private LastGoodObjects accepted = LastGoodObjects.EMPTY;
+
+    /** The snapshot from which the intent was assembled; null if it was loaded from disk. */
+    private DeclaredObjects.@Nullable Snapshot acceptedSnapshot;
+
+    private List<ManifestError> clusterSetErrors = List.of();
+    private SortedSet<String> clusterSetProblems = new TreeSet<>();
     private @Nullable String acceptedHash;
     private volatile boolean initialized;
     private volatile @Nullable String pendingId;
@@ -149,7 +159,8 @@ final class IntentController implements AutoCloseable {
             AuthorityDirectories directories,
             EntityFactory cores,
             EntityClient entities,
-            RecordLookup lookup,
+            ClusterSetRecords records,
+            Consumer<List<SignedRecord>> publish,
             @Nullable KubeStatusWriter status,
             ObjectListener objects,
             Consumer<Progress> listener) {
@@ -157,7 +168,8 @@ final class IntentController implements AutoCloseable {
         this.objects = objects;
         this.cores = cores;
         this.reconciler = new IntentReconciler(entities, cores.cluster(), new SecureRandom());
-        this.lossCheck = new JournalLossCheck(reconciler, lookup, cores.signer().key());
+        this.lossCheck = new JournalLossCheck(reconciler, records.lookup(), cores.signer().key());
+        this.clusterSet = new ClusterSetController(directories.clusterSet(), reconciler, records, publish);
         this.effectiveIntent =
                 new EffectiveIntentBuilder(directories.lastGood(), HostResolver.system());
         var cluster = directories.cluster();
@@ -180,6 +192,8 @@ final class IntentController implements AutoCloseable {
     /**
      * Starts a controller.
      *
+     * @param records reads the view and the records of the local node agent
+     * @param publish passes the stored records of other clusters to the node agent; must not block
      * @param status the Kubernetes status writer, which is closed with the controller; null if the
      *     desired state does not come from Kubernetes
      * @param listener is notified whenever the progress changes; must not block
@@ -188,18 +202,20 @@ final class IntentController implements AutoCloseable {
             AuthorityDirectories directories,
             EntityFactory cores,
             EntityClient entities,
-            RecordLookup lookup,
+            ClusterSetRecords records,
+            Consumer<List<SignedRecord>> publish,
             @Nullable KubeStatusWriter status,
             ObjectListener objects,
             Consumer<Progress> listener) {
         var controller =
                 new IntentController(
-                        directories, cores, entities, lookup, status, objects, listener);
-        controller.watch =
+                        directories, cores, entities, records, publish, status, objects, listener);
+        controller.watchers.add(
                 controller.registrations.watch(reading -> {
                     controller.keys = reading;
                     controller.wakeUps.release();
-                });
+                }));
+        controller.watchers.add(directories.clusterSet().watch(controller.wakeUps::release));
         objects.onNodeProblemsChange(controller.wakeUps::release);
         controller.source.start(now -> {
             if (now instanceof DeclaredObjects.Snapshot whole) {
@@ -218,9 +234,7 @@ final class IntentController implements AutoCloseable {
         if (status != null) {
             status.close();
         }
-        if (watch != null) {
-            watch.close();
-        }
+        watchers.forEach(DirectoryWatcher::close);
         if (thread != null) {
             thread.interrupt();
         }
@@ -283,7 +297,7 @@ final class IntentController implements AutoCloseable {
         long resendAt = Long.MAX_VALUE;
         try {
             while (true) {
-                var _ = wakeUps.tryAcquire(wait.toMillis(), TimeUnit.MILLISECONDS);
+                awaitChange(wait, lastError.isEmpty());
                 wakeUps.drainPermits();
                 if (uptimeNanos() > resendAt) {
                     resendAt = Long.MAX_VALUE;
@@ -319,6 +333,16 @@ final class IntentController implements AutoCloseable {
         }
     }
 
+    /** Waits for a change of an input, which in a cluster set includes the node's view. */
+    private void awaitChange(Duration timeout, boolean mayPoll) throws InterruptedException {
+        long deadline = uptimeMillis() + timeout.toMillis();
+        long step = (mayPoll && clusterSet.followsView() ? ClusterSetController.POLL_INTERVAL : timeout).toMillis();
+        boolean changed;
+        do {
+            changed = wakeUps.tryAcquire(Math.min(step, deadline - uptimeMillis()), TimeUnit.MILLISECONDS) || clusterSet.isOutdated();
+        } while (!changed && uptimeMillis() < deadline);
+    }
+
     private void reconcile()
             throws IntentReconciler.NoReplyException,
                     InterruptedException,
@@ -347,12 +371,13 @@ final class IntentController implements AutoCloseable {
         problems.addAll(registered.problems());
         pendingId = changeIds.idFor(acceptedHash, registered.byNode());
         // Report the progress before contacting the entities, because they may be slow to respond.
-        reportProgress(problems, unfulfilled);
+        reportProgress(problems, unfulfilled, clusterSetProblems);
         lossCheck.run();
+        var planned = withClusterSet(registered.withoutRevoked(withOutages(desired)));
         unfulfilled =
                 reconciler.reconcile(
                         new IntentReconciler.DesiredState(
-                                registered.withoutRevoked(withOutages(desired)),
+                                planned,
                                 registered.byNode(),
                                 registered.revoked(),
                                 reservedCidrs.withRoutes(UsedHostPrefixes.read())));
@@ -364,7 +389,26 @@ final class IntentController implements AutoCloseable {
             status.updateNodeWarnings(nodeProblems);
         }
         addNodeProblems();
-        reportProgress(problems, unfulfilled);
+        reportProgress(problems, unfulfilled, clusterSetProblems);
+    }
+
+    /**
+     * Returns the intent with the records of the cluster set. If the files of the cluster set cannot
+     * be read or written, the published records stay as they are, so that other changes still apply.
+     */
+    private Intent withClusterSet(Intent desired)
+            throws IntentReconciler.NoReplyException, InterruptedException, ExecutionException, TimeoutException {
+        var snapshot = acceptedSnapshot;
+        clusterSetProblems = new TreeSet<>();
+        try {
+            var plan = clusterSet.plan(desired, name -> snapshot != null && snapshot.lacks("Cluster", name), clusterSetProblems::add);
+            clusterSetErrors = plan.problems().stream().map(problem -> problem.at(accepted)).toList();
+            clusterSetProblems.addAll(ManifestErrorSummary.of(clusterSetErrors));
+            return plan.intent();
+        } catch (IOException failure) {
+            clusterSetProblems.add("failed to update the cluster set: %s; check the authority's directory and its disk".formatted(failure.getMessage()));
+            return ClusterSetPlanner.withSharedCommunities(desired, clusterSet.view());
+        }
     }
 
     /**
@@ -439,12 +483,15 @@ final class IntentController implements AutoCloseable {
 
     private IntentResult read(DeclaredObjects.Snapshot whole) throws IOException {
         var immutableFields = new ImmutableFields(cores.cluster(), lossCheck.fabricCidr());
-        var reading =
-                immutableFields.check(
-                        effectiveIntent.update(sourceName, immutableFields.check(whole)));
+        var current = intent;
+        var checked = RemoteRangeCheck.check(immutableFields.check(whole), clusterSet.view(), current == null ? ClusterSetIntent.NONE : current.clusterSet());
+        var reading = immutableFields.check(effectiveIntent.update(sourceName, checked));
+        if (reading instanceof IntentResult.Loaded) {
+            acceptedSnapshot = whole;
+        }
         unprocessed.compareAndSet(whole, null);
         if (status != null) {
-            updateStatus = () -> status.updateIntent(whole, reading);
+            updateStatus = () -> status.updateIntent(whole, reading.with(clusterSetErrors));
         }
         return reading;
     }
@@ -453,8 +500,8 @@ final class IntentController implements AutoCloseable {
         intent = loaded.intent();
         unknownNodes = loaded.good().unknownNodes();
         reservedCidrs = new ReservedCidrs(loaded.good());
-        if (!loaded.good().objects().equals(acceptedObjects)) {
-            acceptedObjects = loaded.good().objects();
+        if (!loaded.good().objects().equals(accepted.objects())) {
+            accepted = loaded.good();
             acceptedHash = effectiveIntent.id(loaded.good());
         }
     }

@@ -4,6 +4,7 @@ package io.selvedge.cloud;
 
 import com.typesafe.config.Config;
 import io.selvedge.authority.CloudAuthority;
+import io.selvedge.authority.ClusterSetRecords;
 import io.selvedge.authority.files.AuthoritySettings;
 import io.selvedge.authority.files.RecordKeyFile;
 import io.selvedge.bootstrap.CloudNodeDiscoverySources;
@@ -38,7 +39,7 @@ public final class CloudAuthorityProvider implements NodeAuthority.Provider {
         var objects = new ClusterObjects();
         var authority =
                 CloudAuthority.open(
-                        parts(node, settings, host), host.records(), host.publish(), objects);
+                        parts(node, settings, host), new ClusterSetRecords(host.view(), host.records()), host.publish(), objects);
         authority.runInBackground(
                 "journal-watch", new JournalMonitor(authority::closedFile, host.faults()));
         var cluster = settings.directories() == null ? null : settings.directories().cluster();

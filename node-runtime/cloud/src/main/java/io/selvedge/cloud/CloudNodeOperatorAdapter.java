@@ -9,6 +9,7 @@ import io.selvedge.enrollment.TokenSettings;
 import io.selvedge.kube.model.JoinConfig;
 import io.selvedge.kube.operator.Operator;
 import io.selvedge.kube.status.NodePollResult;
+import io.selvedge.model.Cidr;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.node.NodeAuthority;
@@ -20,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.SortedSet;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -53,6 +55,13 @@ record CloudNodeOperatorAdapter(
                 .values()
                 .forEach(grant -> grants.put(grant.payload().name(), grant.payload()));
         return grants;
+    }
+
+    @Override
+    public Map<String, SortedSet<Cidr>> admittedCidrs() {
+        var cidrs = new HashMap<String, SortedSet<Cidr>>();
+        host.view().get().clusterSet().clusters().forEach((name, cluster) -> cidrs.put(name, cluster.admission().podCidrs()));
+        return cidrs;
     }
 
     @Override

@@ -3,7 +3,6 @@
 package io.selvedge.intent;
 
 import io.selvedge.intent.CidrOverlapIndex.Claim;
-import io.selvedge.intent.DeclaredObject.OfCluster;
 import io.selvedge.intent.DeclaredObject.OfFabric;
 import io.selvedge.intent.DeclaredObject.OfNode;
 import io.selvedge.intent.DeclaredObject.OfService;
@@ -99,25 +98,21 @@ final class ConflictErrors {
                         "add the range of these addresses to spec.serviceCIDRs of the Fabric");
     }
 
-    static ManifestError otherCluster(OfCluster cluster) {
-        return cluster.location()
-                .warning(
-                        ("%s is not connected, because edge clusters are not supported yet:"
-                                        + " Selvedge only reserves its CIDRs, and creates no"
-                                        + " token, tunnels or DNS names for it")
-                                .formatted(cluster.title()),
-                        "delete the Cluster unless its CIDRs must remain reserved");
-    }
-
-    static ManifestError memberOfOtherCluster(
-            ValueWithLocation<String> member, String cluster, String own) {
+    static ManifestError memberOfUnknownCluster(ValueWithLocation<String> member, String cluster) {
         return member.location()
                 .error(
-                        ("Community member %s is ignored: it belongs to cluster %s, and tunnels"
-                                        + " to other clusters (edge clusters) are not supported yet")
+                        "Community member %s is ignored, because there is no Cluster named %s"
                                 .formatted(member.value(), cluster),
-                        "remove the member, because only nodes of cluster %s can be members"
-                                .formatted(own));
+                        "correct the name, or add that Cluster; only the host of a cluster set can"
+                                + " list members of other clusters");
+    }
+
+    static ManifestError cloudNodeInSharedCommunity(ValueWithLocation<String> member, String own) {
+        return member.location()
+                .error(
+                        "Community member %s is not connected to other clusters, because it is a cloud node"
+                                .formatted(member.value()),
+                        "write %s.connector, which means all cloud pods".formatted(own));
     }
 
     /** Returns the error for a member that is the name of a Node with dots in its name. */

@@ -166,7 +166,9 @@ public sealed interface DeclaredObject {
             Cni cni,
             NodeCidrs nodeCidrs,
             ConnectorPorts ports,
-            FabricDns dns)
+            FabricDns dns,
+            String zone,
+            String region)
             implements DeclaredObject {
         @Override
         public String title() {
@@ -189,6 +191,8 @@ public sealed interface DeclaredObject {
                     nodeCidrs,
                     ports,
                     dns,
+                    zone,
+                    region,
                     fabricCidr == null ? null : fabricCidr.value(),
                     connectors.stream().map(Connector::content).collect(Collectors.toSet()));
         }
@@ -278,8 +282,14 @@ public sealed interface DeclaredObject {
         }
     }
 
-    /** The declaration of another cluster, with the CIDRs of its pods and services. */
-    record OfCluster(String name, SourceLocation location, List<ValueWithLocation<Cidr>> cidrs)
+    /**
+     * The declaration of a cluster that may be in this cluster's cluster set.
+     *
+     * @param cidrs the limit for the cluster's pod CIDRs; may be empty
+     * @param exportNamespaces the namespaces from which the cluster may export Services; empty if
+     *     the object sets no limit
+     */
+    record OfCluster(String name, SourceLocation location, List<ValueWithLocation<Cidr>> cidrs, SortedSet<String> exportNamespaces)
             implements DeclaredObject {
         @Override
         public String title() {
@@ -288,7 +298,7 @@ public sealed interface DeclaredObject {
 
         @Override
         public Object content() {
-            return values(cidrs);
+            return List.of(values(cidrs), exportNamespaces);
         }
     }
 

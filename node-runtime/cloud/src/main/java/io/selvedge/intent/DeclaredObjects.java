@@ -28,6 +28,17 @@ public sealed interface DeclaredObjects {
                     parts.stream().flatMap(part -> part.rejections.stream()).toList());
         }
 
+        /**
+         * Returns whether the source certainly has no object with the given kind and name. An
+         * invalid object exists, and an unparsed file or a kind that cannot be listed may contain it.
+         */
+        public boolean lacks(String kind, String name) {
+            var key = DeclaredObject.key(kind, name);
+            var hiding = List.of(key, DeclaredObject.key(kind, ""), "");
+            return declarations.stream().noneMatch(each -> each.key().equals(key))
+                    && rejections.stream().noneMatch(each -> hiding.contains(each.key()));
+        }
+
         /** Returns one rejection for each object whose change needs confirmation by a user. */
         public List<Rejection> unconfirmed() {
             return rejections.stream()

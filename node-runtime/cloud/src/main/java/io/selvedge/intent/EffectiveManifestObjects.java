@@ -193,18 +193,22 @@ final class EffectiveManifestObjects {
      * Removes from the effective objects all access that their rejected versions no longer grant.
      * The restricted objects become the last valid versions, so a restart does not restore the
      * access. Call this method after all validation.
+     *
+     * @return the names of the nodes whose deletion is not confirmed yet
      */
-    void restrictAccess(DeclaredObjects.Snapshot declared, String cluster) {
+    SortedSet<String> restrictAccess(DeclaredObjects.Snapshot declared, String cluster) {
         for (var declaration : declared.declarations()) {
             if (!isEffective(declaration)) {
                 restrict(declaration.key(), AccessRestriction.of(declaration));
             }
         }
+        var deletedNodes = new TreeSet<String>();
         var deletedMembers = new HashSet<String>();
         for (var rejection : declared.rejections()) {
             restrict(rejection.key(), rejection.restriction());
             if (rejection.restriction() instanceof AccessRestriction.NodeDeleted
                     && get(rejection.key()) instanceof OfNode node) {
+                deletedNodes.add(node.node().name());
                 deletedMembers.add(cluster + "." + node.node().name());
             }
         }
@@ -215,6 +219,7 @@ final class EffectiveManifestObjects {
                 restrict(community.key(), new AccessRestriction.Members(remaining));
             }
         }
+        return deletedNodes;
     }
 
     private void restrict(String key, @Nullable AccessRestriction restriction) {

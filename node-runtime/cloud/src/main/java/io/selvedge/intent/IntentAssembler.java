@@ -11,6 +11,7 @@ import io.selvedge.intent.DeclaredObject.OfNode;
 import io.selvedge.intent.DeclaredObject.OfService;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork.Cni;
+import io.selvedge.model.ClusterSetIntent;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Intent.CommunityIntent;
 import io.selvedge.model.Intent.FabricIntent;
@@ -26,6 +27,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -231,10 +233,8 @@ public final class IntentAssembler {
      * omitted and reported as errors.
      */
     private IntentResult buildResult(OfFabric fabric, DeclaredObjects.Snapshot read) {
-        objects.restrictAccess(read, fabric.cluster());
-        objects.all(OfCluster.class).stream()
-                .filter(cluster -> !cluster.name().equals(fabric.cluster()))
-                .forEach(cluster -> objects.report(ConflictErrors.otherCluster(cluster)));
+        var deletedNodes = objects.restrictAccess(read, fabric.cluster());
+        var clusterSet = clusterSet(fabric, deletedNodes);
         var connectors = new TreeMap<String, List<IpAddress>>();
         for (var connector : fabric.connectors()) {
             var name = connector.node().value();
@@ -290,7 +290,8 @@ public final class IntentAssembler {
                                 fabric.dns()),
                         nodes,
                         communities,
-                        services),
+                        services,
+                        clusterSet),
                 objects.errors(),
                 objects.toLastGood());
     }
@@ -371,6 +372,55 @@ public final class IntentAssembler {
                 publicPort);
     }
 
+    private ClusterSetIntent clusterSet(OfFabric fabric, SortedSet<String> deletedNodes) {
+        var clusters = new TreeMap<String, ClusterSetIntent.DeclaredCluster>();
+        for (var cluster : objects.all(OfCluster.class)) {
+            clusters.put(cluster.name(), new ClusterSetIntent.DeclaredCluster(ValueWithLocation.values(cluster.cidrs()), cluster.exportNamespaces()));
+        }
+        var shared = new TreeMap<String, SortedSet<String>>();
+        for (var community : objects.all(OfCommunity.class)) {
+            var members = sharedMembers(fabric.cluster(), community, clusters.keySet());
+            if (!members.isEmpty()) {
+                shared.put(community.name(), members);
+            }
+        }
+        var nodeCidrs = new TreeSet<>(fabric.nodeCidrs().cloud());
+        nodeCidrs.addAll(fabric.nodeCidrs().edges());
+        return new ClusterSetIntent(fabric.zone(), fabric.region(), nodeCidrs, clusters, shared, deletedNodes, new TreeMap<>());
+    }
+
+    /** Returns the usable members of a Community, or none if no member is in another cluster. */
+    private SortedSet<String> sharedMembers(String own, OfCommunity community, Set<String> clusters) {
+        var members = new TreeSet<String>();
+        var local = new ArrayList<ValueWithLocation<String>>();
+        for (var member : community.members()) {
+            var cluster = member.value().substring(0, member.value().indexOf('.'));
+            if (cluster.equals(own)) {
+                local.add(member);
+            } else if (clusters.contains(cluster)) {
+                members.add(member.value());
+            }
+        }
+        if (members.isEmpty()) {
+            return members;
+        }
+        for (var member : local) {
+            var name = member.value().substring(own.length() + 1);
+            var node = node(name);
+            if (node == null ? name.equals(ANY_CONNECTOR) : node.isEdge() != name.equals(ANY_CONNECTOR)) {
+                members.add(member.value());
+            } else if (node != null) {
+                objects.report(
+                        node.isEdge()
+                                ? member.location().error(
+                                        "edge connector is not connected to other clusters, because its name means all cloud pods there",
+                                        "rename the edge")
+                                : ConflictErrors.cloudNodeInSharedCommunity(member, own));
+            }
+        }
+        return members;
+    }
+
     private SortedSet<String> members(
             String cluster, OfCommunity community, Collection<String> connectors) {
         var known = new TreeSet<String>();
@@ -379,10 +429,13 @@ public final class IntentAssembler {
             String of = member.value().substring(0, dot);
             String node = member.value().substring(dot + 1);
             if (!of.equals(cluster)) {
-                objects.report(
-                        node(member.value()) == null
-                                ? ConflictErrors.memberOfOtherCluster(member, of, cluster)
-                                : ConflictErrors.memberWithoutCluster(member, cluster));
+                var key = DeclaredObject.key("Cluster", of);
+                if (objects.get(key) == null) {
+                    objects.report(
+                            node(member.value()) == null
+                                    ? ConflictErrors.memberOfUnknownCluster(member, of)
+                                    : ConflictErrors.memberWithoutCluster(member, cluster));
+                }
             } else if (node(node) != null) {
                 known.add(member.value());
             } else if (node.equals(ANY_CONNECTOR)) {

@@ -4,6 +4,7 @@ package io.selvedge.intent;
 
 import io.selvedge.model.Intent;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * The result of reading and assembling the intent. Only a {@link Loaded} result may change the
@@ -42,6 +43,13 @@ public sealed interface IntentResult {
     /** Returns the errors in the manifests, or an empty list if the source could not be read. */
     default List<ManifestError> errors() {
         return List.of();
+    }
+
+    /** Returns a loaded result with additional errors. Other results are returned unchanged. */
+    default IntentResult with(List<ManifestError> more) {
+        return this instanceof Loaded(var intent, var errors, var good)
+                ? new Loaded(intent, Stream.concat(errors.stream(), more.stream()).toList(), good)
+                : this;
     }
 
     /** Returns the errors for which validation fails, which are all errors except warnings. */

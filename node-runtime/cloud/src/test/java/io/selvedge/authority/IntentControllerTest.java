@@ -23,6 +23,7 @@ import io.selvedge.intent.manifest.EffectiveIntentBuilder;
 import io.selvedge.intent.manifest.IntentHash;
 import io.selvedge.model.RecordType;
 import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.trust.View;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -216,7 +217,10 @@ class IntentControllerTest {
                                 directories,
                                 cores,
                                 entities,
-                                _ -> CompletableFuture.completedFuture(enrolled.published()),
+                                new ClusterSetRecords(
+                                        () -> View.of(List.of(), cores.signer().key()),
+                                        _ -> CompletableFuture.completedFuture(enrolled.published())),
+                                _ -> {},
                                 null,
                                 ObjectListener.NONE,
                                 listener)) {

@@ -8,7 +8,6 @@ import io.selvedge.model.ClusterProfile;
 import io.selvedge.model.ClusterSetIntent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
-import io.selvedge.model.RecordHeader;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.RecordVersion;
@@ -112,17 +111,18 @@ public final class ClusterProfiles {
     public static SignedRecord signForJoin(
             Signer authority, String cluster, View view, Collection<SignedRecord> signed, ClusterSetIntent intent) {
         var scope = new Scope.OfCluster(cluster);
-        var last = view.stored(scope).stream()
-                .map(DecodedRecord::header)
-                .filter(header -> header.writer().equals(authority.key()))
-                .map(RecordHeader::version)
-                .max(Comparator.naturalOrder())
-                .orElse(new RecordVersion(0, 0));
+        var previous = view.stored(scope).stream()
+                .filter(record -> record.header().writer().equals(authority.key()) && record.payload() instanceof ClusterProfile)
+                .max(Comparator.comparing(record -> record.header().version()))
+                .orElse(null);
+        var last = previous == null ? new RecordVersion(0, 0) : previous.header().version();
+        // The entity publishes only changes, so it would not restore members that were omitted here.
+        var members = previous != null && previous.payload() instanceof ClusterProfile profile ? profile.members().keySet() : Set.<String>of();
         return authority.sign(
                 ClusterProfile.subject(cluster),
                 scope,
                 new RecordVersion(last.epoch(), last.sequence() | 1),
-                build(view, trustRecords(view, signed), intent, Set.of(), false));
+                build(view, trustRecords(view, signed), intent, members, false));
     }
 
     /** Returns the connectors that have a trusted grant, the oldest first if there are too many. */

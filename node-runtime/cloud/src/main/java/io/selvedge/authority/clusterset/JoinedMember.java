@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
  * @param controlIndex the index of the cluster's /16 in {@link ClusterAdmission#CONTROL_RANGE};
  *     index 0 belongs to the host
  * @param exportNamespaces the last accepted limit from the Cluster object
- * @param profile the profile with which the cluster joined; null if the entry was recovered from
- *     the published admission
+ * @param profile a profile that lists the cluster's current connectors, at first the profile from
+ *     the join request; null if the entry was just recovered from the published admission
  * @param declared whether a Cluster object has existed since the join, so that its absence means
  *     that it was deleted
  * @param removed whether the membership has ended
@@ -49,6 +49,10 @@ public record JoinedMember(
 
     public JoinedMember asRemoved() {
         return new JoinedMember(ranges, root, controlIndex, exportNamespaces, profile, declared, true);
+    }
+
+    public JoinedMember withProfile(SignedRecord newer) {
+        return new JoinedMember(ranges, root, controlIndex, exportNamespaces, newer, declared, removed);
     }
 
     static Cidr controlCidr(int index) {

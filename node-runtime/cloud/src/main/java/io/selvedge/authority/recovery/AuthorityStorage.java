@@ -4,6 +4,7 @@ package io.selvedge.authority.recovery;
 
 import akka.actor.ActorSystem;
 import io.selvedge.actors.backup.BackupHeader;
+import io.selvedge.actors.backup.BackupReader;
 import io.selvedge.actors.backup.BackupRowSource;
 import io.selvedge.actors.backup.EncryptedKey;
 import io.selvedge.actors.persistence.JournalBackups;
@@ -24,6 +25,7 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Instant;
 import java.util.List;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
@@ -75,14 +77,17 @@ public record AuthorityStorage(
                                 authority.bytes(),
                                 new SecureRandom());
         var head = new BackupHeader(cluster, root, authority, Instant.now(), encrypted);
-        return new BackupFile(file)
-                .write(out -> {
-                    try {
-                        JournalBackups.export(journal, head, out);
-                    } catch (JournalException failure) {
-                        throw new IOException(failure.getMessage(), failure);
-                    }
-                });
+        BackupFile.ContentWriter rows = out -> {
+            try {
+                JournalBackups.export(journal, head, out);
+            } catch (JournalException failure) {
+                throw new IOException(failure.getMessage(), failure);
+            }
+        };
+        var clusterSet = directories == null ? new TreeMap<String, String>() : directories.clusterSet().files();
+        return clusterSet.isEmpty()
+                ? new BackupFile(file).write(rows)
+                : new BackupFile(file).write(rows, new BackupHeader(cluster, root, authority, head.takenAt(), encrypted, clusterSet));
     }
 
     /**
@@ -118,11 +123,15 @@ public record AuthorityStorage(
                 });
     }
 
-    private long importWithNewEpoch(BackupRowSource backup) throws IOException {
+    private long importWithNewEpoch(BackupReader backup) throws IOException {
         var system = ActorSystem.create("import", EventRowCodec.settings());
         try {
-            return importRows(
-                    new NewEpochAppender(backup, new EventRowCodec(system), Instant.now()));
+            long rows =
+                    importRows(new NewEpochAppender(backup, new EventRowCodec(system), Instant.now()));
+            if (directories != null) {
+                directories.clusterSet().restore(backup.header().clusterSet());
+            }
+            return rows;
         } finally {
             system.terminate();
         }

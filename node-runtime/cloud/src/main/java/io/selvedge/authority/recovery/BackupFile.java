@@ -2,7 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.authority.recovery;
 
+import io.selvedge.actors.backup.BackupHeader;
 import io.selvedge.actors.backup.BackupReader;
+import io.selvedge.actors.backup.BackupWriter;
 import io.selvedge.file.SecretFile;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
@@ -56,6 +58,30 @@ record BackupFile(Path path) {
         } finally {
             Files.deleteIfExists(temporary.path);
         }
+    }
+
+    /**
+     * Writes a backup with the given header instead of the content's own. A running authority
+     * accepts only a short header with its export request.
+     */
+    long write(ContentWriter content, BackupHeader header) throws IOException {
+        var rows = new BackupFile(path.resolveSibling("." + path.getFileName() + ".rows" + suffix()));
+        return write(out -> {
+            try {
+                Files.deleteIfExists(rows.path);
+                rows.writeOut(content);
+                rows.read(backup -> {
+                    var writer = new BackupWriter(out, header);
+                    for (var row = backup.next(); row != null; row = backup.next()) {
+                        writer.write(row);
+                    }
+                    writer.finish();
+                    return header;
+                });
+            } finally {
+                Files.deleteIfExists(rows.path);
+            }
+        });
     }
 
     /** Verifies the backup by reading it to the end, and returns the number of rows. */

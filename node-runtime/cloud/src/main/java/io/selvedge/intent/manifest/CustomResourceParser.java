@@ -16,6 +16,7 @@ import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -44,6 +45,9 @@ final class CustomResourceParser {
     private static final int FABRIC_BITS_MIN = 8;
 
     private static final int IKE_PORT = 500;
+
+    /** The limit with which the namespaces take at most half of a cluster's admission record. */
+    private static final int MAX_EXPORT_NAMESPACES = 90;
 
     private CustomResourceParser() {}
 
@@ -91,31 +95,33 @@ final class CustomResourceParser {
     }
 
     /**
-     * Parses a Cluster, including one written by FabEdge. Its token and endpoints are reported as
-     * ignored.
+     * Parses a Cluster, including one written by FabEdge. The token and the endpoints are not part
+     * of the declaration, because they are results that a controller writes.
      */
-    static DeclaredObject cluster(YamlField document, Consumer<ManifestError> onIgnored)
-            throws ManifestException {
+    static DeclaredObject cluster(YamlField document) throws ManifestException {
         var name = name(document);
         var spec = document.find("spec");
         if (spec != null) {
-            spec.allowOnly(Set.of("cidrs", "token", "endpoints"));
-            for (var unsupported : List.of("token", "endpoints")) {
-                var field = spec.find(unsupported);
-                if (field != null) {
-                    onIgnored.accept(
-                            field.location()
-                                    .warning(
-                                            "is ignored, because edge clusters are not supported yet",
-                                            "remove the field"));
-                }
-            }
+            spec.allowOnly(Set.of("cidrs", "exportNamespaces", "token", "endpoints"));
         }
         var cidrs = spec == null ? null : spec.find("cidrs");
+        var limit = spec == null ? null : spec.find("exportNamespaces");
+        var namespaces = new TreeSet<String>();
+        if (limit != null) {
+            if (limit.items().isEmpty() || limit.items().size() > MAX_EXPORT_NAMESPACES) {
+                throw limit.fault(
+                        "must list from 1 to %d namespaces".formatted(MAX_EXPORT_NAMESPACES),
+                        "remove the field to allow all namespaces except kube-*, or list an unused namespace to allow no exports");
+            }
+            for (var item : limit.items()) {
+                namespaces.add(ManifestValueParser.dnsLabel(item, "namespace"));
+            }
+        }
         return new DeclaredObject.OfCluster(
                 ManifestValueParser.clusterName(name),
                 name.location(),
-                cidrs == null ? List.of() : widest(ManifestValueParser.cidrs(cidrs)));
+                cidrs == null ? List.of() : widest(ManifestValueParser.cidrs(cidrs)),
+                namespaces);
     }
 
     /** Returns the CIDRs that are not contained in another CIDR of the list. */
@@ -143,6 +149,8 @@ final class CustomResourceParser {
                                         "cloudCNI",
                                         "nodeCIDRs",
                                         "dns",
+                                        "zone",
+                                        "region",
                                         "workloads",
                                         "connectorPort",
                                         "connectorTCPPort",
@@ -195,7 +203,13 @@ final class CustomResourceParser {
                 cni(spec.find("cloudCNI")),
                 nodeCidrs(spec.find("nodeCIDRs")),
                 ports,
-                FabricDnsManifest.parse(spec.find("dns")));
+                FabricDnsManifest.parse(spec.find("dns")),
+                topology(spec.find("zone")),
+                topology(spec.find("region")));
+    }
+
+    private static String topology(@Nullable YamlField field) throws ManifestException {
+        return field == null ? "" : ManifestValueParser.labelValue(new ValueWithLocation<>(field.text(), field.location()));
     }
 
     private static ConnectorPorts ports(YamlField spec) throws ManifestException {

@@ -117,7 +117,7 @@ public final class ManifestReader {
                 yield ServiceManifestParser.endpoints(fields);
             }
             case "fabedge.io/v1alpha1 Community" -> CustomResourceParser.community(fields);
-            case "fabedge.io/v1alpha1 Cluster" -> CustomResourceParser.cluster(fields, onIgnored);
+            case "fabedge.io/v1alpha1 Cluster" -> CustomResourceParser.cluster(fields);
             case "selvedge.io/v1alpha1 Fabric" -> CustomResourceParser.fabric(fields, onIgnored);
             case "networking.k8s.io/v1 ServiceCIDR" -> ServiceManifestParser.cidrs(fields);
             case "selvedge.io/v1alpha1 Lab" -> CustomResourceParser.lab(fields);

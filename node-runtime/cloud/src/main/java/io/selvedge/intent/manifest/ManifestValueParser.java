@@ -37,10 +37,15 @@ public final class ManifestValueParser {
 
     /** Parses a cluster name. Dots are not allowed, so that {@code cluster.node} is unambiguous. */
     static String clusterName(YamlField field) throws ManifestException {
+        return dnsLabel(field, "cluster");
+    }
+
+    /** Parses the name of an object of the given kind, which must be a DNS label (RFC 1123). */
+    static String dnsLabel(YamlField field, String kind) throws ManifestException {
         String text = field.text();
         if (text.length() > 63 || !DNS_LABEL.matcher(text).matches()) {
             throw field.fault(
-                    "'" + text + "' is not a valid cluster name",
+                    "'" + text + "' is not a valid " + kind + " name",
                     "use at most 63 lower-case letters, digits and '-'");
         }
         return text;

@@ -59,8 +59,13 @@ public final class ManifestWriter {
             case OfFabric fabric -> fabric(fabric);
             case OfService service -> ServiceManifestWriter.service(service);
             case OfEndpoints slice -> ServiceManifestWriter.endpoints(slice);
-            case OfCluster(var name, _, var cidrs) ->
-                    object(IntentKind.CLUSTER, name, Map.of("cidrs", texts(cidrs)));
+            case OfCluster(var name, _, var cidrs, var namespaces) -> {
+                var spec = new TreeMap<String, Object>(Map.of("cidrs", texts(cidrs)));
+                if (!namespaces.isEmpty()) {
+                    spec.put("exportNamespaces", List.copyOf(namespaces));
+                }
+                yield object(IntentKind.CLUSTER, name, spec);
+            }
             case OfPool(var name, _, var cidr) ->
                     object(
                             IntentKind.POOL,
@@ -196,6 +201,8 @@ public final class ManifestWriter {
             pools.add(fields);
         }
         spec.put("podPools", pools);
+        putUnlessEmpty(spec, "zone", fabric.zone());
+        putUnlessEmpty(spec, "region", fabric.region());
         if (fabric.cni() != Cni.SELVEDGE) {
             spec.put("cloudCNI", fabric.cni().toString());
         }

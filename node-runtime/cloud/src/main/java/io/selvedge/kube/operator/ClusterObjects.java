@@ -24,6 +24,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
+import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
@@ -89,7 +90,7 @@ public final class ClusterObjects implements ObjectListener {
                             .forEach(each -> {
                                 if (each
                                         instanceof
-                                        DeclaredObject.OfCluster(var name, _, var cidrs)) {
+                                        DeclaredObject.OfCluster(var name, _, var cidrs, _)) {
                                     clusters.put(
                                             name,
                                             cidrs.stream().map(ValueWithLocation::value).toList());
@@ -146,7 +147,7 @@ public final class ClusterObjects implements ObjectListener {
      * Returns the operator's inputs. Returns null if Nodes and Clusters have not been listed yet,
      * if the Fabric does not exist, or if the Fabric has neither workloads nor pod pools.
      */
-    @Nullable OperatorInputs facts(Intent intent, Supplier<Map<String, NodeGrant>> granted) {
+    @Nullable OperatorInputs facts(Intent intent, Supplier<Map<String, NodeGrant>> granted, Map<String, SortedSet<Cidr>> admitted) {
         var fabric = fabrics.get(intent.fabric().cluster());
         if (fabric == null
                 || !listed.containsAll(Set.of(IntentKind.NODE, IntentKind.CLUSTER))
@@ -177,8 +178,10 @@ public final class ClusterObjects implements ObjectListener {
                                 problems.getOrDefault(name, "")));
             }
         });
-        return new OperatorInputs(
-                intent.fabric(), fabric.uid(), fabric.workloads(), new TreeMap<>(clusters), facts);
+        // A member has no Cluster objects, and a Cluster on the host may be empty.
+        var remote = new TreeMap<>(clusters);
+        admitted.forEach((name, cidrs) -> remote.put(name, List.copyOf(cidrs)));
+        return new OperatorInputs(intent.fabric(), fabric.uid(), fabric.workloads(), remote, facts);
     }
 
     /**

@@ -12,6 +12,7 @@ import io.selvedge.kube.model.OperatorInputs.NodeFacts;
 import io.selvedge.kube.model.OperatorPlan;
 import io.selvedge.kube.resource.OperatorReconcileLoop;
 import io.selvedge.kube.status.NodePollResult;
+import io.selvedge.model.Cidr;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Payload.NodeGrant;
 import java.io.IOException;
@@ -19,6 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,6 +40,9 @@ public record Operator(ClusterObjects objects, Host host)
 
         /** Returns the current grants, by node name. */
         Map<String, NodeGrant> grants();
+
+        /** Returns the pod CIDRs of the admitted clusters of the cluster set, by cluster name. */
+        Map<String, SortedSet<Cidr>> admittedCidrs();
 
         /**
          * Returns the join configuration, with an invitation for each of the given edges that needs
@@ -72,7 +77,7 @@ public record Operator(ClusterObjects objects, Host host)
     @Override
     public @Nullable OperatorInputs facts() {
         var intent = host.intent();
-        return intent == null || !isLeader() ? null : objects.facts(intent, host::grants);
+        return intent == null || !isLeader() ? null : objects.facts(intent, host::grants, host.admittedCidrs());
     }
 
     @Override

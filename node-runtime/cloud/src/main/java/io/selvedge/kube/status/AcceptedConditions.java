@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -145,13 +146,16 @@ record AcceptedConditions(ClusterIntent desired) {
                         ? intent.communities().get(location.substring(location.indexOf('/') + 1))
                         : null;
         if (community != null) {
-            return community.members().isEmpty()
+            var members = new TreeSet<>(community.members());
+            intent.clusterSet().communities().getOrDefault(community.name(), new TreeSet<>()).stream()
+                    .filter(member -> !member.startsWith(intent.fabric().cluster() + "."))
+                    .filter(member -> desired.errors().stream().noneMatch(error -> error.problem().contains("member " + member + " ")))
+                    .forEach(members::add);
+            return members.isEmpty()
                     ? "No member is in effect."
-                    : "These members are in effect: " + String.join(", ", community.members());
+                    : "These members are in effect: " + String.join(", ", members);
         }
-        return kind == IntentKind.CLUSTER
-                ? "Only the reservation of spec.cidrs is in effect."
-                : outcome.description();
+        return outcome.description();
     }
 
     private static String message(ManifestError error, String location) {

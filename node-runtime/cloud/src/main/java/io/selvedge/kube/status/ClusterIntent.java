@@ -19,6 +19,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -74,7 +75,7 @@ record ClusterIntent(
                         rejections,
                         all,
                         AcceptanceOutcome.of(declared, all, good),
-                        new Intent(intent.fabric(), intent.nodes(), intent.communities()));
+                        new Intent(intent.fabric(), intent.nodes(), intent.communities(), new TreeMap<>(), intent.clusterSet()));
             }
             case IntentResult.Rejected(var errors) ->
                     new ClusterIntent(declarations, rejections, errors, Map.of(), null);
@@ -103,6 +104,7 @@ record ClusterIntent(
                     if (community != null
                             && !community.members().contains(member.value())
                             && !member.value().equals(allConnectors)
+                            && member.value().startsWith(intent.fabric().cluster() + ".")
                             && !reported.contains(List.of(at.file(), at.field()))) {
                         inactive.add(
                                 at.error(

@@ -221,6 +221,13 @@ record StatusCalculator(
         var connectors = intent.fabric().connectors().keySet();
         var endpoints = new TreeSet<String>();
         members.forEach(each -> endpoints.add(connectors.contains(each) ? CONNECTORS : each));
+        if (endpoints.size() < 2 && intent.clusterSet().communities().containsKey(desired.name())) {
+            return new StatusCondition(
+                    Status.TRUE,
+                    "Shared",
+                    "no tunnels are needed within this cluster; the Cluster objects show the tunnels to other clusters",
+                    new TunnelCount(0, 0));
+        }
         if (endpoints.size() < 2) {
             return new StatusCondition(
                     Status.FALSE,

@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.actors.resource;
+
+import io.selvedge.actors.entity.EntityKind;
+import io.selvedge.actors.publication.PublicationBuilder;
+import io.selvedge.actors.publication.PublicationState;
+import io.selvedge.actors.publication.RecordOwnership;
+import io.selvedge.model.ClusterAdmission;
+import io.selvedge.model.ClusterProfile;
+import io.selvedge.model.Payload;
+import io.selvedge.model.Scope;
+import io.selvedge.replication.record.Signer;
+
+/**
+ * The entity of one cluster's admission, or of this cluster's own membership or profile. Its record
+ * is never deleted: a new version states that the membership has ended, so that an old version
+ * cannot be replayed.
+ */
+public final class MembershipEntity extends ResourceEntity {
+    public MembershipEntity(String cluster, String name, Signer signer) {
+        super(EntityKind.MEMBERSHIP, cluster, name, signer);
+    }
+
+    @Override
+    PublicationBuilder publication(ResourceState state) {
+        // Odd sequence numbers are left to the profiles that are signed for join requests.
+        var last = state.published();
+        var even = new PublicationState(last.epoch(), last.sequence() | 1, last.found(), last.records());
+        var publication = new PublicationBuilder(even, signer, cluster, null);
+        if (state instanceof ResourceState.Wanted(_, var payload, _)) {
+            publication.publishUnlisted(scope(payload), RecordOwnership.membershipSubject(cluster, payload), payload);
+        }
+        return publication;
+    }
+
+    /** Excludes the profile of a join request, which does not indicate that the journal lost data. */
+    @Override
+    boolean isOwn(SignedRecord record) {
+        return record.version().sequence() % 2 == 0;
+    }
+
+    private Scope scope(Payload payload) {
+        return switch (payload) {
+            case ClusterAdmission _ -> new Scope.ClusterSet();
+            case ClusterProfile _ -> new Scope.OfCluster(cluster);
+            default -> new Scope.Fabric();
+        };
+    }
+
+    @Override
+    String title() {
+        return "cluster " + name;
+    }
+}

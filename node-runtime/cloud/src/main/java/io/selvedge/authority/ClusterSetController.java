@@ -1,0 +1,202 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.authority;
+
+import io.selvedge.actors.behavior.IntentReconciler;
+import io.selvedge.authority.clusterset.ClusterSetPlanner;
+import io.selvedge.authority.clusterset.ClusterSetState;
+import io.selvedge.authority.clusterset.JoinedHost;
+import io.selvedge.authority.files.ClusterSetStore;
+import io.selvedge.model.ClusterAdmission;
+import io.selvedge.model.ClusterProfile;
+import io.selvedge.model.Intent;
+import io.selvedge.replication.record.DecodedRecord;
+import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.record.SignedRecords;
+import io.selvedge.replication.trust.ClusterSetView;
+import io.selvedge.replication.trust.TrustedAuthorities;
+import io.selvedge.replication.trust.TrustedCluster;
+import io.selvedge.replication.trust.View;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Performs the I/O for the {@link ClusterSetPlanner}: maintains the {@link ClusterSetStore}, and
+ * passes the stored records of other clusters to the local node agent. It needs no API server. Only
+ * the thread of the {@link IntentController} uses it.
+ */
+final class ClusterSetController {
+    /** The interval at which the node's view is compared with the view of the last plan. */
+    static final Duration POLL_INTERVAL = Duration.ofMillis(250);
+
+    /** The time for which a cluster that has left retains its tunnels in order to notify the host. */
+    private static final Duration LEAVE_GRACE_PERIOD = Duration.ofSeconds(5);
+
+    private final ClusterSetStore store;
+    private final IntentReconciler reconciler;
+    private final ClusterSetRecords records;
+    private final Consumer<List<SignedRecord>> publish;
+
+    /** The parts of the view on which the last plan depends; empty for a standalone fabric. */
+    private List<Object> inputs = List.of();
+
+    private @Nullable TrustedAuthorities authorities;
+    private List<SignedRecord> trust = List.of();
+    private List<String> savedHostRecords = List.of();
+    private @Nullable Long leftAtNanos;
+    private boolean notifyingHost;
+
+    ClusterSetController(ClusterSetStore store, IntentReconciler reconciler, ClusterSetRecords records, Consumer<List<SignedRecord>> publish) {
+        this.store = store;
+        this.reconciler = reconciler;
+        this.records = records;
+        this.publish = publish;
+    }
+
+    View view() {
+        return records.view().get();
+    }
+
+    /** Returns whether the plan depends on the node's view, so that the view must be polled. */
+    boolean followsView() {
+        return !inputs.isEmpty();
+    }
+
+    /** Returns whether {@link #plan} must be called again although no file or object has changed. */
+    boolean isOutdated() {
+        return followsView() && ((notifyingHost && !isInGracePeriod()) || !inputs.equals(inputs(view())));
+    }
+
+    private static List<Object> inputs(View view) {
+        return List.of(view.clusterSet(), view.trust(), Optional.ofNullable(view.settings()), view.grants());
+    }
+
+    /**
+     * Updates the store and returns the desired state for the entities.
+     *
+     * @param isAbsent see {@link ClusterSetPlanner#nextState}
+     * @param onInvalidFile receives a message for each invalid file of the store
+     */
+    ClusterSetPlanner.Result plan(Intent intent, Predicate<String> isAbsent, Consumer<String> onInvalidFile)
+            throws IOException, IntentReconciler.NoReplyException, InterruptedException, ExecutionException, TimeoutException {
+        var view = view();
+        if (followsView()) {
+            inputs = inputs(view); // A failure below must not make every poll start another attempt.
+        }
+        var stored = store.read();
+        stored.problems().forEach(onInvalidFile);
+        var recovered = recover(intent.fabric().cluster(), stored.state());
+        inputs = ClusterSetPlanner.isStandalone(intent, recovered, view) ? List.of() : inputs(view);
+        if (inputs.isEmpty()) {
+            return new ClusterSetPlanner.Result(intent, List.of());
+        }
+        var state = update(recovered, now -> ClusterSetPlanner.nextState(intent, now, view, isAbsent));
+        var missing = state.remoteRecords().stream().filter(record -> !ClusterSetPlanner.isStored(record, view)).toList();
+        if (!missing.isEmpty()) {
+            publish.accept(missing);
+        }
+        saveHostRecords(state, view.clusterSet());
+        saveMemberProfiles(state, view.clusterSet());
+        if (!view.trust().equals(authorities)) {
+            trust = records.trust(view);
+            authorities = view.trust();
+        }
+        var host = state.host();
+        if (host == null || !host.left() || view.clusterSet().own() == null || view.clusterSet().isHost()) {
+            leftAtNanos = null;
+        } else if (leftAtNanos == null) {
+            leftAtNanos = System.nanoTime();
+        }
+        notifyingHost = isInGracePeriod();
+        return ClusterSetPlanner.plan(intent, state, view, trust, notifyingHost);
+    }
+
+    private boolean isInGracePeriod() {
+        return leftAtNanos != null && System.nanoTime() - leftAtNanos < LEAVE_GRACE_PERIOD.toNanos();
+    }
+
+    /** Completes the store from the journal, after a file was lost or the store was restored. */
+    private ClusterSetState recover(String self, ClusterSetState state)
+            throws IOException, IntentReconciler.NoReplyException, InterruptedException {
+        boolean restored = store.isRestored();
+        var published = SignedRecords.decoded(reconciler.publishedMemberships(id -> restored || !state.members().containsKey(id)));
+        var recovered = update(state, now -> {
+            var next = now;
+            for (var record : published) {
+                next = next.recovered(self, record.payload(), restored);
+            }
+            return next;
+        });
+        if (restored) {
+            store.finishRestore();
+        }
+        return recovered;
+    }
+
+    /** Saves the host's current records, so that a restored member finds the current connectors. */
+    private void saveHostRecords(ClusterSetState state, ClusterSetView clusterSet)
+            throws IOException, InterruptedException, ExecutionException, TimeoutException {
+        var own = clusterSet.own();
+        var host = clusterSet.clusters().get(clusterSet.host());
+        if (!state.isMember() || own == null || host == null) {
+            return;
+        }
+        var versions = Stream.concat(host.records().stream(), own.records().stream().limit(1)).toList();
+        if (!versions.equals(savedHostRecords)) {
+            var needed = Set.of(
+                    ClusterProfile.subject(host.name()),
+                    ClusterAdmission.subject(host.name(), host.name()),
+                    ClusterAdmission.subject(host.name(), own.name()));
+            var current = records.hostRecords();
+            update(state, now -> {
+                var joined = now.host();
+                if (joined == null || !joined.root().equals(host.admission().root())) {
+                    return now;
+                }
+                var all = Stream.concat(joined.records().stream(), current.stream()).filter(record -> needed.contains(record.header().subject()));
+                return now.with(new JoinedHost(joined.name(), joined.root(), SignedRecords.newest(all.toList()), joined.left()));
+            });
+            savedHostRecords = versions;
+        }
+    }
+
+    /** Saves the profile of each member whose connectors differ from those in its saved profile. */
+    private void saveMemberProfiles(ClusterSetState state, ClusterSetView clusterSet)
+            throws IOException, InterruptedException, ExecutionException, TimeoutException {
+        for (var member : state.activeMembers()) {
+            var cluster = clusterSet.clusters().get(member.name());
+            var saved = member.profile();
+            if (cluster == null || cluster.profile() == null || !cluster.admission().root().equals(member.root())
+                    || (saved != null && hasConnectorsOf(cluster, saved))) {
+                continue;
+            }
+            for (var profile : records.profiles(cluster)) {
+                boolean isOlder = saved != null && saved.slot().equals(profile.slot()) && saved.version().compareTo(profile.version()) > 0;
+                if (!isOlder && hasConnectorsOf(cluster, profile)) {
+                    update(state, now -> member.equals(now.members().get(member.name())) ? now.with(member.withProfile(profile)) : now);
+                }
+            }
+        }
+    }
+
+    private static boolean hasConnectorsOf(TrustedCluster cluster, SignedRecord record) {
+        return record.decode().map(DecodedRecord::payload).orElse(null) instanceof ClusterProfile profile
+                && !profile.left()
+                && profile.connectors().equals(cluster.connectors());
+    }
+
+    /** Applies a change to the store, without locking it if the change has no effect. */
+    private ClusterSetState update(ClusterSetState known, UnaryOperator<ClusterSetState> change) throws IOException {
+        return change.apply(known).equals(known) ? known : store.update(change);
+    }
+}

@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.authority.clusterset;
+
+import io.selvedge.intent.DeclaredObject;
+import io.selvedge.intent.DeclaredObjects;
+import io.selvedge.model.Cidr;
+import io.selvedge.model.ClusterSetIntent;
+import io.selvedge.replication.trust.View;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.TreeSet;
+
+/** Rejects a change of the Fabric that would make its ranges overlap those of an admitted cluster. */
+public final class RemoteRangeCheck {
+    private RemoteRangeCheck() {}
+
+    /**
+     * Returns the declared objects, with the Fabric rejected if it adds an overlapping range. Ranges
+     * that are already in effect are not checked, so another cluster cannot block unrelated changes.
+     *
+     * @param current the desired state in effect
+     */
+    public static DeclaredObjects.Snapshot check(DeclaredObjects.Snapshot declared, View view, ClusterSetIntent current) {
+        var settings = view.settings();
+        if (settings == null || view.clusterSet().clusters().size() < 2) {
+            return declared;
+        }
+        var before = ClusterRanges.of(settings.payload(), current);
+        var others = view.clusterSet().clusters().values().stream().map(each -> ClusterRanges.of(each.admission())).toList();
+        var good = new ArrayList<DeclaredObject>();
+        var rejections = new ArrayList<>(declared.rejections());
+        for (var declaration : declared.declarations()) {
+            var overlaps = declaration instanceof DeclaredObject.OfFabric fabric ? added(fabric, before).overlaps(others) : List.<String>of();
+            if (overlaps.isEmpty()) {
+                good.add(declaration);
+            }
+            overlaps.forEach(overlap -> rejections.add(new DeclaredObjects.Rejection(
+                    declaration.key(), declaration.location().error(overlap, "use a range that no other cluster of the cluster set uses"))));
+        }
+        return new DeclaredObjects.Snapshot(good, rejections);
+    }
+
+    private static ClusterRanges added(DeclaredObject.OfFabric fabric, ClusterRanges before) {
+        var pods = new TreeSet<Cidr>();
+        fabric.clusterCidrs().forEach(cidr -> pods.add(cidr.value()));
+        pods.removeAll(before.podCidrs());
+        var reserved = new TreeSet<>(fabric.nodeCidrs().cloud());
+        reserved.addAll(fabric.nodeCidrs().edges());
+        fabric.serviceCidrs().forEach(cidr -> reserved.add(cidr.value()));
+        reserved.removeAll(before.reservedCidrs());
+        return new ClusterRanges(before.name(), pods, reserved);
+    }
+}
