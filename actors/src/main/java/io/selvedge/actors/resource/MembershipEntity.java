@@ -10,6 +10,7 @@ import io.selvedge.model.ClusterAdmission;
 import io.selvedge.model.ClusterProfile;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Scope;
+import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.Signer;
 
 /**
