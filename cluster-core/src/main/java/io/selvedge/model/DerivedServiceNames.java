@@ -33,7 +33,12 @@ public final class DerivedServiceNames {
 
     /** Returns the name of the derived Service that leads to the endpoints in one cluster. */
     public static String inCluster(String service, String cluster) {
-        return nearest(service) + "-" + (cluster.length() <= MAX_CLUSTER_LENGTH ? cluster : Digests.shortHex(cluster));
+        return nearest(service) + suffix(cluster);
+    }
+
+    /** Returns the text by which {@link #inCluster} is longer than {@link #nearest}. */
+    public static String suffix(String cluster) {
+        return "-" + (cluster.length() <= MAX_CLUSTER_LENGTH ? cluster : Digests.shortHex(cluster));
     }
 
     /** Returns whether a Service name, without its namespace, is reserved for derived Services. */

@@ -216,7 +216,7 @@ public final class NodeCore {
     private void updateServices() {
         var plan = scheduler.applied();
         if (services != null && view != null && plan != null) {
-            effects.add(new NodeEffect.UpdateServices(services, view, plan, probed));
+            effects.add(new NodeEffect.UpdateServices(services, view, plan, probed, exports));
         }
     }
 

@@ -11,6 +11,7 @@ import io.selvedge.model.Subject;
 import io.selvedge.plan.Plan;
 import io.selvedge.plan.service.FlapDamping;
 import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.service.TrustedExports;
 import io.selvedge.replication.service.TrustedServices;
 import io.selvedge.replication.trust.ObservedEndpoint;
 import io.selvedge.replication.trust.View;
@@ -81,7 +82,8 @@ public sealed interface NodeEffect {
             TrustedServices services,
             View view,
             Plan plan,
-            Map<Subject, FlapDamping.ProbeResult> peers)
+            Map<Subject, FlapDamping.ProbeResult> peers,
+            TrustedExports exports)
             implements NodeEffect {}
 
     /** Publishes a record about the local node through gossip. */

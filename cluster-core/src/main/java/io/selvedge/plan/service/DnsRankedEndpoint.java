@@ -16,9 +16,10 @@ import java.util.List;
  *
  * @param nearness the first topology level that the endpoint shares with this node; {@code ALL} if
  *     no topology preference applies
+ * @param omitted whether the endpoint of a global Service is left out regardless of its verdict
  */
 public record DnsRankedEndpoint(
-        EndpointCandidate candidate, Verdict verdict, TopologyLevel nearness) {
+        EndpointCandidate candidate, Verdict verdict, TopologyLevel nearness, boolean omitted) {
     /**
      * The endpoint selection results in the order in which DNS answers list them, best first.
      * Results that exclude an endpoint from DNS answers come last.
@@ -35,7 +36,8 @@ public record DnsRankedEndpoint(
 
     /** Orders endpoints from best to worst, by verdict and then by topological distance. */
     public static final Comparator<DnsRankedEndpoint> ORDER =
-            Comparator.comparingInt((DnsRankedEndpoint each) -> RANKS.indexOf(each.verdict))
+            Comparator.comparing(DnsRankedEndpoint::omitted)
+                    .thenComparingInt(each -> RANKS.indexOf(each.verdict))
                     .thenComparing(DnsRankedEndpoint::nearness);
 
     static DnsRankedEndpoint of(
@@ -52,14 +54,24 @@ public record DnsRankedEndpoint(
                 candidate,
                 verdict(candidate, spec, locality),
                 steps.stream()
-                        .filter(step -> locality.shares(step, pod.node(), pod.traits().zone()))
+                        .filter(step -> !candidate.isRemote() && locality.shares(step, pod.node(), pod.traits().zone()))
                         .findFirst()
-                        .orElse(TopologyLevel.ALL));
+                        .orElse(TopologyLevel.ALL),
+                false);
+    }
+
+    DnsRankedEndpoint omit() {
+        return new DnsRankedEndpoint(candidate, verdict, nearness, true);
+    }
+
+    /** Returns whether the endpoint is ready and this node can reach it. */
+    public boolean isWorking() {
+        return verdict == Verdict.CHOSEN || verdict == Verdict.FLAPPING;
     }
 
     /** Returns whether the endpoint is included in DNS answers. */
     public boolean isPublished() {
-        return RANKS.indexOf(verdict) <= RANKS.indexOf(Verdict.NOT_ALLOWED);
+        return !omitted && RANKS.indexOf(verdict) <= RANKS.indexOf(Verdict.NOT_ALLOWED);
     }
 
     private static Verdict verdict(

@@ -8,6 +8,7 @@ import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.ServiceSpec.Condition;
 import io.selvedge.model.ServiceSpec.EndpointFlag;
 import io.selvedge.model.Subject;
+import io.selvedge.replication.service.GlobalService;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -22,12 +23,33 @@ import org.jspecify.annotations.Nullable;
  * @param claim the correction from the pod's node; null if the node's report changes nothing
  * @param lastResort whether the pod's readiness is unconfirmed, so that the pod is used only if no
  *     other endpoint is ready
+ * @param exporter the cluster that contributes the endpoint to a global Service; null for an
+ *     ordinary Service
  */
 public record EndpointCandidate(
         ServiceSpec.Pod pod,
         IpAddress address,
         LocalPods.@Nullable Entry claim,
-        boolean lastResort) {
+        boolean lastResort,
+        GlobalService.@Nullable Exporter exporter) {
+
+    /** Creates an endpoint of an ordinary Service. */
+    public EndpointCandidate(ServiceSpec.Pod pod, IpAddress address, LocalPods.@Nullable Entry claim, boolean lastResort) {
+        this(pod, address, claim, lastResort, null);
+    }
+
+    EndpointCandidate exportedBy(GlobalService.Exporter cluster, ServiceSpec.Pod exported) {
+        return new EndpointCandidate(exported, address, claim, lastResort, cluster);
+    }
+
+    /** Returns whether the endpoint is in another cluster. */
+    public boolean isRemote() {
+        return exporter != null && exporter.isRemote();
+    }
+
+    public GlobalService.Proximity proximity() {
+        return exporter == null ? GlobalService.Proximity.CLUSTER : exporter.proximity();
+    }
     public boolean isGone() {
         return claim != null && claim.claim() == LocalPods.Claim.GONE;
     }

@@ -11,6 +11,8 @@ import io.selvedge.model.Subject;
 import io.selvedge.plan.ConnectorRanker;
 import io.selvedge.plan.FilterResource;
 import io.selvedge.plan.Plan;
+import io.selvedge.replication.service.ImportedServices;
+import io.selvedge.replication.service.TrustedExports;
 import io.selvedge.replication.trust.View;
 import java.util.Collection;
 import java.util.HashSet;
@@ -34,6 +36,7 @@ public final class EndpointLocality {
     private final Map<Subject, PeerLink> links;
     private final NavigableSet<Cidr> reachablePrefixes;
     private final @Nullable Subject connector;
+    private final RemoteEndpointAccess remote;
 
     private EndpointLocality(
             View view,
@@ -41,8 +44,10 @@ public final class EndpointLocality {
             NodeGrant own,
             ServiceRulesNodeConfig baseConfig,
             Map<Subject, PeerLink> links,
-            NavigableSet<Cidr> reachablePrefixes) {
+            NavigableSet<Cidr> reachablePrefixes,
+            TrustedExports exports) {
         this.view = view;
+        this.remote = new RemoteEndpointAccess(view, plan, own, links, exports);
         this.plan = plan;
         this.own = own;
         this.baseConfig = baseConfig;
@@ -107,24 +112,40 @@ public final class EndpointLocality {
                 links,
                 previous != null && previous.plan == plan
                         ? previous.reachablePrefixes
-                        : reachablePrefixes(plan, baseConfig));
+                        : reachablePrefixes(plan, baseConfig),
+                TrustedExports.NONE);
+    }
+
+    /** Returns a snapshot that includes the Services that other clusters export. */
+    public EndpointLocality withExports(TrustedExports exports) {
+        return exports.isEmpty() ? this : new EndpointLocality(view, plan, own, baseConfig, links, reachablePrefixes, exports);
+    }
+
+    public ImportedServices imports() {
+        return remote.imports();
+    }
+
+    /** Returns the imported Services whose endpoints may differ from an earlier snapshot. */
+    Set<String> changedImportsSince(EndpointLocality before) {
+        return remote.changedSince(before.remote);
     }
 
     /**
      * Returns the snapshot for answering DNS queries. Unlike {@link #of}, it also exists on nodes
      * where another proxy, such as kube-proxy, handles Services.
      */
-    static @Nullable EndpointLocality forDns(View view, Plan plan, Map<Subject, PeerLink> links) {
+    static @Nullable EndpointLocality forDns(View view, Plan plan, Map<Subject, PeerLink> links, @Nullable EndpointLocality previous) {
         var grant = view.grant(plan.self());
         return grant == null || !plan.cni().isEmpty()
-                ? of(view, plan, links, null)
+                ? of(view, plan, links, previous)
                 : new EndpointLocality(
                         view,
                         plan,
                         grant.payload(),
                         ServiceRulesNodeConfig.OTHER_CNI,
                         links,
-                        new TreeSet<>());
+                        new TreeSet<>(),
+                        TrustedExports.NONE);
     }
 
     /** Returns the prefixes that the packet filter allows local pods to reach. */
@@ -202,6 +223,10 @@ public final class EndpointLocality {
     Route route(EndpointCandidate endpoint) {
         var node = endpoint.pod().node();
         var address = endpoint.address();
+        var exporter = endpoint.exporter();
+        if (exporter != null && exporter.isRemote()) {
+            return remote.route(exporter.cluster(), address);
+        }
         if (!endpoint.pod().traits().has(EndpointFlag.LAN_DEVICE) || node == null) {
             return route(node, address);
         }
@@ -239,6 +264,26 @@ public final class EndpointLocality {
     }
 
     /**
+     * Returns the address at which other clusters reach a local endpoint, or null if they cannot.
+     * For a host-network endpoint, this is the gateway address of its node's pod CIDR.
+     */
+    @Nullable IpAddress addressForOtherClusters(EndpointCandidate endpoint) {
+        var address = endpoint.address();
+        var grant = grant(endpoint.pod().node());
+        var settings = view.settings();
+        if (settings == null || anyContains(settings.payload().clusterCidrs(), address)) {
+            return address;
+        }
+        return grant == null
+                        || endpoint.pod().traits().has(EndpointFlag.LAN_DEVICE)
+                        || isOverlayAddress(address)
+                        || !address.isRoutable()
+                        || settings.payload().cloud().usesForeignCni(grant)
+                ? null
+                : Cidr.gatewayFor(address, grant.podCidrs()).orElse(null);
+    }
+
+    /**
      * Returns the gateway address at which a host is reachable through a tunnel, or null if there
      * is none.
      */
@@ -271,6 +316,7 @@ public final class EndpointLocality {
         return settings != null
                 && (anyContains(settings.payload().clusterCidrs(), address)
                         || anyContains(baseConfig.ranges(), address)
+                        || anyContains(view.clusterSet().remoteCidrs(), address)
                         || settings.payload().fabricCidr().contains(address));
     }
 
@@ -289,7 +335,7 @@ public final class EndpointLocality {
      * Returns the link used to reach a node, which is the link to the connector if the node is not
      * a peer. The distance is the larger of the values that the two ends report.
      */
-    private PeerLink link(@Nullable Subject node) {
+    PeerLink link(@Nullable Subject node) {
         var nextHop = node != null && plan.peers().containsKey(node) ? node : connector;
         var link = nextHop == null ? PeerLink.STABLE : links.getOrDefault(nextHop, PeerLink.STABLE);
         int reported =
@@ -326,6 +372,7 @@ public final class EndpointLocality {
                 || !baseConfig.equals(before.baseConfig)
                 || !Objects.equals(connector, before.connector)
                 || !Objects.equals(view.settings(), before.view.settings())
+                || !view.clusterSet().remoteCidrs().equals(before.view.clusterSet().remoteCidrs())
                 || (own.isEdge() && !plan.cloud().hosts().equals(before.plan.cloud().hosts()))) {
             return null;
         }

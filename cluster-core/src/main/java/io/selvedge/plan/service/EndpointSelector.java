@@ -8,6 +8,7 @@ import io.selvedge.model.ServiceSpec.Condition;
 import io.selvedge.model.ServiceSpec.Distribution;
 import io.selvedge.model.ServiceSpec.TopologyLevel;
 import io.selvedge.plan.service.EndpointLocality.Reachability;
+import io.selvedge.replication.service.GlobalService;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -68,7 +69,11 @@ public final class EndpointSelector {
         SITE,
         ZONE,
         REGION,
-        ALL
+        ALL,
+        /** The own cluster has no usable endpoint, but a cluster in the same zone has. */
+        CLUSTER_ZONE,
+        CLUSTER_REGION,
+        ALL_CLUSTERS
     }
 
     /**
@@ -105,22 +110,29 @@ public final class EndpointSelector {
                     new Evaluation(
                             candidate, route.reach(), route.to(), route.link(), Verdict.CHOSEN));
         }
-        var ready = remaining.stream().filter(EndpointSelector::isReady).toList();
+        var ready = remaining.stream().filter(each -> isReady(each) && !isRemote(each)).toList();
         require(each -> !each.candidate().isGone(), Verdict.STALE);
         require(each -> each.traits().condition() != Condition.UNREADY, Verdict.UNREADY);
         require(each -> each.reach() != Reachability.NONE, Verdict.NOT_ALLOWED);
-        require(each -> !local || each.reach() == Reachability.LOCAL, Verdict.NOT_LOCAL);
+        require(each -> !local || isRemote(each) || each.reach() == Reachability.LOCAL, Verdict.NOT_LOCAL);
         boolean nearest = spec.distribution() == Distribution.NEAREST && !local;
         require(
-                each -> !nearest || levels().stream().anyMatch(level -> shares(level, each)),
+                each -> !nearest || isRemote(each) || levels().stream().anyMatch(level -> shares(level, each)),
                 Verdict.NOT_NEAREST);
         require(each -> each.link().state() != PeerLink.State.DOWN, Verdict.DOWN);
         prefer(each -> each.link().state() != PeerLink.State.INTERRUPTED, Verdict.DOWN);
         prefer(EndpointSelector::isReady, Verdict.DRAINING);
         prefer(each -> !each.candidate().lastResort(), Verdict.UNCONFIRMED);
+        var proximity = preferNearestClusters();
         prefer(each -> each.reach() != Reachability.UNDERLAY, Verdict.UNENCRYPTED);
         prefer(each -> each.link().state() == PeerLink.State.STABLE, Verdict.FLAPPING);
-        if (local) {
+        if (proximity != GlobalService.Proximity.CLUSTER) {
+            rule = switch (proximity) {
+                case ZONE -> Rule.CLUSTER_ZONE;
+                case REGION -> Rule.CLUSTER_REGION;
+                case CLUSTER, ALL -> Rule.ALL_CLUSTERS;
+            };
+        } else if (local) {
             rule = Rule.LOCAL_POLICY;
         } else if (nearest) {
             preferNearest();
@@ -142,6 +154,20 @@ public final class EndpointSelector {
     private List<TopologyLevel> levels() {
         var levels = spec.options().nearness();
         return levels.isEmpty() ? List.of(TopologyLevel.values()) : levels;
+    }
+
+    /** Keeps the first non-empty set of: own cluster, clusters in its zone, in its region, all. */
+    private GlobalService.Proximity preferNearestClusters() {
+        for (var proximity : GlobalService.Proximity.values()) {
+            if (prefer(each -> each.candidate().proximity() == proximity, Verdict.NOT_NEAREST)) {
+                return proximity;
+            }
+        }
+        return GlobalService.Proximity.CLUSTER;
+    }
+
+    private static boolean isRemote(Evaluation each) {
+        return each.candidate().isRemote();
     }
 
     private void preferNearest() {

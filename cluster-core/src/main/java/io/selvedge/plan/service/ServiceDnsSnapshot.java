@@ -5,6 +5,7 @@ package io.selvedge.plan.service;
 import io.selvedge.model.FabricDns;
 import io.selvedge.model.Subject;
 import io.selvedge.plan.Plan;
+import io.selvedge.replication.service.TrustedExports;
 import io.selvedge.replication.service.TrustedServices;
 import io.selvedge.replication.trust.View;
 import java.util.Map;
@@ -16,9 +17,14 @@ import org.jspecify.annotations.Nullable;
  * @param plan the plan that is applied to the host
  */
 public record ServiceDnsSnapshot(
-        TrustedServices services, View view, Plan plan, Map<Subject, PeerLink> links) {
+        TrustedServices services, View view, Plan plan, Map<Subject, PeerLink> links, TrustedExports exports) {
     public ServiceDnsSnapshot {
         links = Map.copyOf(links);
+    }
+
+    /** Creates the snapshot of a node that stores no exported Services. */
+    public ServiceDnsSnapshot(TrustedServices services, View view, Plan plan, Map<Subject, PeerLink> links) {
+        this(services, view, plan, links, TrustedExports.NONE);
     }
 
     /** Returns the fabric's DNS settings, or the defaults if the node has no settings record. */
@@ -32,8 +38,8 @@ public record ServiceDnsSnapshot(
      * cost grows with the size of the fabric.
      */
     public @Nullable ServiceFrontendPlanner frontendTable() {
-        var locality = EndpointLocality.forDns(view, plan, links);
-        return locality == null ? null : new ServiceFrontendPlanner(services, locality);
+        var locality = EndpointLocality.forDns(view, plan, links, null);
+        return locality == null ? null : new ServiceFrontendPlanner(services, locality.withExports(exports));
     }
 
     /**
@@ -43,6 +49,7 @@ public record ServiceDnsSnapshot(
     @SuppressWarnings("ReferenceEquality") // each input is replaced only when it changes
     public boolean isSameAs(ServiceDnsSnapshot other) {
         return services == other.services
+                && exports == other.exports
                 && view == other.view
                 && plan == other.plan
                 && links.equals(other.links);

@@ -2,8 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan.service;
 
+import io.selvedge.model.DerivedServiceNames;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.LocalPods;
+import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.Subject;
 import io.selvedge.plan.service.ServiceFrontend.Backend;
 import io.selvedge.plan.service.ServiceFrontend.MatchKey;
@@ -77,12 +79,61 @@ public final class ServiceFrontendPlanner {
      */
     public @Nullable ServicePlanner planner(String service) {
         var trusted = services.get(service);
-        return trusted == null
-                ? null
-                : new ServicePlanner(
-                        trusted.spec(),
-                        claims.getOrDefault(service, Collections.emptySortedMap()),
-                        locality);
+        if (trusted == null) {
+            return null;
+        }
+        var spec = trusted.spec();
+        if (!DerivedServiceNames.isDerived(spec.name())) {
+            return new ServicePlanner(spec, claimsOf(service), locality);
+        }
+        var target = targetOf(spec);
+        return target == null ? new ServicePlanner(spec.withPods(List.of()), List.of(), locality) : target.derived(spec);
+    }
+
+    /** Returns the global Service, or one cluster's part of it, to which a derived Service leads. */
+    private @Nullable GlobalServicePlanner targetOf(ServiceSpec derived) {
+        var prefix = derived.namespace() + "/";
+        var imports = locality.imports();
+        var name =
+                DerivedServiceNames.serviceOf(
+                        derived.name(),
+                        start ->
+                                Stream.concat(services.namesWithPrefix(prefix + start), imports.namesWithPrefix(prefix + start))
+                                        .map(id -> id.substring(prefix.length())));
+        if (name == null) {
+            return null;
+        }
+        var nearest = DerivedServiceNames.nearest(name);
+        if (derived.name().equals(nearest)) {
+            return global(prefix + name);
+        }
+        var inCluster = imports.get(prefix + name, null, cluster -> derived.name().equals(nearest + DerivedServiceNames.suffix(cluster)));
+        return inCluster == null ? null : new GlobalServicePlanner(inCluster, null, Map.of(), locality);
+    }
+
+    /**
+     * Returns a planner for the global Service {@code namespace/name}, or null if no cluster
+     * exports such a Service.
+     */
+    public @Nullable GlobalServicePlanner global(String service) {
+        var trusted = services.get(service);
+        var local = trusted == null ? null : trusted.spec();
+        var merged = locality.imports().get(service, local);
+        return merged == null ? null : new GlobalServicePlanner(merged, local, claimsOf(service), locality);
+    }
+
+    /** Returns the derived Services of the global Service {@code namespace/name}. */
+    public Stream<String> derivedServices(String service) {
+        int name = service.indexOf('/') + 1;
+        return services.namesWithPrefix(service.substring(0, name) + DerivedServiceNames.nearest(service.substring(name)));
+    }
+
+    Map<Subject, List<LocalPods.Entry>> claimsOf(String service) {
+        return claims.getOrDefault(service, Collections.emptySortedMap());
+    }
+
+    TrustedServices services() {
+        return services;
     }
 
     /** Returns the Services for which a node reports a pod at the given address. */
@@ -146,10 +197,7 @@ public final class ServiceFrontendPlanner {
         if (touched != null) {
             touched.forEach(service -> before.put(service, plan(service)));
         }
-        rewritten.forEach(node ->
-                updateClaims(node, locality.view().pods(node), newLocality.view().pods(node)));
-        services = newServices;
-        locality = newLocality;
+        switchTo(newServices, newLocality, rewritten);
         if (touched == null) {
             return null;
         }
@@ -158,6 +206,24 @@ public final class ServiceFrontendPlanner {
                 addIfChanged(before.getOrDefault(service, List.of()), plan(service), change));
         addIfChanged(hostsBefore, hostPortFrontends(), change);
         return change;
+    }
+
+    /**
+     * Switches to the new inputs without planning any frontend. Returns the Services that may have
+     * changed, or null if all may have.
+     */
+    @Nullable Set<String> advance(TrustedServices newServices, EndpointLocality newLocality) {
+        var rewritten = newLocality.view().rewrittenSince(locality.view());
+        var touched = touched(newServices, newLocality, rewritten);
+        switchTo(newServices, newLocality, rewritten);
+        return touched;
+    }
+
+    private void switchTo(TrustedServices newServices, EndpointLocality newLocality, Set<Subject> rewritten) {
+        rewritten.forEach(node ->
+                updateClaims(node, locality.view().pods(node), newLocality.view().pods(node)));
+        services = newServices;
+        locality = newLocality;
     }
 
     private static void addIfChanged(
@@ -186,6 +252,14 @@ public final class ServiceFrontendPlanner {
                     .filter(entry -> !same.contains(entry))
                     .forEach(entry -> touched.add(entry.service()));
         }
+        if (touched.size() > TOUCHED_MAX) {
+            return null;
+        }
+        // A derived Service that is new or removed is already among the changed Services.
+        touched.addAll(
+                Stream.concat(touched.stream(), newLocality.changedImportsSince(locality).stream())
+                        .flatMap(this::derivedServices)
+                        .toList());
         return touched.size() > TOUCHED_MAX ? null : touched;
     }
 

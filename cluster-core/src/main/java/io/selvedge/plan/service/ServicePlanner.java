@@ -37,8 +37,13 @@ public final class ServicePlanner {
             ServiceSpec spec,
             Map<Subject, List<LocalPods.Entry>> claims,
             EndpointLocality locality) {
+        this(spec, EndpointCandidate.of(spec, claims, locality), locality);
+    }
+
+    /** Creates a planner for a Service whose endpoints are not those in its specification. */
+    ServicePlanner(ServiceSpec spec, List<EndpointCandidate> candidates, EndpointLocality locality) {
         this.spec = spec;
-        this.candidates = EndpointCandidate.of(spec, claims, locality);
+        this.candidates = candidates;
         this.access = ApiServerAccess.of(spec, candidates, locality);
         this.locality = locality;
     }

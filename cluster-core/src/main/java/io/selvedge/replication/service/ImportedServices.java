@@ -21,6 +21,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -103,6 +104,11 @@ public final class ImportedServices {
      * @return null if no cluster has a global Service of that name
      */
     public @Nullable GlobalService get(String id, @Nullable ServiceSpec local) {
+        return get(id, local, _ -> true);
+    }
+
+    /** Merges like {@link #get(String, ServiceSpec)}, but reads only the exports of some partners. */
+    public @Nullable GlobalService get(String id, @Nullable ServiceSpec local, Predicate<String> partners) {
         var own = clusterSet.own();
         var exporters = new ArrayList<GlobalService.Exporter>();
         var here = own == null ? null : own.profile();
@@ -112,7 +118,7 @@ public final class ImportedServices {
             exporters.add(new GlobalService.Exporter(clusterSet.self(), zone, region, GlobalService.Proximity.CLUSTER, ExportedService.of(local, local.pods()).spec()));
         }
         sources.forEach((name, source) -> {
-            var exported = source.services().get(id);
+            var exported = partners.test(name) ? source.services().get(id) : null;
             var there = source.cluster().profile();
             if (exported == null || there == null || own == null) {
                 return;

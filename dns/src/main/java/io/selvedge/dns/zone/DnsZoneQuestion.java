@@ -26,6 +26,11 @@ record DnsZoneQuestion(DnsQuestion question, DomainName zone, int ttl) {
         return question.type() == type || (question.type() == DnsType.ANY && type == DnsType.A);
     }
 
+    /** Returns the same question, whose answers have at most the given TTL in seconds. */
+    DnsZoneQuestion withMaxTtl(int seconds) {
+        return new DnsZoneQuestion(question, zone, Math.min(ttl, seconds));
+    }
+
     DnsZoneAnswer nxDomain(String why) {
         return negative(Rcode.NXDOMAIN, why);
     }

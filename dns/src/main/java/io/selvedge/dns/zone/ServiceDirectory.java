@@ -5,6 +5,7 @@ package io.selvedge.dns.zone;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.plan.service.DnsRankedEndpoint;
+import io.selvedge.plan.service.GlobalServicePlanner;
 import io.selvedge.plan.service.ServiceDnsSnapshot;
 import io.selvedge.plan.service.ServiceFrontendPlanner;
 import java.util.Comparator;
@@ -34,6 +35,7 @@ final class ServiceDirectory {
 
     private final ServiceDnsSnapshot facts;
     private final Map<String, Entry> cache = new HashMap<>();
+    private final Map<String, GlobalServicePlanner> imported = new HashMap<>();
     private @Nullable ServiceFrontendPlanner frontendTable;
 
     ServiceDirectory(ServiceDnsSnapshot facts) {
@@ -137,6 +139,39 @@ final class ServiceDirectory {
 
     boolean hasNamespace(String namespace) {
         return facts.services().hasNamespace(namespace);
+    }
+
+    /** Returns whether the namespace has a local Service or a Service of another cluster. */
+    boolean hasGlobalNamespace(String namespace) {
+        var all = facts.exports().isEmpty() ? null : frontendTable();
+        return hasNamespace(namespace)
+                || (all != null && all.locality().imports().namesWithPrefix(namespace + "/").findAny().isPresent());
+    }
+
+    /** Returns the global Service of this name if another cluster exports it, and otherwise null. */
+    @Nullable GlobalServicePlanner findImported(String namespace, String name) {
+        var all = facts.exports().isEmpty() ? null : frontendTable();
+        if (all == null) {
+            return null;
+        }
+        if (imported.size() == CACHE_SIZE) {
+            imported.clear();
+        }
+        return imported.computeIfAbsent(
+                namespace + "/" + name,
+                id -> {
+                    var global = all.global(id);
+                    return global != null && global.service().exporters().getLast().isRemote() ? global : null;
+                });
+    }
+
+    boolean isInClusterSet() {
+        return facts.view().clusterSet().isMember();
+    }
+
+    /** Returns whether the name is that of this node's cluster or of an admitted cluster. */
+    boolean isCluster(String name) {
+        return cluster().equalsIgnoreCase(name) || facts.view().clusterSet().clusters().containsKey(name);
     }
 
     /**

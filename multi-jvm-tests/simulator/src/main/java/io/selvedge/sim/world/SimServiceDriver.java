@@ -61,7 +61,7 @@ final class SimServiceDriver {
      * that scenarios without services stay fast.
      */
     void onUpdate(NodeEffect.UpdateServices update) {
-        if (lastUpdate == null && update.services().isEmpty()) {
+        if (lastUpdate == null && update.services().isEmpty() && update.exports().isEmpty()) {
             return;
         }
         if (lastUpdate == null) {

@@ -97,7 +97,7 @@ public final class ServiceCommand implements Callable<Integer> {
                     .forEach(each ->
                             table.row(
                                     each.text("pod"),
-                                    each.text("node"),
+                                    location(each),
                                     each.text("address"),
                                     each.text("verdict"),
                                     each.time("since"),
@@ -115,6 +115,12 @@ public final class ServiceCommand implements Callable<Integer> {
         return text.toString();
     }
 
+    /** Returns the node of an endpoint, or its cluster if the endpoint is remote. */
+    static String location(JsonFieldReader endpoint) {
+        var cluster = endpoint.text("cluster");
+        return cluster.isEmpty() ? endpoint.text("node") : "cluster " + cluster;
+    }
+
     private static String describeRule(String word) {
         return switch (word) {
             case "refused" -> "rejects connections: no endpoint is usable";
@@ -122,6 +128,11 @@ public final class ServiceCommand implements Callable<Integer> {
             case "untranslated" ->
                     "is left to the network, because this node can use no endpoint directly";
             case "all" -> "is balanced across all usable endpoints";
+            case "cluster-zone", "cluster-region" ->
+                    "uses the clusters in the same %s, because no nearer endpoint is usable"
+                            .formatted(word.substring(word.indexOf('-') + 1));
+            case "all-clusters" -> "uses all other clusters, because no nearer endpoint is usable";
+            case "nearest-clusters" -> "leads to the nearest clusters with working endpoints";
             case "local-policy" ->
                     "uses only endpoints on this node, because the traffic policy is Local";
             case "node-hints", "zone-hints" ->

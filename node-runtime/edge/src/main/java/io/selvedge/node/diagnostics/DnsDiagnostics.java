@@ -98,7 +98,7 @@ record DnsDiagnostics(StatusRegistry statusRegistry, View view) {
         fields.put(
                 "endpoints",
                 reply.objects("endpoints").stream()
-                        .map(each -> each.textsOf("pod", "node", "address", "verdict", "why"))
+                        .map(each -> each.textsOf("pod", "node", "cluster", "address", "verdict", "why"))
                         .toList());
         fields.put("more", reply.number("more"));
         fields.put("notes", reply.texts("notes"));
@@ -171,22 +171,23 @@ record DnsDiagnostics(StatusRegistry statusRegistry, View view) {
     }
 
     private Map<String, Object> endpoint(DnsRankedEndpoint listed) {
-        var pod = listed.candidate().pod();
-        var grant = pod.node() == null ? null : view.grant(pod.node());
-        var fields = new LinkedHashMap<String, Object>();
-        fields.put("pod", pod.name());
-        fields.put("node", grant == null ? "" : grant.payload().name());
+        var fields = ServiceDiagnostics.identity(view, listed.candidate());
         fields.put("address", listed.candidate().address().toString());
         fields.put(
                 "verdict",
-                listed.verdict() == EndpointSelector.Verdict.CHOSEN
+                listed.verdict() == EndpointSelector.Verdict.CHOSEN && listed.isPublished()
                         ? "included"
                         : listed.isPublished() ? "fallback" : "excluded");
         fields.put("why", reason(listed));
         return fields;
     }
 
-    private static String reason(DnsRankedEndpoint listed) {
+    static String reason(DnsRankedEndpoint listed) {
+        var exporter = listed.candidate().exporter();
+        if (exporter != null && exporter.isRemote()) {
+            return ServiceDiagnostics.remoteReason(
+                    listed.isWorking() && listed.omitted() ? EndpointSelector.Verdict.NOT_NEAREST : listed.verdict(), exporter);
+        }
         if (listed.verdict() != EndpointSelector.Verdict.CHOSEN) {
             return ServiceDiagnostics.exclusionReason(listed.verdict(), listed.candidate());
         }

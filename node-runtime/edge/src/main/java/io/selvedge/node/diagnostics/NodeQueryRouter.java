@@ -27,7 +27,7 @@ record NodeQueryRouter(
      */
     Map<String, @Nullable Object> service(ViewAndPlan state, String text, @Nullable String from) {
         var service =
-                ServiceDiagnostics.findService(statusRegistry.serviceState().services(), text);
+                ServiceDiagnostics.findService(statusRegistry.serviceState(), text);
         var body = new LinkedHashMap<String, @Nullable Object>();
         body.put("service", service);
         body.putAll(

@@ -4,6 +4,7 @@ package io.selvedge.node.diagnostics;
 
 import static io.selvedge.model.EnumNames.kebab;
 
+import io.selvedge.model.DerivedServiceNames;
 import io.selvedge.model.DidYouMean;
 import io.selvedge.model.PeerLatencies;
 import io.selvedge.model.ServiceSpec;
@@ -12,14 +13,18 @@ import io.selvedge.node.services.ServiceController;
 import io.selvedge.node.status.DnsServerState;
 import io.selvedge.node.status.MonotonicClock;
 import io.selvedge.node.status.StatusRegistry;
+import io.selvedge.plan.service.DnsRankedEndpoint;
 import io.selvedge.plan.service.EndpointCandidate;
 import io.selvedge.plan.service.EndpointSelector;
 import io.selvedge.plan.service.EndpointSelector.Evaluation;
+import io.selvedge.plan.service.GlobalServicePlanner;
 import io.selvedge.plan.service.PeerLink;
 import io.selvedge.plan.service.PodDnsPath;
 import io.selvedge.plan.service.ServiceFrontend;
 import io.selvedge.plan.service.ServiceFrontendPlanner;
 import io.selvedge.plan.service.ServicePlanner;
+import io.selvedge.replication.service.GlobalService;
+import io.selvedge.replication.service.ImportedServices;
 import io.selvedge.replication.service.TrustedServices;
 import io.selvedge.replication.trust.View;
 import java.time.Instant;
@@ -31,6 +36,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -67,9 +74,12 @@ final class ServiceDiagnostics {
      * @throws DiagnosticsService.QueryException if the name is unknown or ambiguous; the message
      *     suggests alternatives
      */
-    static String findService(TrustedServices services, String text) {
+    static String findService(StatusRegistry.ServiceState state, String text) {
+        var inputs = state.inputs();
+        var ids = new TreeSet<>(state.services().names().toList());
+        ids.addAll(inputs == null ? Set.of() : new ImportedServices(inputs.view(), inputs.exports()).names());
         var named =
-                services.names()
+                ids.stream()
                         .filter(id -> id.equals(text) || id.endsWith("/" + text))
                         .sorted()
                         .toList();
@@ -86,7 +96,7 @@ final class ServiceDiagnostics {
         var similar =
                 DidYouMean.suggestions(
                         text,
-                        services.names()
+                        ids.stream()
                                 .map(id ->
                                         text.contains("/") ? id : id.substring(id.indexOf('/') + 1))
                                 .distinct()
@@ -137,8 +147,12 @@ final class ServiceDiagnostics {
                     Stream.ofNullable(source.active().get(ServiceController.COMPONENT)).toList());
         }
         var ports = new ArrayList<Map<String, Object>>();
+        var inputs = serving.inputs();
+        var table = inputs == null || inputs.exports().isEmpty() ? null : inputs.frontendTable();
+        var global = table == null ? null : table.global(service);
+        boolean imported = global != null && global.service().exporters().getLast().isRemote();
         if (trusted == null) {
-            notes.add("the node has not received this service yet");
+            notes.add(imported ? "the service exists only in other clusters" : "the node has not received this service yet");
         } else if (planner == null) {
             notes.add(
                     "the node has no service rules: another CNI plugin manages its"
@@ -187,12 +201,95 @@ final class ServiceDiagnostics {
                                         + " this node's pods do not have");
             }
         }
+        if (table != null && global != null && imported) {
+            new ServiceDiagnostics(view, false).addGlobal(table, global, ports, notes);
+        }
         var fields = new LinkedHashMap<String, @Nullable Object>();
         fields.put("version", trusted == null ? "" : trusted.version().toString());
         fields.put("podSource", serving.podSource());
         fields.put("notes", notes);
         fields.put("ports", ports);
         return fields;
+    }
+
+    /** Adds the selection for a global Service's name, and the state of its exporters. */
+    private void addGlobal(ServiceFrontendPlanner table, GlobalServicePlanner global, List<Map<String, Object>> ports, List<String> notes) {
+        var service = global.service();
+        var name = "%s.%s.svc.global".formatted(service.name(), service.namespace());
+        var derived = service.isHeadless() ? null : table.planner(service.namespace() + "/" + DerivedServiceNames.nearest(service.name()));
+        var selections = derived == null ? List.<ServicePlanner.Selection>of() : derived.selections();
+        for (var each : selections.size() <= PORTS_MAX ? selections : representatives(selections)) {
+            var fields = port(each);
+            fields.put("at", name + " at " + fields.get("at"));
+            ports.add(fields);
+        }
+        if (selections.isEmpty()) {
+            ports.add(globalName(name, global.nearestDnsEndpoints()));
+        }
+        var remote = service.exporters().stream().filter(GlobalService.Exporter::isRemote).toList();
+        for (var each : remote.subList(0, Math.min(remote.size(), NOTES_MAX))) {
+            notes.add(
+                    "cluster %s (zone '%s', region '%s') exports %d endpoints and is %s"
+                            .formatted(each.cluster(), each.zone(), each.region(), each.spec().pods().size(),
+                                    table.locality().imports().reaches(each.cluster()) ? "reachable" : "down"));
+        }
+        if (remote.size() > NOTES_MAX) {
+            notes.add("%d more clusters export the service".formatted(remote.size() - NOTES_MAX));
+        }
+        service.conflicts().forEach(conflict -> notes.add(conflict.message()));
+    }
+
+    /** Describes the endpoints of a global Service for which this node has no service rules. */
+    private Map<String, Object> globalName(String name, List<DnsRankedEndpoint> all) {
+        var endpoints = new ArrayList<Map<String, Object>>();
+        for (var each : all.subList(0, Math.min(all.size(), ENDPOINTS_MAX))) {
+            var verdict =
+                    !each.isWorking() ? each.verdict() : each.isPublished() ? EndpointSelector.Verdict.CHOSEN : EndpointSelector.Verdict.NOT_NEAREST;
+            var fields = identity(view, each.candidate());
+            fields.put("address", each.candidate().address().toString());
+            fields.put("verdict", kebab(verdict));
+            fields.put("why", DnsDiagnostics.reason(each));
+            fields.put("since", "");
+            endpoints.add(fields);
+        }
+        var fields = new LinkedHashMap<String, Object>();
+        fields.put("at", name);
+        fields.put("rule", all.stream().anyMatch(DnsRankedEndpoint::isWorking) ? "nearest-clusters" : "refused");
+        fields.put("more", all.size() - endpoints.size());
+        fields.put("endpoints", endpoints);
+        return fields;
+    }
+
+    /** Returns the fields that name an endpoint's pod, its node and, if it is remote, its cluster. */
+    static Map<String, Object> identity(View view, EndpointCandidate endpoint) {
+        var pod = endpoint.pod();
+        var grant = pod.node() == null ? null : view.grant(pod.node());
+        var exporter = endpoint.exporter();
+        var fields = new LinkedHashMap<String, Object>();
+        fields.put("pod", pod.name());
+        fields.put("node", grant == null ? "" : grant.payload().name());
+        fields.put("cluster", exporter != null && exporter.isRemote() ? exporter.cluster() : "");
+        return fields;
+    }
+
+    /** Returns the reason why an endpoint of another cluster is selected or not. */
+    static String remoteReason(EndpointSelector.Verdict verdict, GlobalService.Exporter exporter) {
+        return switch (verdict) {
+            case CHOSEN ->
+                    "in cluster "
+                            + exporter.cluster()
+                            + switch (exporter.proximity()) {
+                                case ZONE -> ", which is in the same zone";
+                                case REGION -> ", which is in the same region";
+                                case CLUSTER, ALL -> "";
+                            };
+            case NOT_ALLOWED -> "the endpoint shares no Community with this node";
+            case DOWN -> "no connector that this node can use has a route to cluster " + exporter.cluster();
+            case FLAPPING -> "the path to the connector is losing packets or has only just recovered";
+            case DRAINING -> "the pod is terminating, or its cluster prefers other endpoints";
+            case UNREADY -> "not ready according to cluster " + exporter.cluster();
+            default -> "a nearer cluster has working endpoints";
+        };
     }
 
     private static boolean isShown(ServicePlanner.Selection selection) {
@@ -277,7 +374,7 @@ final class ServiceDiagnostics {
                                     port.objects("endpoints").stream()
                                             .map(each ->
                                                     each.textsOf(
-                                                            "pod", "node", "address", "verdict",
+                                                            "pod", "node", "cluster", "address", "verdict",
                                                             "why", "since"))
                                             .toList());
                             return entry;
@@ -329,10 +426,7 @@ final class ServiceDiagnostics {
 
     private Map<String, Object> endpoint(Evaluation judged, ServiceSpec.Port port, boolean none) {
         var pod = judged.candidate().pod();
-        var grant = pod.node() == null ? null : view.grant(pod.node());
-        var fields = new LinkedHashMap<String, Object>();
-        fields.put("pod", pod.name());
-        fields.put("node", grant == null ? "" : grant.payload().name());
+        var fields = identity(view, judged.candidate());
         fields.put(
                 "address",
                 new ServiceFrontend.Backend(judged.candidate().address(), pod.target(port))
@@ -349,6 +443,10 @@ final class ServiceDiagnostics {
     }
 
     private static String reason(Evaluation judged) {
+        var exporter = judged.candidate().exporter();
+        if (exporter != null && exporter.isRemote()) {
+            return remoteReason(judged.verdict(), exporter);
+        }
         boolean claimed = judged.candidate().claim() != null;
         int millis = PeerLatencies.BASE_RTT_MILLIS << judged.link().distance();
         return switch (judged.verdict()) {
@@ -433,7 +531,7 @@ final class ServiceDiagnostics {
                     case CHOSEN -> claim == null;
                     default -> false;
                 };
-        if (ofLink && !judged.link().equals(PeerLink.STABLE)) {
+        if (ofLink && !judged.candidate().isRemote() && !judged.link().equals(PeerLink.STABLE)) {
             return Instant.now()
                     .minusMillis(MonotonicClock.nowMillis() - judged.link().since())
                     .toString();

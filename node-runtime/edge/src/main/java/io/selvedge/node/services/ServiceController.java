@@ -20,6 +20,7 @@ import io.selvedge.plan.service.EndpointLocality;
 import io.selvedge.plan.service.FlapDamping;
 import io.selvedge.plan.service.LocalPodReporter;
 import io.selvedge.plan.service.ServiceDnsSnapshot;
+import io.selvedge.plan.service.ServiceExporter;
 import io.selvedge.plan.service.ServiceFrontendPlanner;
 import io.selvedge.plan.service.ServicePlanner.HealthCheck;
 import io.selvedge.replication.service.TrustedServices;
@@ -39,7 +40,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Reconciles a host's service rules with the records and the probe results. Also publishes which
- * pods run on the node, and the latency to its peers.
+ * pods run on the node, the latency to its peers and, on a connector, the exported Services.
  *
  * <p>The services actor or the simulator passes in events and calls {@link #reconcile} when work is
  * due. Calls block. Not thread-safe.
@@ -50,6 +51,9 @@ public final class ServiceController {
 
     /** The component name of the warning about Services that do not fully work on this node. */
     private static final String UNSERVED = "service-addresses";
+
+    /** The component name of the warning about global Services that cannot be exported. */
+    private static final String UNEXPORTED = "service-exports";
 
     private static final Logger LOG = LoggerFactory.getLogger(ServiceController.class);
     private static final long CONFLICT_CHECK_MILLIS = 30_000;
@@ -67,6 +71,7 @@ public final class ServiceController {
     private final FlapDamping links = new FlapDamping();
     private final Map<RecordType, Payload> published = new HashMap<>();
     private final long started;
+    private final ServiceExporter exporter;
     private Backoff backoff = Backoff.between(Duration.ofMillis(500), Duration.ofSeconds(10));
     private NodeEffect.@Nullable UpdateServices desired;
     private PodSource.@Nullable Snapshot pods;
@@ -109,6 +114,7 @@ public final class ServiceController {
         this.deps = deps;
         this.started = deps.millis().getAsLong();
         this.retryAt = started;
+        this.exporter = new ServiceExporter(started);
         this.conflictCheckAt = started;
         deps.ledger().register(COMPONENT);
     }
@@ -178,14 +184,17 @@ public final class ServiceController {
             return CONFLICT_CHECK_MILLIS;
         }
         var peerLinks = links.at(millis);
-        deps.dns()
-                .accept(new ServiceDnsSnapshot(now.services(), now.view(), now.plan(), peerLinks));
+        var inputs = new ServiceDnsSnapshot(now.services(), now.view(), now.plan(), peerLinks, now.exports());
+        deps.dns().accept(inputs);
+        publishExports(inputs, now, millis);
         var previous = frontends == null ? null : frontends.locality();
         var locality =
                 now.services().isEmpty()
                         ? null
                         : EndpointLocality.of(now.view(), now.plan(), peerLinks, previous);
+        locality = locality == null ? null : locality.withExports(now.exports());
         long due = Math.min(links.due(millis), reconcileRules(now.services(), locality, millis));
+        due = Math.min(due, exporter.due());
         var warning = frontends == null ? null : frontends.warning();
         if (warning == null) {
             deps.statusRegistry().warnings().clear(UNSERVED);
@@ -203,7 +212,7 @@ public final class ServiceController {
         deps.statusRegistry()
                 .publish(
                         new StatusRegistry.ServiceState(
-                                now.services(), locality, pods == null ? "" : pods.source()));
+                                now.services(), locality, pods == null ? "" : pods.source(), inputs));
         return Math.clamp(due - millis, 1, CONFLICT_CHECK_MILLIS);
     }
 
@@ -311,6 +320,19 @@ public final class ServiceController {
             } else {
                 deps.statusRegistry().warnings().raise(COMPONENT, conflict);
             }
+        }
+    }
+
+    private void publishExports(ServiceDnsSnapshot inputs, NodeEffect.UpdateServices now, long millis) {
+        var parts = exporter.next(inputs, now.peers(), millis);
+        if (parts != null) {
+            deps.core().accept(new NodeInput.LocalExportsChanged(parts));
+        }
+        var warning = exporter.warning();
+        if (warning == null) {
+            deps.statusRegistry().warnings().clear(UNEXPORTED);
+        } else {
+            deps.statusRegistry().warnings().raise(UNEXPORTED, warning);
         }
     }
 

@@ -13,6 +13,7 @@ import io.selvedge.paths.PeerHealth;
 import io.selvedge.paths.PeerPath;
 import io.selvedge.plan.Plan;
 import io.selvedge.plan.service.EndpointLocality;
+import io.selvedge.plan.service.ServiceDnsSnapshot;
 import io.selvedge.replication.gossip.GossipRateLimitTier;
 import io.selvedge.replication.gossip.RejectionReason;
 import io.selvedge.replication.service.TrustedServices;
@@ -138,9 +139,11 @@ public final class StatusRegistry {
      * @param locality the node's locality data for selecting endpoints, or null if there are no
      *     service rules
      * @param podSource the name of the source of the running pods, or empty if there is none
+     * @param inputs the inputs of DNS answers, which also exist without service rules; null until
+     *     the services have been loaded
      */
     public record ServiceState(
-            TrustedServices services, @Nullable EndpointLocality locality, String podSource) {}
+            TrustedServices services, @Nullable EndpointLocality locality, String podSource, @Nullable ServiceDnsSnapshot inputs) {}
 
     /**
      * The key in {@link #faults()} of the fault that is raised when this node is no longer admitted
@@ -170,7 +173,7 @@ public final class StatusRegistry {
     private volatile long dnsGapSeconds;
     private volatile List<UplinkState> uplinks = List.of();
     private volatile Replication replication = EMPTY;
-    private volatile ServiceState serviceState = new ServiceState(TrustedServices.NONE, null, "");
+    private volatile ServiceState serviceState = new ServiceState(TrustedServices.NONE, null, "", null);
     private volatile @Nullable ViewAndPlan viewAndPlan;
     private volatile HostState host = new HostState(null, false);
     private final CompletableFuture<Void> started = new CompletableFuture<>();

@@ -1,0 +1,215 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.plan.service;
+
+import io.selvedge.model.ExportedService;
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.ServiceSpec;
+import io.selvedge.model.Subject;
+import io.selvedge.paths.PathHealth;
+import io.selvedge.plan.Plan;
+import io.selvedge.replication.service.ExportLimits;
+import io.selvedge.replication.service.TrustedServices;
+import io.selvedge.replication.trust.TrustedCluster;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Computes the Services that a connector exports to other clusters, from the trusted Services, the
+ * nodes' reports about their pods and the connector's probe results. Only the Services whose inputs
+ * have changed are computed again. Not thread-safe. Times are milliseconds on a monotonic clock.
+ */
+public final class ServiceExporter {
+    /**
+     * The time after startup within which a node that has not answered a probe yet is assumed to be
+     * in the state that the previous process exported. The node must first re-establish its tunnel.
+     */
+    static final long STARTUP_GRACE_MILLIS = 30_000;
+
+    private final long graceEnd;
+
+    /** The parts of each exported Service, by Service and part name. */
+    private final Map<String, Map<String, ServiceSpec>> exported = new HashMap<>();
+
+    /** The reason why each of the other global Services is not exported. */
+    private final SortedMap<String, String> rejected = new TreeMap<>();
+
+    private final Set<Subject> answered = new HashSet<>();
+    private Set<Subject> unconfirmed = Set.of();
+    private @Nullable ServiceFrontendPlanner planner;
+    private @Nullable TrustedCluster cluster;
+
+    public ServiceExporter(long now) {
+        this.graceEnd = now + STARTUP_GRACE_MILLIS;
+    }
+
+    /** Returns the next time at which the exports can change without new input. */
+    public long due() {
+        return unconfirmed.isEmpty() ? Long.MAX_VALUE : graceEnd;
+    }
+
+    /** Returns a warning about the global Services that cannot be exported, or null. */
+    public @Nullable String warning() {
+        var first = rejected.firstEntry();
+        return first == null
+                ? null
+                : "Service %s is not exported%s, because %s: change the Service or the Cluster on the host, or remove the label fabedge.io/global-service"
+                        .formatted(first.getKey(), rejected.size() == 1 ? "" : " (nor are %d others)".formatted(rejected.size() - 1), first.getValue());
+    }
+
+    /**
+     * Returns all exports by part name, or null if they have not changed since the last call. A
+     * node that is not a connector of an admitted cluster exports nothing.
+     */
+    public @Nullable Map<String, ServiceSpec> next(ServiceDnsSnapshot inputs, Map<Subject, FlapDamping.ProbeResult> probes, long now) {
+        var own = inputs.view().clusterSet().own();
+        var grant = inputs.view().grant(inputs.plan().self());
+        if (own == null || own.profile() == null || grant == null || !grant.payload().isConnector()) {
+            return stop();
+        }
+        var waiting = unconfirmedPeers(inputs.plan(), probes, now);
+        var links = new HashMap<>(inputs.links());
+        links.keySet().removeAll(waiting);
+        var locality = EndpointLocality.forDns(inputs.view(), inputs.plan(), links, planner == null ? null : planner.locality());
+        if (locality == null) {
+            return stop();
+        }
+        boolean changed = planner == null;
+        var touched = new TreeSet<String>();
+        if (planner == null) {
+            planner = new ServiceFrontendPlanner(inputs.services(), locality);
+            inputs.services().names().forEach(touched::add);
+        } else {
+            var before = planner.services();
+            var narrowed = planner.advance(inputs.services(), locality);
+            touched.addAll(narrowed == null ? inputs.services().changedSince(before) : narrowed);
+            if (narrowed == null || !own.equals(cluster) || !waiting.equals(unconfirmed)) {
+                touched.addAll(exported.keySet());
+                touched.addAll(rejected.keySet());
+            }
+        }
+        cluster = own;
+        unconfirmed = waiting;
+        var previous = inputs.exports().of(own.name(), grant.payload().name());
+        for (var id : touched) {
+            changed |= update(id, planner, own, previous);
+        }
+        return changed ? parts() : null;
+    }
+
+    private @Nullable Map<String, ServiceSpec> stop() {
+        boolean hadExports = !exported.isEmpty();
+        exported.clear();
+        rejected.clear();
+        unconfirmed = Set.of();
+        planner = null;
+        return hadExports ? Map.of() : null;
+    }
+
+    private Map<String, ServiceSpec> parts() {
+        var all = new HashMap<String, ServiceSpec>();
+        exported.values().forEach(all::putAll);
+        return all;
+    }
+
+    private Set<Subject> unconfirmedPeers(Plan plan, Map<Subject, FlapDamping.ProbeResult> probes, long now) {
+        if (now >= graceEnd) {
+            answered.clear();
+            return Set.of();
+        }
+        probes.forEach((peer, probe) -> {
+            if (probe.health() == PathHealth.HEALTHY || probe.health() == PathHealth.DEGRADED) {
+                answered.add(peer);
+            }
+        });
+        var waiting = new HashSet<>(plan.peers().keySet());
+        waiting.removeAll(answered);
+        return waiting;
+    }
+
+    /** Computes the export of one Service, and returns whether it has changed. */
+    private boolean update(String id, ServiceFrontendPlanner from, TrustedCluster own, TrustedServices previous) {
+        var trusted = from.services().get(id);
+        rejected.remove(id);
+        if (trusted == null || !ExportedService.isGlobal(trusted.spec())) {
+            return exported.remove(id) != null;
+        }
+        var spec = trusted.spec();
+        var export = ExportedService.of(spec, endpoints(spec, from, own, previous.get(id)));
+        var violation = ExportLimits.violation(export.spec(), own.admission());
+        if (violation != null) {
+            rejected.put(id, violation);
+            return exported.remove(id) != null;
+        }
+        var parts = new HashMap<String, ServiceSpec>();
+        if (!own.admission().communities().isEmpty()) {
+            export.parts().forEach((name, part) -> parts.put(name, part.spec()));
+        }
+        return !parts.equals(exported.put(id, parts));
+    }
+
+    /** An endpoint at the address that other clusters use, with the state of the link to it. */
+    private record Exportable(ServiceSpec.Pod pod, IpAddress address, boolean lastResort, PeerLink.State link) {
+        /** Returns the endpoint's rank; lower ranks are preferred. */
+        int rank() {
+            return (link == PeerLink.State.INTERRUPTED ? 8 : 0)
+                    + (pod.traits().condition() == ServiceSpec.Condition.READY ? 0 : 4)
+                    + (lastResort ? 2 : 0)
+                    + (link == PeerLink.State.FLAPPING ? 1 : 0);
+        }
+    }
+
+    private List<ServiceSpec.Pod> endpoints(ServiceSpec spec, ServiceFrontendPlanner from, TrustedCluster own, TrustedServices.@Nullable TrustedService previous) {
+        var locality = from.locality();
+        var shared = own.admission().communities().keySet().stream().flatMap(community -> own.podCidrs(community).stream()).toList();
+        var exportedBefore = previous == null ? null : previous.spec().pods().stream().map(ServiceSpec.Pod::address).collect(Collectors.toSet());
+        var usable = new ArrayList<Exportable>();
+        for (var each : EndpointCandidate.of(spec, from.claimsOf(spec.id()), locality)) {
+            var address = locality.addressForOtherClusters(each);
+            var node = each.pod().node() != null ? each.pod().node() : locality.view().podCidrOwner(each.address().asCidr());
+            var link = locality.link(node).state();
+            boolean serves = each.pod().traits().condition() != ServiceSpec.Condition.UNREADY || spec.options().unreadyServe();
+            if (address != null
+                    && serves
+                    && !each.isGone()
+                    && link != PeerLink.State.DOWN
+                    && shared.stream().anyMatch(prefix -> prefix.contains(address))
+                    && (node == null || !unconfirmed.contains(node) || exportedBefore == null || exportedBefore.contains(address))) {
+                usable.add(new Exportable(new ServiceSpec.Pod(null, each.pod().name(), address, each.pod().more()), address, each.lastResort(), link));
+            }
+        }
+        // Each pod of a headless Service has its own DNS name, so no pod can replace another.
+        return (spec.clusterIps().isEmpty() ? usable : preferred(usable)).stream().map(Exportable::pod).toList();
+    }
+
+    /**
+     * Applies the preferences of {@link EndpointSelector} that importers cannot evaluate, among the
+     * endpoints with the same IP family and ports. A working endpoint that is not preferred
+     * is exported as draining, so that existing UDP flows to it may continue.
+     */
+    private static List<Exportable> preferred(List<Exportable> usable) {
+        var kept = new ArrayList<Exportable>();
+        var groups = usable.stream().collect(Collectors.groupingBy(each -> List.of(each.address().isV6(), each.pod().traits().targets())));
+        for (var group : groups.values()) {
+            int best = group.stream().mapToInt(Exportable::rank).min().orElse(0);
+            for (var each : group) {
+                var traits = each.pod().traits();
+                if (each.rank() == best || traits.condition() != ServiceSpec.Condition.READY) {
+                    kept.add(each);
+                } else if (each.link() != PeerLink.State.INTERRUPTED) {
+                    kept.add(new Exportable(each.pod().withTraits(traits.withCondition(ServiceSpec.Condition.DRAINING)), each.address(), each.lastResort(), each.link()));
+                }
+            }
+        }
+        return kept;
+    }
+}

@@ -1,0 +1,149 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.plan.service;
+
+import static io.selvedge.testing.TestCluster.BEIJING;
+import static io.selvedge.testing.TestCluster.SHANGHAI;
+import static io.selvedge.testing.TestCluster.SUZHOU;
+
+import io.selvedge.model.ClusterAdmission;
+import io.selvedge.model.ClusterProfile;
+import io.selvedge.model.ClusterRoutes;
+import io.selvedge.model.ExportedService;
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.Payload;
+import io.selvedge.model.RecordVersion;
+import io.selvedge.model.Scope;
+import io.selvedge.model.ServiceSpec;
+import io.selvedge.model.ServiceSpec.Pod;
+import io.selvedge.model.ServiceSpec.Port;
+import io.selvedge.model.Subject;
+import io.selvedge.plan.Planner;
+import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.service.TrustedExports;
+import io.selvedge.replication.service.TrustedServices;
+import io.selvedge.replication.trust.View;
+import io.selvedge.testing.TestCluster;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/**
+ * The Services and exports that a node of the host cluster beijing knows. Shanghai is in the same
+ * zone, suzhou in the same region, and berlin in neither. All clusters share one Community, and all
+ * are reachable at first.
+ */
+public final class GlobalServiceFixture {
+    public static final TestCluster BERLIN = new TestCluster("berlin", 3);
+    public static final List<TestCluster> REMOTES = List.of(SHANGHAI, SUZHOU, BERLIN);
+    public static final String TILL = "shop/till";
+    public static final Port WEB = new Port("web", "TCP", 80, 8080, 0);
+    public static final int CONNECTOR = 0;
+    public static final int EDGE = 1;
+    private static final String COMMUNITY = "all";
+
+    public final Map<Subject, PeerLink> links = new HashMap<>();
+    public TrustedServices services = TrustedServices.NONE;
+    public TrustedExports exports = TrustedExports.NONE;
+    public View view;
+    private long sequence = 1;
+
+    public GlobalServiceFixture() {
+        var records = new ArrayList<>(BEIJING.localRecords(BEIJING, COMMUNITY));
+        for (var each : List.of(BEIJING, SHANGHAI, SUZHOU, BERLIN)) {
+            var plain = each.profile();
+            var profile =
+                    new ClusterProfile(each.number() < 2 ? "east" : each.name(), each.equals(BERLIN) ? "europe" : "china", plain.trust(), plain.connectors(), plain.members(), false);
+            records.add(BEIJING.admit(each.admission(COMMUNITY), 1));
+            records.add(each.sign(each.authority(), profile, 1));
+        }
+        view = View.of(records.stream().map(each -> each.decode().orElseThrow()).toList(), BEIJING.root().key());
+        down();
+    }
+
+    /** Replaces the record of the same type and subject in the view. */
+    private void replace(SignedRecord record) {
+        var stored = new ArrayList<>(view.stored(record.scope()));
+        stored.removeIf(each -> each.header().slot().equals(record.slot()));
+        stored.add(record.decode().orElseThrow());
+        view = view.update(Map.of(record.scope(), stored));
+    }
+
+    /** Publishes a record of a node of beijing about itself. */
+    public void publish(int node, Payload payload) {
+        var subject = BEIJING.subject(node);
+        replace(BEIJING.signer(node).sign(subject, new Scope.OfNode(subject), new RecordVersion(1, ++sequence), payload));
+    }
+
+    /** Lets the connector report these clusters as down, and all others as reachable. */
+    public void down(TestCluster... clusters) {
+        var routes = new TreeMap<String, ClusterRoutes.Route>();
+        for (var each : REMOTES) {
+            var state = List.of(clusters).contains(each) ? ClusterRoutes.State.DOWN : ClusterRoutes.State.DIRECT;
+            routes.put(each.name(), new ClusterRoutes.Route(state, "cloud1", 0));
+        }
+        publish(CONNECTOR, new ClusterRoutes(routes));
+    }
+
+    /** Replaces a cluster's members of the shared Community. */
+    public void share(TestCluster cluster, String... members) {
+        var old = cluster.admission();
+        var communities = new TreeMap<String, SortedSet<String>>();
+        if (members.length > 0) {
+            communities.put(COMMUNITY, new TreeSet<>(List.of(members)));
+        }
+        replace(BEIJING.admit(new ClusterAdmission(old.name(), old.root(), old.podCidrs(), old.reservedCidrs(), old.controlCidr(), old.exportNamespaces(), communities, false), ++sequence));
+    }
+
+    public void link(int node, PeerLink.State state) {
+        links.put(BEIJING.subject(node), new PeerLink(state, 0, 0));
+    }
+
+    /** Returns the pod with the address 7 and the hostname {@code till-NODE} on a node. */
+    public static Pod pod(TestCluster cluster, int node) {
+        var traits = new ServiceSpec.PodAttributes(ServiceSpec.Condition.READY, "", "till-" + node, List.of(), List.of(), new TreeMap<>());
+        return new Pod(cluster.subject(node), "till-" + node, cluster.pods(node).address(7), traits);
+    }
+
+    /** Returns the global Service {@code shop/till} with a ClusterIP. */
+    public static ServiceSpec till(Pod... pods) {
+        return service("shop", "till", "10.96.0.5").withPods(List.of(pods));
+    }
+
+    public static ServiceSpec headless(Pod... pods) {
+        return till(pods).withFrontend(List.of(), new TreeSet<>(Set.of(WEB)));
+    }
+
+    public static ServiceSpec service(String namespace, String name, String clusterIp) {
+        return new ServiceSpec(namespace, name, List.of(IpAddress.parse(clusterIp)), new TreeSet<>(Set.of(WEB)), 0, ServiceSpec.Distribution.EVEN, new TreeSet<>(),
+                new ServiceSpec.Options(new TreeMap<>(Map.of("app", name)), List.of(), false, false, false, "", true));
+    }
+
+    public static ServiceSpec withPorts(ServiceSpec service, Port... ports) {
+        return service.withFrontend(service.clusterIps(), new TreeSet<>(List.of(ports)));
+    }
+
+    public void put(ServiceSpec service) {
+        services = services.toBuilder().put(service.id(), service, new RecordVersion(1, ++sequence)).build();
+    }
+
+    public void export(TestCluster cluster, ServiceSpec service) {
+        var change = exports.of(cluster.name(), "cloud1").toBuilder();
+        change.put(service.id(), ExportedService.of(service, service.pods()).spec(), new RecordVersion(1, ++sequence));
+        exports = exports.with(cluster.name(), "cloud1", change.build());
+    }
+
+    public ServiceDnsSnapshot snapshot(int node) {
+        return new ServiceDnsSnapshot(services, view, Planner.plan(BEIJING.subject(node), view, ServiceFixture.DEFAULTS), links, exports);
+    }
+
+    ServiceFrontendPlanner planner(int node) {
+        return Objects.requireNonNull(snapshot(node).frontendTable());
+    }
+}

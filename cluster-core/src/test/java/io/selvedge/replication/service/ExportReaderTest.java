@@ -1,0 +1,91 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.replication.service;
+
+import static io.selvedge.plan.service.GlobalServiceFixture.CONNECTOR;
+import static io.selvedge.plan.service.GlobalServiceFixture.EDGE;
+import static io.selvedge.plan.service.GlobalServiceFixture.TILL;
+import static io.selvedge.plan.service.GlobalServiceFixture.pod;
+import static io.selvedge.plan.service.GlobalServiceFixture.service;
+import static io.selvedge.plan.service.GlobalServiceFixture.till;
+import static io.selvedge.testing.TestCluster.BEIJING;
+import static io.selvedge.testing.TestCluster.SHANGHAI;
+import static io.selvedge.testing.TestCluster.SUZHOU;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.selvedge.model.DerivedServiceNames;
+import io.selvedge.model.ExportedService;
+import io.selvedge.model.RecordVersion;
+import io.selvedge.model.Scope;
+import io.selvedge.model.ServiceSpec;
+import io.selvedge.plan.service.GlobalServiceFixture;
+import io.selvedge.replication.index.RecordSet;
+import io.selvedge.replication.record.RecordSigner;
+import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.trust.ClusterSetView;
+import io.selvedge.testing.TestCluster;
+import java.util.List;
+import java.util.Objects;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+
+class ExportReaderTest {
+    private final GlobalServiceFixture set = new GlobalServiceFixture();
+    private final RecordSet stored = new RecordSet();
+    private final ExportReader reader = new ExportReader();
+    private TrustedExports exports = TrustedExports.NONE;
+
+    @Test
+    void followsStoredAndRemovedRecords() {
+        var first = export(SHANGHAI.signer(CONNECTOR), SHANGHAI, till(pod(SHANGHAI, EDGE)));
+        stored.merge(first);
+        assertThat(read().names()).containsExactly(TILL);
+        assertThat(reader.read(stored, set.view.clusterSet())).isNull();
+
+        var second = export(SHANGHAI.signer(CONNECTOR), SHANGHAI, service("shop", "cart", "10.96.0.6"));
+        stored.merge(second);
+        stored.remove(first);
+        List.of(first, second).forEach(reader::markChanged);
+        assertThat(read().names()).containsExactly("shop/cart");
+
+        assertThat(reader.read(stored, ClusterSetView.NONE)).isEqualTo(TrustedExports.NONE);
+    }
+
+    @Test
+    void rejectsRecordsOutsideSignedLimits() {
+        var connector = SHANGHAI.signer(CONNECTOR);
+        var forged = pod(SHANGHAI, EDGE).withTraits(new ServiceSpec.PodAttributes(ServiceSpec.Condition.READY, "", "a.suzhou", List.of(), List.of(), new TreeMap<>()));
+
+        assertRejected(export(SUZHOU.signer(CONNECTOR), SHANGHAI, till()), "not a connector");
+        assertRejected(export(SHANGHAI.signer(EDGE), SHANGHAI, till()), "not a connector");
+        assertRejected(export(connector, SUZHOU, till()), "subject");
+        assertRejected(export(connector, SHANGHAI, till(pod(SUZHOU, EDGE))), "outside the pod CIDRs");
+        assertRejected(export(connector, SHANGHAI, service("kube-system", "dns", "10.96.0.10")), "namespace");
+        assertRejected(export(connector, SHANGHAI, service("shop", "a.b", "10.96.0.6")), "DNS labels");
+        assertRejected(export(connector, SHANGHAI, service("shop", DerivedServiceNames.nearest("till"), "10.96.0.6")), "reserved");
+        assertRejected(export(connector, SHANGHAI, service("shop", "cart", "10.96.0.6").withPods(List.of(forged))), "hostname");
+    }
+
+    @Test
+    void dropsFieldsThatOnlyOwnClusterMaySet() {
+        stored.merge(export(SHANGHAI.signer(CONNECTOR), SHANGHAI, till(pod(SHANGHAI, EDGE).withNode(BEIJING.subject(EDGE)))));
+
+        assertThat(Objects.requireNonNull(read().get(TILL)).spec().toString()).contains("10.101.1.7").doesNotContain("beijing", "10.96.0.5");
+    }
+
+    private void assertRejected(SignedRecord record, String reason) {
+        assertThat(ExportLimits.violation(record.decode().orElseThrow(), set.view.clusterSet())).contains(reason);
+        stored.merge(record);
+        reader.markChanged(record);
+        assertThat(read().names()).isEmpty();
+    }
+
+    private TrustedServices read() {
+        exports = Objects.requireNonNullElse(reader.read(stored, set.view.clusterSet()), exports);
+        return exports.of("shanghai", "cloud1");
+    }
+
+    private static SignedRecord export(RecordSigner writer, TestCluster subject, ServiceSpec service) {
+        return writer.sign(ExportedService.subject(subject.name(), service.id()), new Scope.OfExports("shanghai"), new RecordVersion(1, 1), new ExportedService(service));
+    }
+}
