@@ -39,7 +39,9 @@ public final class Lab {
         this.fabric = fabric;
     }
 
-    static Lab open(LabPaths paths) {
+    /** Opens a lab or one of its clusters. A lab with several clusters opens as its host. */
+    static Lab open(LabPaths selected) {
+        var paths = selected.defaultFabric();
         var fabric = fabric(paths);
         return new Lab(paths, LabManifests.read(paths.labDocument()).topology(), fabric);
     }
@@ -67,6 +69,10 @@ public final class Lab {
 
     public String name() {
         return paths.lab();
+    }
+
+    LabPaths paths() {
+        return paths;
     }
 
     /** Reopens the lab to pick up hosts that were added or removed since it was opened. */
@@ -109,7 +115,11 @@ public final class Lab {
         return paths.intent();
     }
 
+    /** Returns the counters of the whole network, including that of the lab's other clusters. */
     public ClearTextCounters counters() {
+        if (paths.isCluster()) {
+            return MultiClusterLab.open(paths.whole()).counters();
+        }
         return new ClearTextCounters(paths, topology, fabric.protectedCidrs());
     }
 
@@ -266,15 +276,30 @@ public final class Lab {
 
     /**
      * Disconnects the nodes or sites of the given cut, until {@link #heal} or {@link #healAll} is
-     * called.
+     * called. In a lab with several clusters, a cut can also name a cluster, or a node or site of
+     * any cluster as {@code CLUSTER-NAME}.
      *
      * @throws LabException if the cut refers to an unknown node or site
      */
     public void cut(NetworkPartition cut) {
-        NetworkPartitionRules.check(topology, cut);
+        var qualified = qualify(cut);
+        if (paths.isCluster()) {
+            MultiClusterLab.open(paths.whole()).check(qualified);
+        } else {
+            NetworkPartitionRules.check(topology, cut);
+        }
         var cuts = new TreeSet<>(cuts());
-        cuts.add(cut);
+        cuts.add(qualified);
         apply(cuts);
+    }
+
+    private NetworkPartition qualify(NetworkPartition cut) {
+        var b = cut.b();
+        return NetworkPartition.of(qualify(cut.a()), b == null ? null : qualify(b));
+    }
+
+    private String qualify(String name) {
+        return topology.hasNode(name) || topology.hasSite(name) ? paths.qualify(name) : name;
     }
 
     /**
@@ -284,7 +309,7 @@ public final class Lab {
      */
     public void heal(NetworkPartition cut) {
         var cuts = new TreeSet<>(cuts());
-        if (!cuts.remove(cut)) {
+        if (!cuts.remove(qualify(cut))) {
             throw new LabException(
                     ExitCode.NOT_FOUND,
                     "there is no cut '%s'; active cuts: %s".formatted(cut, cuts));
@@ -307,7 +332,11 @@ public final class Lab {
         } catch (IOException e) {
             throw new LabException("failed to write " + paths.cuts(), e);
         }
-        new LabNetwork(paths, topology).applyCuts(List.copyOf(cuts));
+        if (paths.isCluster()) {
+            MultiClusterLab.open(paths.whole()).applyCuts(cuts);
+        } else {
+            new LabNetwork(paths, topology).applyCuts(List.copyOf(cuts));
+        }
     }
 
     /**
@@ -469,6 +498,13 @@ public final class Lab {
      * partly built. Idempotent.
      */
     static void down(LabPaths paths) {
+        if (paths.isCluster()) {
+            throw new LabException(
+                    ExitCode.USAGE,
+                    ("'%s' names one cluster, which cannot be removed alone; to remove the whole"
+                                    + " lab, run 'selvedge lab down --lab %s'")
+                            .formatted(paths.lab(), paths.whole().lab()));
+        }
         LabNetwork.down(paths);
         LabKubelets.cleanUp(paths);
         delete(paths.root());

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.lab;
 
+import io.selvedge.cli.support.ExitCode;
 import java.io.IOException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
@@ -43,6 +44,13 @@ final class LabBuilder {
      * @throws LabException if a lab with this name already exists
      */
     static void claim(LabPaths paths) {
+        if (paths.isCluster()) {
+            throw new LabException(
+                    ExitCode.USAGE,
+                    ("'%s' is not a valid lab name, because a hyphen selects one cluster of a"
+                                    + " lab; use only lower-case letters and digits")
+                            .formatted(paths.lab()));
+        }
         try {
             Files.createDirectories(paths.root().getParent());
             Files.createDirectory(paths.root());
@@ -66,25 +74,37 @@ final class LabBuilder {
      * nodes to become healthy.
      */
     Lab build(LabSession.InitialCuts initialCuts, Consumer<Lab> beforeInstall) {
-        var fabric = enroll();
-        var cuts = new TreeSet<>(initialCuts.of(topology, fabric));
-        progress.print(
-                "enrolled %d nodes; %s runs the authority"
-                        .formatted(fabric.members().size(), fabric.authority()));
-        var lab = new Lab(paths, topology, fabric);
-        new LabNetwork(paths, topology).up();
-        progress.print(
-                "created the network: %d sites connected by a WAN router"
-                        .formatted(topology.sites().size()));
-        lab.counters().install();
-        progress.print(
-                ("installed %d counters for unencrypted pod traffic and verified"
-                                + " each with a test packet")
-                        .formatted(lab.counters().read().size()));
+        var lab = enroll();
+        var cuts = new TreeSet<>(initialCuts.of(topology, lab.fabric()));
+        createNetwork(paths, topology, lab.counters(), progress);
         cuts.forEach(lab::cut);
         if (!cuts.isEmpty()) {
             progress.print("blocked these network paths: " + cuts);
         }
+        start(lab, beforeInstall);
+        return lab;
+    }
+
+    /** Creates the namespaces and links of a whole lab, and installs its clear-text counters. */
+    static void createNetwork(
+            LabPaths paths,
+            LabTopology topology,
+            ClearTextCounters counters,
+            ProgressPrinter progress) {
+        new LabNetwork(paths, topology).up();
+        progress.print(
+                "created the network: %d sites connected by a WAN router"
+                        .formatted(topology.sites().size()));
+        counters.install();
+        progress.print(
+                ("installed %d counters for unencrypted pod traffic and verified"
+                                + " each with a test packet")
+                        .formatted(counters.read().size()));
+    }
+
+    /** Starts the API server, if the lab has one, and the nodes. The network must exist. */
+    void start(Lab lab, Consumer<Lab> beforeInstall) {
+        var fabric = lab.fabric();
         if (source.isKubernetes()) {
             LabKubernetes.up(
                     paths, fabric.authority(), source == LabNodeConfigWriter.IntentMode.KUBELETS);
@@ -92,12 +112,11 @@ final class LabBuilder {
                     "started a Kubernetes API server on %s and applied the manifests"
                             .formatted(fabric.authority()));
         }
-        start(lab, beforeInstall);
+        startNodes(lab, beforeInstall);
         progress.print("nodes started: " + topology.nodeNames());
-        return lab;
     }
 
-    private void start(Lab lab, Consumer<Lab> beforeInstall) {
+    private void startNodes(Lab lab, Consumer<Lab> beforeInstall) {
         try {
             new FakeCloudCni(paths, topology, OfflineLabEnroller.intent(paths)).install();
             if (source == LabNodeConfigWriter.IntentMode.KUBELETS) {
@@ -118,7 +137,8 @@ final class LabBuilder {
         }
     }
 
-    private LabFabric enroll() {
+    /** Copies the manifests, and writes the credentials and configuration of each node. */
+    Lab enroll() {
         try {
             Files.createDirectories(paths.intent());
         } catch (IOException e) {
@@ -143,7 +163,10 @@ final class LabBuilder {
                                 ? source
                                 : LabNodeConfigWriter.IntentMode.NONE));
         fabric.write(paths.fabric());
-        return fabric;
+        progress.print(
+                "enrolled %d nodes; %s runs the authority"
+                        .formatted(fabric.members().size(), fabric.authority()));
+        return new Lab(paths, topology, fabric);
     }
 
     /** Creates the pods of each node as soon as the node has written its CNI conflist. */

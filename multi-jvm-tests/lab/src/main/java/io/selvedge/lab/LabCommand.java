@@ -53,14 +53,17 @@ public final class LabCommand extends CommandGroup {
             scope = ScopeType.INHERIT,
             paramLabel = "NAME",
             defaultValue = LabSession.DEFAULT,
-            description = "Name of the lab. Several labs can run at the same time (default: lab).")
+            description =
+                    "Name of the lab, or LAB-CLUSTER for one of its clusters. Several labs can"
+                            + " run at the same time (default: lab).")
     private String name = LabSession.DEFAULT;
 
     @Command(
             description = "Create a lab from manifests and one Lab document, and start its nodes.",
             footer = {
                 "  selvedge lab up -f examples/demo",
-                "  selvedge lab up -f examples/demo --kubernetes"
+                "  selvedge lab up -f examples/demo --kubernetes",
+                "  selvedge lab up -f examples/multi-cluster"
             })
     int up(
             @Option(
@@ -96,6 +99,12 @@ public final class LabCommand extends CommandGroup {
                             })
                     boolean kubelet,
             @Option(
+                            names = "--no-join",
+                            description =
+                                    "In a lab with several clusters, do not join the members to"
+                                            + " the host.")
+                    boolean noJoin,
+            @Option(
                             names = "--timeout",
                             defaultValue = "90s",
                             paramLabel = "TIME",
@@ -112,6 +121,15 @@ public final class LabCommand extends CommandGroup {
             session.withKubernetes();
         } else if (kubernetes) {
             session.withOperator();
+        }
+        if (MultiClusterManifest.isIn(path)) {
+            return upClusters(session, path, !noJoin, timeout, progress);
+        }
+        if (noJoin) {
+            throw new LabException(
+                    ExitCode.USAGE,
+                    "--no-join needs a lab with several clusters, such as examples/multi-cluster,"
+                            + " but %s describes one cluster".formatted(path));
         }
         try (var _ = new InterruptGuard()) {
             var lab = session.up(path, (_, _) -> List.of(), timeout);
@@ -135,6 +153,53 @@ public final class LabCommand extends CommandGroup {
         }
     }
 
+    private int upClusters(
+            LabSession session,
+            Path path,
+            boolean join,
+            Duration timeout,
+            ProgressPrinter progress) {
+        try (var _ = new InterruptGuard()) {
+            var lab = session.upClusters(path, timeout);
+            try {
+                lab.awaitHealthy(timeout);
+                if (join) {
+                    for (var member : lab.members()) {
+                        progress.named(member).print(lab.join(member, timeout));
+                    }
+                    lab.awaitConnected(timeout);
+                }
+            } catch (LabException failed) {
+                if (Thread.currentThread().isInterrupted()) {
+                    session.down();
+                    throw failed;
+                }
+                throw new LabException(
+                        ("%s%nThe lab is still running. Inspect it with 'selvedge doctor --lab"
+                                        + " %s-CLUSTER', or remove it with 'selvedge lab down"
+                                        + " --lab %2$s'.")
+                                .formatted(failed.getMessage(), name),
+                        failed);
+            }
+            session.release();
+            progress.printRaw(lab.table());
+            return printSummary(
+                    join
+                            ? "the lab is ready: the members have joined, and the pods of each"
+                                    + " shared Community can reach each other"
+                            : "the lab is ready: its clusters run, and have not joined",
+                    "to select a cluster in any command: --lab %s-CLUSTER (default: the host)"
+                            .formatted(name),
+                    join
+                            ? "to list the clusters: selvedge cluster list --lab " + name
+                            : "to invite a member: selvedge cluster invite %s --lab %s"
+                                    .formatted(lab.members().getFirst(), name),
+                    "to disconnect a cluster from the others: selvedge lab cut CLUSTER --lab "
+                            + name,
+                    "to remove the lab: selvedge lab down --lab " + name);
+        }
+    }
+
     /** Waits until all nodes are healthy, and removes the lab if the wait is interrupted. */
     private static boolean awaitHealthy(Lab lab, LabSession session, Duration timeout) {
         boolean waited = false;
@@ -155,6 +220,11 @@ public final class LabCommand extends CommandGroup {
                             + " of clear-text packets seen.",
             footer = {"  selvedge lab status", "  selvedge lab status --lab demo -o json"})
     int status(@Mixin OutputOption output) {
+        if (!paths().clusters().isEmpty()) {
+            var lab = MultiClusterLab.open(paths());
+            output.print(spec.commandLine().getOut(), lab::table, lab::document);
+            return ExitCode.DONE.code();
+        }
         var status = lab().snapshot();
         output.print(spec.commandLine().getOut(), status::table, status::document);
         return ExitCode.DONE.code();
@@ -331,20 +401,21 @@ public final class LabCommand extends CommandGroup {
     }
 
     private LabHostManager hostManager(ProgressPrinter progress) {
-        return new LabHostManager(paths(), lab(), progress);
+        return new LabHostManager(paths().defaultFabric(), lab(), progress);
     }
 
     @Command(
             description = "Disconnect a node or site from another one, or from the whole network.",
             footer = {"  selvedge lab cut edge1", "  selvedge lab cut plant-a plant-b"})
     int cut(
-            @Parameters(paramLabel = "A", description = "Node or site to disconnect.") String a,
+            @Parameters(paramLabel = "A", description = "Node, site or cluster to disconnect.")
+                    String a,
             @Parameters(
                             arity = "0..1",
                             paramLabel = "B",
                             description =
-                                    "Node or site to disconnect A from (default: the whole"
-                                            + " network).")
+                                    "Node, site or cluster to disconnect A from (default: the"
+                                            + " whole network).")
                     @Nullable String b) {
         lab().cut(NetworkPartition.of(a, b));
         return printSummary(

@@ -69,7 +69,7 @@ record LabHostJoiner(LabPaths paths, String authority, String name) {
      * Returns the command line that runs {@code selvedge} in a network namespace of the lab, the
      * same way as the launcher script.
      */
-    private static List<String> selvedge(Netns netns, List<String> arguments) {
+    static List<String> selvedge(Netns netns, List<String> arguments) {
         return netns.enter(JvmCommand.of(MAIN, arguments));
     }
 }

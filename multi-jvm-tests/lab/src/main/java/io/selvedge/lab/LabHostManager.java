@@ -138,7 +138,7 @@ final class LabHostManager {
                             .formatted(name, name));
         }
         for (var cut : lab.cuts()) {
-            if (cut.a().equals(name) || name.equals(cut.b())) {
+            if (cut.a().equals(paths.qualify(name)) || paths.qualify(name).equals(cut.b())) {
                 lab.heal(cut);
             }
         }

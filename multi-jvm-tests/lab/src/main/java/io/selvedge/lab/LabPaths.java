@@ -11,11 +11,15 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * The file locations and network namespace names of one lab. Paths are kept short because a Unix
  * socket path is limited to 107 bytes. A lab name cannot contain a hyphen, so that the namespace
  * prefix of one lab never matches the namespaces of another.
+ *
+ * <p>The name {@code LAB-CLUSTER} refers to one cluster of a {@link MultiClusterLab}. The files and
+ * namespaces of a cluster are nested in those of the whole lab, and are removed with them.
  */
 record LabPaths(Path base, String lab) {
     private static final Path BASE = Path.of("/run/selvedge-lab");
@@ -24,7 +28,8 @@ record LabPaths(Path base, String lab) {
     /** The user name with which the authority node authenticates to the lab's API server. */
     static final String CLOUD_USER = "cloud";
 
-    private static final Pattern NAME = Pattern.compile("[a-z][a-z0-9]{0,11}");
+    private static final Pattern NAME =
+            Pattern.compile("[a-z][a-z0-9]{0,11}(-%s)?".formatted(MultiClusterManifest.NAME));
 
     LabPaths {
         if (!NAME.matcher(lab).matches()) {
@@ -41,14 +46,60 @@ record LabPaths(Path base, String lab) {
     }
 
     Path root() {
-        return base.resolve(lab);
+        return isCluster() ? whole().root().resolve("cluster-" + cluster()) : base.resolve(lab);
+    }
+
+    /** Returns whether these paths belong to one cluster of a lab with several clusters. */
+    boolean isCluster() {
+        return lab.contains("-");
+    }
+
+    /** Returns the name of the cluster. Requires {@link #isCluster}. */
+    String cluster() {
+        return lab.substring(lab.indexOf('-') + 1);
+    }
+
+    LabPaths cluster(String name) {
+        return new LabPaths(base, lab + "-" + name);
+    }
+
+    /** Returns the paths of the lab that contains this cluster, or these paths for a whole lab. */
+    LabPaths whole() {
+        return isCluster() ? new LabPaths(base, lab.substring(0, lab.indexOf('-'))) : this;
+    }
+
+    /** Returns the file that lists the clusters of the lab, one on each line and the host first. */
+    Path clusterList() {
+        return root().resolve("clusters");
+    }
+
+    /** Returns the lab's clusters with the host first, or an empty list for a single fabric. */
+    List<LabPaths> clusters() {
+        if (Files.notExists(clusterList())) {
+            return List.of();
+        }
+        try {
+            return Files.readAllLines(clusterList()).stream().map(this::cluster).toList();
+        } catch (IOException unreadable) {
+            throw new LabException("failed to read " + clusterList(), unreadable);
+        }
+    }
+
+    /** Returns the paths of the host if the lab has several clusters, and otherwise these paths. */
+    LabPaths defaultFabric() {
+        var clusters = clusters();
+        return clusters.isEmpty() ? this : clusters.getFirst();
     }
 
     /** Returns the names of all other running labs. */
     List<String> otherLabs() {
         try (var labs = Files.list(base)) {
-            return labs.filter(each -> Files.exists(each.resolve(FABRIC)))
-                    .map(each -> each.getFileName().toString())
+            return labs.map(each -> each.getFileName().toString())
+                    .filter(each -> NAME.matcher(each).matches())
+                    .map(each -> new LabPaths(base, each))
+                    .flatMap(each -> Stream.concat(Stream.of(each), each.clusters().stream()))
+                    .filter(each -> Files.exists(each.fabric()))
+                    .map(LabPaths::lab)
                     .filter(each -> !each.equals(lab))
                     .sorted()
                     .toList();
@@ -70,11 +121,11 @@ record LabPaths(Path base, String lab) {
      * demo in it.
      */
     Path owner() {
-        return root().resolve("owner");
+        return whole().root().resolve("owner");
     }
 
     Path cuts() {
-        return root().resolve("cuts");
+        return whole().root().resolve("cuts");
     }
 
     Path intent() {
@@ -185,6 +236,17 @@ record LabPaths(Path base, String lab) {
      * gateway ({@code box-SITE}).
      */
     Netns netns(String name) {
+        if (isCluster() && name.equals(LabTopology.WAN)) {
+            return whole().netns(name);
+        }
+        if (isCluster() && name.startsWith("box-")) {
+            return whole().netns("box-" + qualify(name.substring("box-".length())));
+        }
         return new Netns(namespacePrefix() + name);
+    }
+
+    /** Returns the name that a node or site has in the network of the whole lab. */
+    String qualify(String name) {
+        return isCluster() ? cluster() + "-" + name : name;
     }
 }

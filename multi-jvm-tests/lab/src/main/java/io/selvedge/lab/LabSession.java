@@ -2,11 +2,13 @@
 // Copyright the Selvedge authors
 package io.selvedge.lab;
 
+import io.selvedge.cli.support.ExitCode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.Optional;
 import java.util.function.Consumer;
 
@@ -107,6 +109,49 @@ public final class LabSession {
         }
     }
 
+    /**
+     * Creates a lab with several clusters, starts their nodes and creates their pods. Does not join
+     * the clusters or wait for the nodes to become healthy. If a step fails, the lab is removed
+     * again.
+     *
+     * @param directory the directory that contains the MultiClusterLab document, and one
+     *     subdirectory of manifests for each cluster
+     * @param timeout the longest time to wait for a node to accept pods
+     */
+    public MultiClusterLab upClusters(Path directory, Duration timeout) {
+        if (source == LabNodeConfigWriter.IntentMode.KUBELETS) {
+            throw new LabException(
+                    ExitCode.USAGE,
+                    "a lab with several clusters cannot run real kubelets; use --kubernetes"
+                            + " instead of --kubelet");
+        }
+        var manifests = MultiClusterManifest.read(directory);
+        LabBuilder.claim(paths);
+        boolean done = false;
+        try {
+            var builders = new LinkedHashMap<Lab, LabBuilder>();
+            manifests.forEach((name, read) -> {
+                var builder =
+                        new LabBuilder(paths.cluster(name), read, source, progress.named(name));
+                builders.put(builder.enroll(), builder);
+            });
+            Files.write(paths.clusterList(), manifests.keySet());
+            var lab = MultiClusterLab.open(paths);
+            LabBuilder.createNetwork(paths, lab.topology(), lab.counters(), progress);
+            builders.forEach((cluster, builder) -> builder.start(cluster, beforeInstall));
+            started = progress.elapsed();
+            builders.forEach((cluster, builder) -> builder.pods(cluster, timeout));
+            done = true;
+            return lab;
+        } catch (IOException failed) {
+            throw new LabException("failed to write " + paths.clusterList(), failed);
+        } finally {
+            if (!done) {
+                down();
+            }
+        }
+    }
+
     /** Opens the lab, which must already be running. */
     public Lab open() {
         return Lab.open(paths);
@@ -128,12 +173,12 @@ public final class LabSession {
 
     /** Returns whether the named lab has been created. */
     public static boolean isUp(String lab) {
-        return Files.exists(new LabPaths(lab).fabric());
+        return Files.exists(new LabPaths(lab).defaultFabric().fabric());
     }
 
     /** Returns the control socket of the authority node in the named lab. */
     public static Path authoritySocket(String lab) {
-        var paths = new LabPaths(lab);
+        var paths = new LabPaths(lab).defaultFabric();
         return paths.socket(
                 LabFabric.readAuthority(paths.fabric())
                         .orElseGet(() -> Lab.fabric(paths).authority()));
@@ -144,7 +189,7 @@ public final class LabSession {
      * node.
      */
     public static Optional<Path> socket(String lab, String node) {
-        var paths = new LabPaths(lab);
+        var paths = new LabPaths(lab).defaultFabric();
         return isUp(lab) && Lab.fabric(paths).members().containsKey(node)
                 ? Optional.of(paths.socket(node))
                 : Optional.empty();
@@ -152,7 +197,7 @@ public final class LabSession {
 
     /** Returns the configuration file of the authority node in the named lab. */
     public static Path authorityConfig(String lab) {
-        var paths = new LabPaths(lab);
+        var paths = new LabPaths(lab).defaultFabric();
         return paths.config(Lab.fabric(paths).authority());
     }
 
@@ -161,7 +206,7 @@ public final class LabSession {
      * node's network namespace.
      */
     public static Optional<String> authorityIfOutside(String lab) {
-        var paths = new LabPaths(lab);
+        var paths = new LabPaths(lab).defaultFabric();
         return Optional.of(Lab.fabric(paths).authority())
                 .filter(node -> !paths.netns(node).isCurrent());
     }

@@ -68,6 +68,11 @@ public record LabStatus(
      * during startup.
      */
     public String table() {
+        return nodesAndPods() + network();
+    }
+
+    /** Formats the part of the table that is specific to one cluster. */
+    String nodesAndPods() {
         var table = new TextTable("NODE", "ROLES", "SITE", "FABRIC", "HEALTH", "TUNNELS");
         nodes.forEach((name, status) -> {
             var member = fabric.member(name);
@@ -87,8 +92,12 @@ public record LabStatus(
                 + (pods.isEmpty() ? "" : "\n" + addresses + "\n")
                 + faults()
                 + (allHealthy ? "" : counts("messages rejected", NodeStatusReply::rejections))
-                + (allHealthy ? "" : counts("packets dropped", NodeStatusReply::drops))
-                + (cuts.isEmpty() ? "" : "network cuts: " + formatCuts(cuts) + "\n")
+                + (allHealthy ? "" : counts("packets dropped", NodeStatusReply::drops));
+    }
+
+    /** Formats the network cuts and clear-text packets, which all clusters of a lab share. */
+    String network() {
+        return (cuts.isEmpty() ? "" : "network cuts: " + formatCuts(cuts) + "\n")
                 + "clear-text packets: "
                 + clearTextPackets
                 + "\n";

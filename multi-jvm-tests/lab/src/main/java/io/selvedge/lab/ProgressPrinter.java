@@ -11,14 +11,26 @@ import java.time.Duration;
  */
 public final class ProgressPrinter {
     private final PrintStream out;
-    private final long start = System.nanoTime();
+    private final long start;
+    private final String prefix;
 
     public ProgressPrinter(PrintStream out) {
+        this(out, System.nanoTime(), "");
+    }
+
+    private ProgressPrinter(PrintStream out, long start, String prefix) {
         this.out = out;
+        this.start = start;
+        this.prefix = prefix;
+    }
+
+    /** Returns a printer with the same start time that puts a name before each message. */
+    ProgressPrinter named(String name) {
+        return new ProgressPrinter(out, start, name + ": ");
     }
 
     public void print(String line) {
-        out.printf("%6.1fs  %s%n", elapsed().toMillis() / 1000.0, line);
+        out.printf("%6.1fs  %s%n", elapsed().toMillis() / 1000.0, prefix + line);
         out.flush();
     }
 

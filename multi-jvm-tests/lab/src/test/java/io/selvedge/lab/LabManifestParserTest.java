@@ -101,7 +101,7 @@ class LabManifestParserTest {
     @Test
     void rejectsLabNameThatCouldCauseNamespaceCollision() {
         assertThat(new LabPaths("demo").netns("edge1").name()).isEqualTo("selv-demo-edge1");
-        assertThatThrownBy(() -> new LabPaths("a-b"))
+        assertThatThrownBy(() -> LabBuilder.claim(new LabPaths(directory, "a-b")))
                 .hasMessageContaining("is not a valid lab name");
     }
 

@@ -1,0 +1,10 @@
+# The pod CIDRs differ between the clusters. The Service CIDRs may be equal.
+apiVersion: selvedge.io/v1alpha1
+kind: Fabric
+metadata: { name: shanghai }
+spec:
+  zone: shanghai
+  region: east
+  clusterCIDRs: [10.245.0.0/16]
+  serviceCIDRs: [10.96.0.0/16]
+  connectors: [{ node: cloud1, publicAddresses: [10.99.2.2] }]
