@@ -191,12 +191,11 @@ public final class LabCommand extends CommandGroup {
                     "to select a cluster in any command: --lab %s-CLUSTER (default: the host)"
                             .formatted(name),
                     join
-                            ? "to list the clusters: selvedge cluster list --lab " + name
-                            : "to invite a member: selvedge cluster invite %s --lab %s"
-                                    .formatted(lab.members().getFirst(), name),
-                    "to disconnect a cluster from the others: selvedge lab cut CLUSTER --lab "
-                            + name,
-                    "to remove the lab: selvedge lab down --lab " + name);
+                            ? "to list the clusters: selvedge cluster list"
+                            : "to invite a member: selvedge cluster invite "
+                                    + lab.members().getFirst(),
+                    "to disconnect a cluster from the others: selvedge lab cut CLUSTER",
+                    "to remove the lab: selvedge lab down");
         }
     }
 

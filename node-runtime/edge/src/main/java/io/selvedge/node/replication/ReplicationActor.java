@@ -16,6 +16,7 @@ import io.selvedge.model.ClusterAdmission;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
 import io.selvedge.model.RecordPublicKey;
+import io.selvedge.model.Role;
 import io.selvedge.model.Scope;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.Subject;
@@ -555,11 +556,16 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
         }
         var grant = replica.view().grant(self);
         boolean endpoint = replica.view().endpoint(self) != null;
+        // The only node of a fabric has no neighbour that could confirm its records.
+        boolean alone =
+                grant != null
+                        && grant.payload().roles().contains(Role.CLOUD)
+                        && replica.view().grants().size() == 1;
         statusRegistry.publish(
                 new StatusRegistry.Replication(
                         grant == null ? null : grant.payload(),
                         digests,
-                        endpoint && replica.isInSync(),
+                        endpoint && (alone || replica.isInSync()),
                         isCloudReachable(clock.instant()),
                         replica.rejections(),
                         traffic.snapshot(records)));
