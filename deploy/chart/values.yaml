@@ -5,6 +5,15 @@ cluster:
   # Required. The name of the fabric, as passed to 'selvedge enroll authority --fabric'.
   # Communities refer to nodes as NAME.NODE.
   name: ""
+  # host, or member to join another cluster's cluster set. A cluster on its own is a host. See
+  # docs/how-to/connect-clusters.md.
+  role: host
+  # On a member: the spec.token of this cluster's Cluster object on the host. The chart stores it in
+  # the Secret cluster-token. Leave it empty to create that Secret yourself.
+  initToken: ""
+  # The location of the cluster. Global services prefer endpoints in the same zone, then region.
+  zone: ""
+  region: ""
   # Required. The Node that terminates the edges' tunnels and runs the authority. It must have the
   # label node-role.kubernetes.io/connector. To move to another Node, restore a backup there.
   connectorNode: ""

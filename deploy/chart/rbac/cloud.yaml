@@ -42,6 +42,10 @@ rules:
 - apiGroups: [dns.fabedge.io]
   resources: [globalservices]
   verbs: [list, watch]
+# The host cluster writes spec.token. An admission policy rejects changes to all other fields.
+- apiGroups: [fabedge.io]
+  resources: [clusters]
+  verbs: [patch]
 # Health is reported in the status of these objects.
 - apiGroups: [""]
   resources: [nodes/status]

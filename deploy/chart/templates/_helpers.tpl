@@ -28,7 +28,7 @@
 {{/* Lists the FabEdge values that are set but ignored, one per line. */}}
 {{- define "selvedge.ignored" -}}
 {{- range $part, $names := dict
-  "cluster" "region zone connectorNodeAddresses connectorAsMediator publicAddresses operatorAPIServer serviceHubAPIServer initToken"
+  "cluster" "connectorNodeAddresses connectorAsMediator publicAddresses operatorAPIServer serviceHubAPIServer"
   "operator" "replicas service logLevel endpointIDFormat certOrgName tokenValidPeriod resources image"
   "connector" "strategy" "cloudAgent" "image" }}
 {{- range splitList " " $names }}{{ if get (get $.Values $part) . }}

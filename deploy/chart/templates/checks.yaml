@@ -15,8 +15,12 @@
 {{- if and (eq $cluster.cniType "calico") (not $cluster.edgePodCIDR) (not $cluster.edgePodCIDR6) }}
 {{- $errors = append $errors "cluster.edgePodCIDR is missing: with Calico, edges need a pod CIDR that does not overlap any IPPool" }}
 {{- end }}
-{{- if ne ($cluster.role | default "host") "host" }}
-{{- $errors = append $errors "cluster.role is member, but tunnels between clusters are not supported yet: remove the value to create a single-cluster fabric" }}
+{{- with $cluster.initToken }}
+{{- if ne ($cluster.role | default "host") "member" }}
+{{- $errors = append $errors "cluster.initToken is set, but only a member joins with a token: set cluster.role to member, or remove the token" }}
+{{- else if not (hasPrefix "selvedge-cluster-" (trim .)) }}
+{{- $errors = append $errors (printf "cluster.initToken is not a Selvedge cluster token: copy the output of 'kubectl get cluster %s -o jsonpath={.spec.token}' from the host cluster" $cluster.name) }}
+{{- end }}
 {{- end }}
 {{- range $name, $label := dict "edgeLabels" "node-role.kubernetes.io/edge" "connectorLabels" "node-role.kubernetes.io/connector" }}
 {{- range get $cluster $name | default list }}{{ if ne (trimSuffix "=" .) $label }}

@@ -9,6 +9,9 @@ apiVersion: selvedge.io/v1alpha1
 kind: Fabric
 metadata:
   name: {{ quote $cluster.name }}
+  {{- if eq ($cluster.role | default "host") "member" }}
+  annotations: { selvedge.io/cluster-token-secret: cluster-token }
+  {{- end }}
 spec:
   clusterCIDRs: {{ toJson $cidrs }}
   serviceCIDRs: {{ toJson $cluster.serviceClusterIPRange }}
@@ -23,7 +26,7 @@ spec:
   {{ $field }}: {{ . }}
   {{- end }}
   {{- end }}
-  {{- range $field, $value := dict "cloudCNI" $cluster.cniType "podPools" $pools "fabricCIDR" $cluster.fabricCIDR "nodeCIDRs" $cluster.nodeCIDRs "connectorWorkers" $cluster.connectorWorkers }}
+  {{- range $field, $value := dict "zone" $cluster.zone "region" $cluster.region "cloudCNI" $cluster.cniType "podPools" $pools "fabricCIDR" $cluster.fabricCIDR "nodeCIDRs" $cluster.nodeCIDRs "connectorWorkers" $cluster.connectorWorkers }}
   {{- with $value }}
   {{ $field }}: {{ toJson . }}
   {{- end }}
