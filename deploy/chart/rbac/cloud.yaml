@@ -42,7 +42,7 @@ rules:
 - apiGroups: [dns.fabedge.io]
   resources: [globalservices]
   verbs: [list, watch]
-# The host cluster writes spec.token. An admission policy rejects changes to all other fields.
+# The host cluster writes spec.token. An admission policy rejects changes to the rest of the spec.
 - apiGroups: [fabedge.io]
   resources: [clusters]
   verbs: [patch]

@@ -1,4 +1,6 @@
 {{- if .Values.admission }}
+{{ .Files.Get "admission/clusters.yaml" }}
+---
 {{ .Files.Get "admission/nodes.yaml" }}
 {{- range (.Files.Get "admission/ranges.yaml" | fromYaml).items }}
 ---

@@ -10,10 +10,12 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.selvedge.lab.ProcessRunner;
 import io.selvedge.lab.kubernetes.KubernetesBinaries;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.List;
 import java.util.concurrent.Executors;
 import org.junit.jupiter.api.Tag;
@@ -134,7 +136,8 @@ class ChartIT {
                     cluster.clusterCIDR={10.244.0.0}   | which is not a CIDR
                     cluster.cniType=cilium             | 'flannel', 'calico'
                     cluster.cniType=calico             | cluster.edgePodCIDR is missing
-                    cluster.role=member                | between clusters are not supported yet
+                    cluster.initToken=x                | set cluster.role to member
+                    cluster.role=member,cluster.initToken=eyJhbGciOi | not a Selvedge cluster token
                     cluster.edgeLabels={is-edge=true}  | add that label to the nodes
                     connector.replicas=2               | connector.replicas must be 1
                     cluster.fabricCIDR=100.71/16a      | which is not a CIDR
@@ -148,6 +151,23 @@ class ChartIT {
                 helm("helm4", "template", CHART, REQUIRED_VALUES, CIDR_VALUES, "--set=" + value);
         assertThat(result.code()).isNotZero();
         assertThat(result.err()).contains(expectedError);
+    }
+
+    @Test
+    void storesTokenOfMemberOnlyInSecret() throws Exception {
+        var token = "selvedge-cluster-abc";
+        var encoded = Base64.getEncoder().encodeToString(token.getBytes(StandardCharsets.UTF_8));
+        assertThat(
+                        helmOrFail(
+                                "helm4",
+                                "template",
+                                CHART,
+                                REQUIRED_VALUES,
+                                CIDR_VALUES,
+                                "--set=cluster.role=member,cluster.zone=pudong,cluster.region=east,cluster.initToken=" + token))
+                .contains("selvedge.io/cluster-token-secret: cluster-token", "zone: \"pudong\"", "region: \"east\"")
+                .containsOnlyOnce(encoded)
+                .doesNotContain(token);
     }
 
     @Test

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
+import io.selvedge.apply.LocalAuthorityPaths;
 import io.selvedge.enrollment.AuthorityDirectory;
 import io.selvedge.enrollment.NodeEnrollment;
 import io.selvedge.enrollment.OnlineGrantAwaiter;
@@ -23,13 +24,21 @@ final class CloudNodeOptions {
     }
 
     OnlineGrantAwaiter runningAuthority() {
-        return new OnlineGrantAwaiter(settings().dataDir(), TIMEOUT);
+        return runningAuthority(settings());
+    }
+
+    static OnlineGrantAwaiter runningAuthority(NodeSettings settings) {
+        return new OnlineGrantAwaiter(settings.dataDir(), TIMEOUT);
     }
 
     NodeEnrollment enrollment() {
-        var directories = manifests.location().directories();
+        return enrollment(manifests.location());
+    }
+
+    static NodeEnrollment enrollment(LocalAuthorityPaths location) {
+        var directories = location.directories();
         return new NodeEnrollment(
-                AuthorityDirectory.of(directories), directories.intent(), runningAuthority());
+                AuthorityDirectory.of(directories), directories.intent(), runningAuthority(location.node()));
     }
 
     /**

@@ -7,6 +7,7 @@ import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.DurationArgument;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.JsonFieldReader;
+import io.selvedge.enrollment.ClusterInvitations;
 import io.selvedge.enrollment.InvitationIssuer;
 import io.selvedge.enrollment.InvitationState;
 import io.selvedge.enrollment.JoinListener;
@@ -112,7 +113,8 @@ final class InviteCommand implements Callable<Integer> {
         if (port == 0) {
             port = configuredPort;
         } else if (port != configuredPort
-                && settings.all().getBoolean("authority.tokens.accepted")) {
+                && (settings.all().getBoolean("authority.tokens.accepted")
+                        || new ClusterInvitations(enrollment.authority()).isAnyPending(Instant.now()))) {
             throw new CommandException(
                     ExitCode.USAGE,
                     "the running node already serves join requests on port %d; omit --port"

@@ -25,6 +25,7 @@ public final class Selvedge {
                     "apply",
                     "authority",
                     "clean-nodes",
+                    "cluster",
                     "cluster-info",
                     "completion",
                     "convergence",
@@ -102,6 +103,7 @@ public final class Selvedge {
             case "apply" -> new AbstractRolloutCommand.Apply();
             case "authority" -> new AuthorityCommand();
             case "clean-nodes" -> new CleanNodesCommand();
+            case "cluster" -> new ClusterCommand();
             case "cluster-info" -> new ClusterInfoCommand();
             case "man" -> new ManPageCommand();
             case "migrate" -> new MigrateCommand();

@@ -18,6 +18,7 @@ import io.selvedge.authority.files.RecordKeyFile;
 import io.selvedge.bootstrap.AkkaClusterBootstrap;
 import io.selvedge.bootstrap.CloudNodeDiscoverySources;
 import io.selvedge.intent.kubernetes.ObjectListener;
+import io.selvedge.kube.status.ClusterSetStatus;
 import io.selvedge.kube.status.KubeStatusWriter;
 import io.selvedge.membership.ClusterComponent;
 import io.selvedge.membership.ReloadingTlsContext;
@@ -311,6 +312,13 @@ public final class CloudAuthority implements NodeAuthority {
      */
     public @Nullable Intent intent() {
         return controller == null ? null : controller.intent();
+    }
+
+    /** Sets the conditions of the cluster set that are written to Kubernetes. Does not block. */
+    public void updateClusterSet(ClusterSetStatus status) {
+        if (controller != null) {
+            controller.updateClusterSet(status);
+        }
     }
 
     /** Returns whether this cloud node is currently the one that writes status to Kubernetes. */

@@ -25,6 +25,7 @@ import io.selvedge.intent.kubernetes.KubernetesIntentSource;
 import io.selvedge.intent.kubernetes.ObjectListener;
 import io.selvedge.intent.manifest.EffectiveIntentBuilder;
 import io.selvedge.intent.manifest.HostResolver;
+import io.selvedge.kube.status.ClusterSetStatus;
 import io.selvedge.kube.status.KubeStatusWriter;
 import io.selvedge.model.ClusterSetIntent;
 import io.selvedge.model.Intent;
@@ -246,6 +247,12 @@ final class IntentController implements AutoCloseable {
      */
     boolean isStarting() {
         return !initialized && uptimeNanos() < STARTUP_GRACE_PERIOD.toNanos();
+    }
+
+    void updateClusterSet(ClusterSetStatus now) {
+        if (status != null) {
+            status.updateClusterSet(now);
+        }
     }
 
     boolean isStatusWriter() {

@@ -13,6 +13,7 @@ import io.selvedge.enrollment.CertificateLifetime;
 import io.selvedge.enrollment.CertificateRenewer;
 import io.selvedge.enrollment.TokenSettings;
 import io.selvedge.kube.operator.ClusterObjects;
+import io.selvedge.kube.operator.ClusterTokenClient;
 import io.selvedge.kube.operator.Operator;
 import io.selvedge.membership.ClusterSettings;
 import io.selvedge.membership.TlsStores;
@@ -49,9 +50,20 @@ public final class CloudAuthorityProvider implements NodeAuthority.Provider {
                     new Operator(objects, new CloudNodeOperatorAdapter(authority, host, tokens))
                             .loop(cluster.access()));
         }
-        if (tokens != null) {
+        var directories = settings.directories();
+        if (directories != null) {
+            var enrollment = TokenJoinServer.enrollment(new AuthorityDirectory(directories.state()), directories.intent(), host);
             authority.runInBackground(
-                    "token-join", new TokenJoinServer(tokens, node, host, authority::intent));
+                    "token-join", new TokenJoinServer(tokens, enrollment, node, host, authority::intent));
+            var kubernetes = cluster == null ? null : new ClusterTokenClient(cluster.access(), objects.tokens());
+            var tokenFile = node.all().getString("authority.cluster-token-file");
+            if (kubernetes != null || !tokenFile.isEmpty()) {
+                authority.runInBackground("cluster-join", ClusterJoinLoop.of(enrollment, tokenFile, kubernetes));
+            }
+            if (kubernetes != null) {
+                authority.runInBackground(
+                        "cluster-objects", new ClusterObjectLoop(enrollment, authority, host, kubernetes, TokenJoinServer.port(node)));
+            }
         }
         if (settings.directories() != null) {
             var renewer =

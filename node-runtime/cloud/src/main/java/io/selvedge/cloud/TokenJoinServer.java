@@ -2,6 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.cloud;
 
+import io.selvedge.enrollment.AuthorityDirectory;
+import io.selvedge.enrollment.ClusterInvitations;
 import io.selvedge.enrollment.JoinListener;
 import io.selvedge.enrollment.NodeEnrollment;
 import io.selvedge.enrollment.TokenAdmission;
@@ -14,64 +16,82 @@ import io.selvedge.node.NodeAuthority;
 import io.selvedge.node.settings.NodeSettings;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Accepts join requests from hosts that authenticate with a Kubernetes token. Runs until
- * interrupted, and retries if the port is in use.
+ * Serves the join port: permanently if hosts can join with Kubernetes tokens, and otherwise while a
+ * cluster token is pending. Runs until interrupted, and retries if the port is in use.
+ *
+ * @param settings null if hosts cannot join with Kubernetes tokens
  */
 record TokenJoinServer(
-        TokenSettings settings,
+        @Nullable TokenSettings settings,
+        NodeEnrollment enrollment,
         NodeSettings node,
         NodeAuthority.Host host,
         Supplier<@Nullable Intent> intent)
         implements Runnable {
     private static final String FAULT_KEY = "tokens";
-    private static final Duration RETRY_DELAY = Duration.ofSeconds(2);
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
 
     @Override
     public void run() {
-        try (var reviews = new TokenReviews(settings, host.identity().subject().cluster())) {
+        try (var reviews = settings == null ? null : new TokenReviews(settings, host.identity().subject().cluster())) {
             while (true) {
-                serve(new TokenAdmission(reviews, reviews, intent));
-                Thread.sleep(RETRY_DELAY);
+                serve(reviews == null ? TokenAdmission.NONE : new TokenAdmission(reviews, reviews, intent));
+                Thread.sleep(POLL_INTERVAL);
             }
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
         }
     }
 
-    /** Serves join requests until interrupted. Returns only if the listener cannot be opened. */
+    /** Serves join requests for as long as the port is needed. */
     private void serve(TokenAdmission admission) throws InterruptedException {
-        var enrollment = enrollment(settings, host);
-        try (var listener =
-                JoinListener.open(
-                        new InetSocketAddress(settings.port()),
-                        TlsContexts.of(TlsStores.in(node.enrollment())),
-                        enrollment,
-                        admission,
-                        InstantSource.system())) {
-            if (listener == null) {
+        try (var listener = isNeeded() ? listen(admission) : null) {
+            // Without Kubernetes tokens, a running 'selvedge invite' serves all requests.
+            if (listener == null && settings != null) {
                 throw new IOException(
                         "the port is in use by 'selvedge invite'; stop that command"
                                 + " (its invitations remain valid)");
             }
             host.faults().clear(FAULT_KEY);
-            Thread.sleep(Long.MAX_VALUE);
+            while (listener != null && isNeeded()) {
+                Thread.sleep(settings == null ? POLL_INTERVAL.toMillis() : Long.MAX_VALUE);
+            }
         } catch (IOException failed) {
             host.faults()
-                    .raise(FAULT_KEY, "edges cannot join with a token: " + failed.getMessage());
+                    .raise(FAULT_KEY, "%s cannot join with a token: %s".formatted(settings == null ? "clusters" : "edges", failed.getMessage()));
         }
     }
 
+    private boolean isNeeded() throws IOException {
+        return settings != null || new ClusterInvitations(enrollment.authority()).isAnyPending(Instant.now());
+    }
+
+    private @Nullable JoinListener listen(TokenAdmission admission) throws IOException {
+        return JoinListener.open(
+                new InetSocketAddress(port(node)),
+                TlsContexts.of(TlsStores.in(node.enrollment())),
+                enrollment,
+                admission,
+                InstantSource.system());
+    }
+
+    static int port(NodeSettings node) {
+        return NodeSettings.port(node.all(), "authority.tokens.port");
+    }
+
     static NodeEnrollment enrollment(TokenSettings settings, NodeAuthority.Host host) {
-        var authority = settings.authority();
-        return new NodeEnrollment(
-                authority,
-                authority.path(),
-                new InProcessGrantAwaiter(host.records(), host.identity().root()));
+        return enrollment(settings.authority(), settings.authority().path(), host);
+    }
+
+    static NodeEnrollment enrollment(AuthorityDirectory authority, Path manifests, NodeAuthority.Host host) {
+        return new NodeEnrollment(authority, manifests, new InProcessGrantAwaiter(host.records(), host.identity().root()));
     }
 }

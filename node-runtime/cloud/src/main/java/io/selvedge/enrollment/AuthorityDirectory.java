@@ -3,6 +3,7 @@
 package io.selvedge.enrollment;
 
 import io.selvedge.authority.files.AuthorityDirectories;
+import io.selvedge.authority.files.ClusterSetStore;
 import io.selvedge.authority.files.OfflineRootKey;
 import io.selvedge.authority.files.RecordKeyFile;
 import io.selvedge.authority.files.RegisteredNode;
@@ -199,6 +200,11 @@ public record AuthorityDirectory(Path path) {
                 TokenPolicy.DENY_ALL.write(this, node);
             }
         }
+    }
+
+    /** Returns the store of the clusters that this cluster has joined or admitted. */
+    public ClusterSetStore clusterSet() {
+        return ClusterSetStore.in(path);
     }
 
     /** Returns the store of this authority's invitations. */

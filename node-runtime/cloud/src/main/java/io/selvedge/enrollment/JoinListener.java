@@ -46,6 +46,7 @@ public final class JoinListener implements AutoCloseable {
     private final HttpsServer server;
     private final ExecutorService threads;
     private final JoinRegistrar registrar;
+    private final ClusterJoinRegistrar clusters;
     private final TokenAdmission tokens;
     private final JoinRejectionLog rejections;
     private final AuthFailureLimiter failureLimiter = new AuthFailureLimiter();
@@ -61,6 +62,7 @@ public final class JoinListener implements AutoCloseable {
         this.server = server;
         this.threads = Executors.newVirtualThreadPerTaskExecutor();
         this.registrar = new JoinRegistrar(enrollment, clock);
+        this.clusters = new ClusterJoinRegistrar(enrollment, clock);
         this.tokens = tokens;
         this.rejections = new JoinRejectionLog(enrollment.authority());
         this.clock = clock;
@@ -141,13 +143,18 @@ public final class JoinListener implements AutoCloseable {
                     TOO_MANY_REQUESTS,
                     "too many failed requests from this address; try again in a minute");
         }
-        byte[] body = exchange.getRequestBody().readNBytes(JoinRequest.SIZE_MAX + 1);
+        var path = exchange.getRequestURI().getPath();
+        boolean isCluster = path.equals(JoinClient.CLUSTER_JOIN) || path.equals(JoinClient.CLUSTER_JOINED);
+        int sizeMax = isCluster ? ClusterJoinRequest.SIZE_MAX : JoinRequest.SIZE_MAX;
+        byte[] body = exchange.getRequestBody().readNBytes(sizeMax + 1);
         try {
-            if (body.length > JoinRequest.SIZE_MAX) {
+            if (body.length > sizeMax) {
                 throw new IllegalArgumentException("the request is too large");
             }
-            var request = JoinRequest.parse(new String(body, StandardCharsets.UTF_8));
-            return reply(exchange, request, from);
+            var text = new String(body, StandardCharsets.UTF_8);
+            return isCluster
+                    ? reply(path, ClusterJoinRequest.parse(text), from)
+                    : reply(exchange, JoinRequest.parse(text), from);
         } catch (IllegalArgumentException invalid) {
             failureLimiter.recordFailure(from, clock.instant());
             return new Reply(BAD_REQUEST, "invalid join request: " + invalid.getMessage());
@@ -172,10 +179,26 @@ public final class JoinListener implements AutoCloseable {
                 default -> new Reply(NOT_FOUND, "not found");
             };
         } catch (JoinRejectedException rejected) {
-            var reason = String.valueOf(rejected.getMessage());
-            failureLimiter.recordFailure(from, clock.instant());
-            rejections.add(clock.instant(), from, request.node(), reason);
-            return new Reply(FORBIDDEN, reason);
+            return reject(from, request.node(), rejected);
         }
+    }
+
+    private Reply reply(String path, ClusterJoinRequest request, InetAddress from) throws IOException {
+        try {
+            if (path.equals(JoinClient.CLUSTER_JOIN)) {
+                return new Reply(OK, clusters.admit(request));
+            }
+            clusters.confirmJoined(request);
+            return new Reply(OK, "");
+        } catch (JoinRejectedException rejected) {
+            return reject(from, "cluster " + request.cluster(), rejected);
+        }
+    }
+
+    private Reply reject(InetAddress from, String name, JoinRejectedException rejected) {
+        var reason = String.valueOf(rejected.getMessage());
+        failureLimiter.recordFailure(from, clock.instant());
+        rejections.add(clock.instant(), from, name, reason);
+        return new Reply(FORBIDDEN, reason);
     }
 }

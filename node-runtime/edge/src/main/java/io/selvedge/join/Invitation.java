@@ -28,7 +28,7 @@ public record Invitation(
         RecordPublicKey authority,
         Bytes ca,
         Bytes secret) {
-    private static final String PREFIX = "selvedge-join-";
+    static final String PREFIX = "selvedge-join-";
 
     public Invitation {
         addresses = List.copyOf(addresses);
@@ -57,13 +57,13 @@ public record Invitation(
     }
 
     static <T> T read(String token, Function<JoinFields, T> parser) {
-        var compact = token.replaceAll("\\s", "");
+        if (token.strip().startsWith(ClusterToken.PREFIX)) {
+            throw new IllegalArgumentException(
+                    "this token is for a cluster, not for a node: pass it to 'selvedge cluster"
+                            + " join', or create a node invitation with 'selvedge invite'");
+        }
         try {
-            if (!compact.startsWith(PREFIX)) {
-                throw new IllegalArgumentException("it does not start with " + PREFIX);
-            }
-            byte[] text = Base64.getUrlDecoder().decode(compact.substring(PREFIX.length()));
-            return parser.apply(JoinFields.parse(new String(text, StandardCharsets.UTF_8)));
+            return parser.apply(decode(PREFIX, token));
         } catch (IllegalArgumentException invalid) {
             throw new IllegalArgumentException(
                     ("the invitation is incomplete or invalid (%s): copy the entire"
@@ -77,17 +77,29 @@ public record Invitation(
      * Encodes the invitation as a token that consists of letters, digits, {@code -} and {@code _}.
      */
     public String token() {
-        var endpoint =
-                new JoinServerInfo(fabric, addresses, serverFingerprint, root, authority, ca);
-        return encode(
-                endpoint.fields()
-                        .with("node", node)
-                        .with("until", expiresAt)
-                        .with("secret", secret));
+        return encode(PREFIX, fields("node"));
     }
 
-    static String encode(JoinFields fields) {
-        return PREFIX
+    /** Returns the fields of a token, with the invited name in the given field. */
+    JoinFields fields(String nameField) {
+        return new JoinServerInfo(fabric, addresses, serverFingerprint, root, authority, ca)
+                .fields()
+                .with(nameField, node)
+                .with("until", expiresAt)
+                .with("secret", secret);
+    }
+
+    static JoinFields decode(String prefix, String token) {
+        var compact = token.replaceAll("\\s", "");
+        if (!compact.startsWith(prefix)) {
+            throw new IllegalArgumentException("it does not start with " + prefix);
+        }
+        byte[] text = Base64.getUrlDecoder().decode(compact.substring(prefix.length()));
+        return JoinFields.parse(new String(text, StandardCharsets.UTF_8));
+    }
+
+    static String encode(String prefix, JoinFields fields) {
+        return prefix
                 + Base64.getUrlEncoder()
                         .withoutPadding()
                         .encodeToString(fields.text().getBytes(StandardCharsets.UTF_8));

@@ -13,6 +13,7 @@ import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.function.UnaryOperator;
 import javax.net.ssl.SSLParameters;
 
 /**
@@ -30,6 +31,11 @@ public final class JoinClient implements AutoCloseable {
 
     /** The path for join requests whose secret is a Kubernetes service account token. */
     public static final String BY_TOKEN = "/v1/join-by-token";
+
+    /** The path at which a cluster joins a cluster set. It confirms at {@link #CLUSTER_JOINED}. */
+    public static final String CLUSTER_JOIN = "/v1/cluster/join";
+
+    public static final String CLUSTER_JOINED = "/v1/cluster/joined";
 
     /**
      * The HTTP header with the fingerprint of the CA that the joining host expects. The server can
@@ -70,6 +76,23 @@ public final class JoinClient implements AutoCloseable {
      * @throws JoinRejectedException if the server rejects the request
      */
     String post(String path, JoinRequest request) throws IOException {
+        return post(
+                path,
+                request.text(),
+                failures ->
+                        ("cannot reach a cloud node to enroll %s (%s): check that 'selvedge"
+                                        + " invite' is still running on the cloud node or that token joins"
+                                        + " are enabled, and that this host can reach its port; then run the"
+                                        + " command again")
+                                .formatted(invitation.node(), failures));
+    }
+
+    /**
+     * Sends a request body and returns the response body.
+     *
+     * @param unreachable builds the error message from the failures of all addresses
+     */
+    String post(String path, String request, UnaryOperator<String> unreachable) throws IOException {
         var failures = new ArrayList<String>();
         for (var address : invitation.addresses()) {
             HttpResponse<String> response;
@@ -83,12 +106,7 @@ public final class JoinClient implements AutoCloseable {
             }
             return body(response);
         }
-        throw new ConnectException(
-                ("cannot reach a cloud node to enroll %s (%s): check that 'selvedge"
-                                + " invite' is still running on the cloud node or that token joins"
-                                + " are enabled, and that this host can reach its port; then run the"
-                                + " command again")
-                        .formatted(invitation.node(), String.join("; ", failures)));
+        throw new ConnectException(unreachable.apply(String.join("; ", failures)));
     }
 
     private static String body(HttpResponse<String> response) throws IOException {
@@ -104,13 +122,13 @@ public final class JoinClient implements AutoCloseable {
         client.close();
     }
 
-    private HttpResponse<String> send(String address, String path, JoinRequest request)
+    private HttpResponse<String> send(String address, String path, String request)
             throws IOException {
         var httpRequest =
                 HttpRequest.newBuilder(URI.create("https://" + address + path))
                         .timeout(RESPONSE_TIMEOUT)
                         .header(CA_HEADER, invitation.ca().hex())
-                        .POST(BodyPublishers.ofString(request.text()))
+                        .POST(BodyPublishers.ofString(request))
                         .build();
         try {
             return client.send(

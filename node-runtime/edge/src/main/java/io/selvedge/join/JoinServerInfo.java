@@ -46,7 +46,7 @@ public record JoinServerInfo(
 
     /** Encodes the endpoint as a token in the same format as an invitation. */
     public String text() {
-        return Invitation.encode(fields());
+        return Invitation.encode(Invitation.PREFIX, fields());
     }
 
     /** Returns an invitation to this endpoint for the given node, expiry time and secret. */

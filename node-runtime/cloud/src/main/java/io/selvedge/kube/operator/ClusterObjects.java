@@ -55,6 +55,7 @@ public final class ClusterObjects implements ObjectListener {
     private final Map<String, CachedFabric> fabrics = new ConcurrentHashMap<>();
     private final Map<String, CachedNode> nodes = new ConcurrentHashMap<>();
     private final Map<String, List<Cidr>> clusters = new ConcurrentHashMap<>();
+    private final ClusterTokenObjects tokens = new ClusterTokenObjects();
     private final Set<IntentKind> listed = ConcurrentHashMap.newKeySet();
     private final Semaphore poolChanges = new Semaphore(0);
     private volatile Runnable onProblemsChange = () -> {};
@@ -62,6 +63,7 @@ public final class ClusterObjects implements ObjectListener {
     @Override
     public void onUpdate(
             IntentKind kind, GenericKubernetesResource object, DeclaredObjects.Snapshot declared) {
+        tokens.onUpdate(kind, object, declared);
         var metadata = object.getMetadata();
         if (kind == IntentKind.FABRIC && metadata.getDeletionTimestamp() != null) {
             onDelete(
@@ -103,6 +105,7 @@ public final class ClusterObjects implements ObjectListener {
 
     @Override
     public void onDelete(IntentKind kind, String name) {
+        tokens.onDelete(kind, name);
         names(kind).remove(name);
         if (kind == IntentKind.POOL) {
             poolChanges.release();
@@ -111,6 +114,7 @@ public final class ClusterObjects implements ObjectListener {
 
     @Override
     public void onList(IntentKind kind, Set<String> names) {
+        tokens.onList(kind, names);
         names(kind).retainAll(names);
         listed.add(kind);
     }
@@ -136,6 +140,10 @@ public final class ClusterObjects implements ObjectListener {
     @Override
     public void onNodeProblemsChange(Runnable callback) {
         onProblemsChange = callback;
+    }
+
+    public ClusterTokenObjects tokens() {
+        return tokens;
     }
 
     /** Returns a semaphore that is released whenever an IPPool changes. */

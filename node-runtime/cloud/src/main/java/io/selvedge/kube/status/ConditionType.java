@@ -2,12 +2,15 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.status;
 
+
 /** The types of status condition that Selvedge sets on Kubernetes objects. */
 enum ConditionType {
     /** Indicates whether the whole spec of the object is valid and in effect. */
     ACCEPTED("Accepted"),
     /** Indicates on the Fabric whether a deletion or change is blocked until a user confirms it. */
     CONFIRMATION_REQUIRED("ConfirmationRequired"),
+    /** Indicates on a Cluster, or on the Fabric of a member, whether it is in the cluster set. */
+    JOINED("Joined"),
     /** Indicates whether the tunnels that the object requires are healthy. */
     READY("Ready");
 

@@ -79,6 +79,7 @@ public final class KubeStatusWriter implements ObjectListener, AutoCloseable {
     private volatile @Nullable String lastError;
     private volatile List<String> rejections = List.of();
     private volatile Map<String, String> nodeWarnings = Map.of();
+    private volatile @Nullable ClusterSetStatus clusterSet;
     private volatile boolean leader;
     private long polledHealthVersion;
     private Backoff pollBackoff = Backoff.between(Duration.ofSeconds(1), Duration.ofMinutes(5));
@@ -176,6 +177,14 @@ public final class KubeStatusWriter implements ObjectListener, AutoCloseable {
         var now = List.copyOf(messages);
         if (!now.equals(rejections)) {
             rejections = now;
+            updates.release();
+        }
+    }
+
+    /** Updates the conditions that describe the cluster set. */
+    public void updateClusterSet(ClusterSetStatus now) {
+        if (!now.equals(clusterSet)) {
+            clusterSet = now;
             updates.release();
         }
     }
@@ -280,7 +289,7 @@ public final class KubeStatusWriter implements ObjectListener, AutoCloseable {
                         intent.withRejections(rejections).withNodeWarnings(nodeWarnings),
                         snapshot.keySet(),
                         poll);
-        var found = debouncer.dueChanges(snapshot.values(), calculator::of, now(), wallClock());
+        var found = debouncer.dueChanges(snapshot.values(), object -> ClusterSetStatus.addTo(calculator.of(object), object, clusterSet), now(), wallClock());
         if (!found.changes().isEmpty()) {
             write(found.changes());
         }

@@ -1,0 +1,155 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.cloud;
+
+import io.selvedge.authority.CloudAuthority;
+import io.selvedge.enrollment.ClusterInventory;
+import io.selvedge.enrollment.ClusterInventoryEntry;
+import io.selvedge.enrollment.ClusterInventoryEntry.Stage;
+import io.selvedge.enrollment.ClusterInvitations;
+import io.selvedge.enrollment.InvitationIssuer;
+import io.selvedge.enrollment.NodeEnrollment;
+import io.selvedge.join.JoinServerInfo;
+import io.selvedge.kube.operator.ClusterTokenClient;
+import io.selvedge.kube.status.ClusterSetStatus;
+import io.selvedge.model.Backoff;
+import io.selvedge.model.Intent;
+import io.selvedge.node.NodeAuthority;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Writes tokens to the Cluster objects in Kubernetes, and passes the state of each cluster to the
+ * status writer. Runs until interrupted.
+ */
+record ClusterObjectLoop(
+        NodeEnrollment enrollment, CloudAuthority authority, NodeAuthority.Host host, ClusterTokenClient kubernetes, int port)
+        implements Runnable {
+    private static final Logger LOG = LoggerFactory.getLogger(ClusterObjectLoop.class);
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(2);
+    private static final Backoff BACKOFF = Backoff.between(POLL_INTERVAL, Duration.ofSeconds(30));
+
+    @Override
+    public void run() {
+        var tokens = new ClusterTokenReconciler(new ClusterInvitations(enrollment.authority()));
+        var backoff = BACKOFF;
+        var lastError = "";
+        try (kubernetes) {
+            while (true) {
+                var intent = authority.intent();
+                var error = intent == null || !authority.isStatusWriter() ? "" : reconcile(intent, tokens);
+                if (!error.isEmpty() && !error.equals(lastError)) {
+                    LOG.warn("failed to update the Cluster objects, retrying: {}", error);
+                }
+                lastError = error;
+                backoff = error.isEmpty() ? BACKOFF : backoff.doubled();
+                Thread.sleep(backoff.pause());
+            }
+        } catch (InterruptedException closed) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /** Runs one round, and returns its error or an empty string. */
+    private String reconcile(Intent intent, ClusterTokenReconciler tokens) {
+        Map<String, ClusterInventoryEntry> clusters = Map.of();
+        var error = "";
+        try {
+            clusters = ClusterInventory.read(enrollment, intent, host.view().get(), Instant.now());
+            var observed = kubernetes.objects().tokens();
+            if (tokens.hasWork(observed)) {
+                for (var change : tokens.reconcile(observed, clusters, server(intent), Instant.now()).entrySet()) {
+                    kubernetes.writeToken(change.getKey(), change.getValue());
+                }
+            }
+        } catch (IOException | RuntimeException failed) {
+            error = Objects.requireNonNullElse(failed.getMessage(), failed.toString());
+        }
+        if (!clusters.isEmpty()) {
+            authority.updateClusterSet(status(clusters.values(), kubernetes.objects().secretName(), error));
+        }
+        return error;
+    }
+
+    private JoinServerInfo server(Intent intent) throws IOException {
+        var own = host.identity().grant();
+        var addresses = InvitationIssuer.hosts(own.name(), intent).stream().map(each -> each + ":" + port).toList();
+        if (addresses.isEmpty()) {
+            throw new IOException(
+                    "node %s has no public address; run 'selvedge cluster invite NAME --address HOST'".formatted(own.name()));
+        }
+        return new InvitationIssuer(enrollment, addresses, own.ikeKey()).endpoint();
+    }
+
+    /**
+     * Returns the conditions of the Cluster objects and of the Fabric.
+     *
+     * @param secret the name of the Secret with this cluster's token, or empty
+     * @param tokenError the reason why tokens cannot be written, or empty
+     */
+    static ClusterSetStatus status(Collection<ClusterInventoryEntry> clusters, String secret, String tokenError) {
+        var joined = new TreeMap<String, ClusterSetStatus.Condition>();
+        var ready = new TreeMap<String, ClusterSetStatus.Condition>();
+        for (var cluster : clusters) {
+            if (!cluster.isSelf()) {
+                var condition = joined(cluster, tokenError);
+                joined.put(cluster.name(), condition);
+                ready.put(cluster.name(), condition.isTrue() ? ready(cluster) : condition);
+            } else if (cluster.stage() != Stage.STANDALONE) {
+                if (!cluster.isHost()) {
+                    joined.put(cluster.name(), joined(cluster, ""));
+                } else if (!cluster.problem().isEmpty()) {
+                    joined.put(cluster.name(), new ClusterSetStatus.Condition(false, "JoinFailed", cluster.problem()));
+                }
+            } else if (!secret.isEmpty()) {
+                joined.put(
+                        cluster.name(),
+                        new ClusterSetStatus.Condition(
+                                false, "Pending", "waiting to join with the key 'token' of the Secret selvedge/" + secret));
+            }
+        }
+        return new ClusterSetStatus(joined, ready);
+    }
+
+    private static ClusterSetStatus.Condition joined(ClusterInventoryEntry cluster, String tokenError) {
+        var problem = cluster.problem();
+        var waiting =
+                tokenError.isEmpty()
+                        ? "the cluster has not joined; install it with cluster.role=member and with spec.token as cluster.initToken"
+                        : "failed to write spec.token: " + tokenError;
+        return switch (cluster.stage()) {
+            case JOINED ->
+                    new ClusterSetStatus.Condition(
+                            true, "Joined", "the cluster is in the cluster set" + (problem.isEmpty() ? "" : ", but another join failed: " + problem));
+            case STANDALONE, DECLARED, INVITED ->
+                    problem.isEmpty()
+                            ? new ClusterSetStatus.Condition(false, "AwaitingJoin", waiting)
+                            : new ClusterSetStatus.Condition(false, "NotHost", problem);
+            case FAILED -> new ClusterSetStatus.Condition(false, "JoinFailed", problem);
+            case PENDING -> new ClusterSetStatus.Condition(false, "Pending", problem.isEmpty() ? "the membership is not published yet" : problem);
+            case LEFT -> new ClusterSetStatus.Condition(false, "Left", problem.isEmpty() ? waiting : problem);
+            case REMOVED -> new ClusterSetStatus.Condition(false, "Removed", problem.isEmpty() ? waiting : problem);
+        };
+    }
+
+    private static ClusterSetStatus.Condition ready(ClusterInventoryEntry cluster) {
+        return switch (cluster.route()) {
+            case null -> new ClusterSetStatus.Condition(false, "NoTunnels", "no tunnel is needed: the clusters share no Community");
+            case DIRECT -> new ClusterSetStatus.Condition(true, "TunnelsHealthy", "a tunnel to the cluster is healthy");
+            case RELAYED -> new ClusterSetStatus.Condition(true, "Relayed", "the host relays the traffic to the cluster");
+            case DOWN ->
+                    new ClusterSetStatus.Condition(
+                            false,
+                            "TunnelsDown",
+                            "no connector reaches the cluster: check that it is running, that it has not left the cluster set, and that"
+                                    + " the UDP ports of the connectors are reachable");
+        };
+    }
+}

@@ -1,0 +1,162 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.enrollment;
+
+import io.selvedge.authority.clusterset.ClusterSetState;
+import io.selvedge.enrollment.ClusterInventoryEntry.Stage;
+import io.selvedge.model.ClusterAdmission;
+import io.selvedge.model.ClusterProfile;
+import io.selvedge.model.ClusterRoutes;
+import io.selvedge.model.Intent;
+import io.selvedge.model.Scope;
+import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.trust.View;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Lists the clusters that this cluster knows, from its Cluster objects, tokens, joins and records. */
+public final class ClusterInventory {
+    private final NodeEnrollment enrollment;
+    private final ClusterInvitations invitations;
+    private final ClusterSetState state;
+    private final Intent intent;
+    private final View view;
+    private final String self;
+    private final Instant now;
+    private final List<ClusterRoutes> routes;
+
+    private ClusterInventory(NodeEnrollment enrollment, Intent intent, View view, Instant now) throws IOException {
+        this.enrollment = enrollment;
+        this.invitations = new ClusterInvitations(enrollment.authority());
+        this.state = enrollment.authority().clusterSet().read().state();
+        this.intent = intent;
+        this.view = view;
+        this.self = intent.fabric().cluster();
+        this.now = now;
+        var settings = view.settings();
+        this.routes = settings == null ? List.of() : settings.payload().connectors().keySet().stream().map(view::clusterRoutes).toList();
+    }
+
+    /** Returns all known clusters by name, from the records that a cloud node stores on disk. */
+    public static SortedMap<String, ClusterInventoryEntry> read(NodeEnrollment enrollment, List<SignedRecord> stored, Instant now)
+            throws IOException {
+        return read(enrollment, enrollment.effectiveIntent(), AuthorityRecords.view(stored, enrollment.authority().root()), now);
+    }
+
+    /** Returns all known clusters by name, including this cluster. */
+    public static SortedMap<String, ClusterInventoryEntry> read(NodeEnrollment enrollment, Intent intent, View view, Instant now)
+            throws IOException {
+        return new ClusterInventory(enrollment, intent, view, now).entries();
+    }
+
+    private SortedMap<String, ClusterInventoryEntry> entries() throws IOException {
+        var names = new TreeSet<>(intent.clusterSet().clusters().keySet());
+        var host = state.isMember() ? state.host() : null;
+        if (host != null) {
+            names.add(host.name());
+            names.addAll(view.clusterSet().clusters().keySet());
+        } else {
+            state.activeMembers().forEach(member -> names.add(member.name()));
+        }
+        names.remove(self);
+        var entries = new TreeMap<String, ClusterInventoryEntry>();
+        entries.put(self, own());
+        for (var name : names) {
+            entries.put(name, host == null ? onHost(name) : onMember(name, host.name()));
+        }
+        return entries;
+    }
+
+    private ClusterInventoryEntry own() throws IOException {
+        var failure = new ClusterJoin(enrollment, () -> now).failure();
+        var host = state.host();
+        if (host != null && !host.left()) {
+            var problem = view.clusterSet().problems().get(self);
+            if (problem == null) {
+                return entry(self, view.clusterSet().own() == null ? Stage.PENDING : Stage.JOINED, null, failure);
+            }
+            return wasRemoved()
+                    ? entry(self, Stage.REMOVED, null, failure.isEmpty() ? "host %s has removed this cluster; join again with a new token, or run 'selvedge cluster leave'".formatted(host.name()) : failure)
+                    : entry(self, Stage.PENDING, null, problem);
+        }
+        if (!state.activeMembers().isEmpty()) {
+            return entry(self, Stage.JOINED, null, failure);
+        }
+        if (!failure.isEmpty()) {
+            return entry(self, Stage.FAILED, null, failure);
+        }
+        return host == null
+                ? entry(self, Stage.STANDALONE, null, "")
+                : entry(self, Stage.LEFT, null, "this cluster has left host %s; it needs a new token to join again".formatted(host.name()));
+    }
+
+    private ClusterInventoryEntry onMember(String name, String host) {
+        var clusterSet = view.clusterSet();
+        if (clusterSet.clusters().containsKey(name)) {
+            return entry(name, Stage.JOINED, null, "");
+        }
+        return name.equals(host)
+                ? entry(name, Stage.PENDING, null, clusterSet.problems().getOrDefault(name, ""))
+                : entry(name, Stage.DECLARED, null, "a member admits no clusters; create the Cluster on host " + host);
+    }
+
+    private ClusterInventoryEntry onHost(String name) throws IOException {
+        var member = state.members().get(name);
+        var token = invitations.unused(name, now);
+        var expiry = token == null ? null : token.until();
+        var problem = view.clusterSet().problems().get(name);
+        var rejection = invitations.rejection(name);
+        if (member != null && !member.removed()) {
+            return view.clusterSet().clusters().containsKey(name)
+                    ? entry(name, Stage.JOINED, expiry, rejection)
+                    : entry(name, Stage.PENDING, expiry, problem == null ? "" : problem);
+        }
+        if (!rejection.isEmpty()) {
+            return entry(name, Stage.FAILED, expiry, rejection);
+        }
+        if (token != null) {
+            return entry(name, Stage.INVITED, expiry, "");
+        }
+        return entry(name, member == null ? Stage.DECLARED : hasLeft(name) ? Stage.LEFT : Stage.REMOVED, null, "");
+    }
+
+    private boolean hasLeft(String name) {
+        return view.stored(new Scope.OfCluster(name)).stream()
+                .anyMatch(record -> record.payload() instanceof ClusterProfile profile && profile.left());
+    }
+
+    private boolean wasRemoved() {
+        return view.stored(new Scope.ClusterSet()).stream()
+                .anyMatch(record -> record.payload() instanceof ClusterAdmission admission && admission.name().equals(self) && admission.removed());
+    }
+
+    private ClusterInventoryEntry entry(String name, Stage stage, @Nullable Instant expiry, String problem) {
+        var trusted = stage == Stage.JOINED ? view.clusterSet().clusters().get(name) : null;
+        var profile = trusted == null ? null : trusted.profile();
+        boolean isSelf = name.equals(self);
+        var host = state.isMember() ? state.host() : null;
+        return new ClusterInventoryEntry(
+                name,
+                isSelf,
+                host == null ? isSelf && !state.activeMembers().isEmpty() : host.name().equals(name),
+                stage,
+                trusted != null && view.clusterSet().arePeers(self, name) ? route(name) : null,
+                trusted != null ? trusted.admission().podCidrs() : isSelf ? new TreeSet<>(intent.fabric().clusterCidrs()) : new TreeSet<>(),
+                isSelf ? intent.clusterSet().zone() : profile == null ? "" : profile.zone(),
+                isSelf ? intent.clusterSet().region() : profile == null ? "" : profile.region(),
+                trusted == null ? new TreeSet<>() : new TreeSet<>(trusted.admission().communities().keySet()),
+                expiry,
+                problem);
+    }
+
+    private ClusterRoutes.State route(String name) {
+        var states = routes.stream().flatMap(each -> Stream.ofNullable(each.clusters().get(name))).map(ClusterRoutes.Route::state).toList();
+        return Stream.of(ClusterRoutes.State.DIRECT, ClusterRoutes.State.RELAYED).filter(states::contains).findFirst().orElse(ClusterRoutes.State.DOWN);
+    }
+}

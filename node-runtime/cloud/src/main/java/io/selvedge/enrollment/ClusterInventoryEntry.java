@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.enrollment;
+
+import io.selvedge.model.Cidr;
+import io.selvedge.model.ClusterRoutes;
+import java.time.Instant;
+import java.util.Locale;
+import java.util.SortedSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One cluster, as this cluster knows it.
+ *
+ * @param route the best route of this cluster's connectors; null for this cluster itself, and if
+ *     the clusters need no tunnel
+ * @param tokenExpiresAt the expiry time of the cluster's unused token, or null if it has none
+ * @param problem the reason why the cluster is not joined or not trusted, with the fix; or empty
+ */
+public record ClusterInventoryEntry(
+        String name,
+        boolean isSelf,
+        boolean isHost,
+        Stage stage,
+        ClusterRoutes.@Nullable State route,
+        SortedSet<Cidr> podCidrs,
+        String zone,
+        String region,
+        SortedSet<String> communities,
+        @Nullable Instant tokenExpiresAt,
+        String problem) {
+
+    /** The progress of a cluster towards membership. */
+    public enum Stage {
+        /** This cluster is in no cluster set. */
+        STANDALONE,
+        /** A Cluster object exists, but no valid token. */
+        DECLARED,
+        INVITED,
+        /** The last attempt to join was rejected or did not reach the host. */
+        FAILED,
+        /** The join is stored, but the cluster is not trusted yet or is no longer trusted. */
+        PENDING,
+        JOINED,
+        LEFT,
+        REMOVED;
+
+        @Override
+        public String toString() {
+            return name().toLowerCase(Locale.ROOT);
+        }
+    }
+
+    public boolean isConnected() {
+        return stage == Stage.JOINED && route != null && route != ClusterRoutes.State.DOWN;
+    }
+}

@@ -1,0 +1,236 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.enrollment;
+
+import io.selvedge.authority.clusterset.ClusterRanges;
+import io.selvedge.authority.clusterset.ClusterSetState;
+import io.selvedge.authority.clusterset.JoinedMember;
+import io.selvedge.join.JoinFields;
+import io.selvedge.join.JoinRejectedException;
+import io.selvedge.model.Cidr;
+import io.selvedge.model.ClusterProfile;
+import io.selvedge.model.Intent;
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.RecordPublicKey;
+import io.selvedge.model.Scope;
+import io.selvedge.node.store.RecordBundleFile;
+import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.trust.ClusterSetView;
+import java.io.IOException;
+import java.time.InstantSource;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Processes the join requests of clusters on the host. A rejected request changes neither the
+ * members nor the token. A cluster whose response was lost can repeat its request until it has
+ * confirmed the join.
+ */
+final class ClusterJoinRegistrar {
+    private static final Logger LOG = LoggerFactory.getLogger(ClusterJoinRegistrar.class);
+
+    /** The ranges that are not routed on the Internet (RFC 1918, RFC 6598 and RFC 4193). */
+    private static final List<Cidr> PRIVATE_RANGES =
+            Stream.of("10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "100.64.0.0/10", "fc00::/7").map(Cidr::parse).toList();
+
+    private static final int MAX_LISTED_OVERLAPS = 5;
+
+    private final NodeEnrollment enrollment;
+    private final AuthorityDirectory authority;
+    private final ClusterInvitations invitations;
+    private final InstantSource clock;
+
+    ClusterJoinRegistrar(NodeEnrollment enrollment, InstantSource clock) {
+        this.enrollment = enrollment;
+        this.authority = enrollment.authority();
+        this.invitations = new ClusterInvitations(authority);
+        this.clock = clock;
+    }
+
+    /**
+     * Admits a cluster, and returns the response with the host's profile and the admissions.
+     *
+     * @throws JoinRejectedException if the cluster may not join; any other failure may be temporary
+     */
+    String admit(ClusterJoinRequest request) throws IOException {
+        var cluster = request.cluster();
+        var host = authority.fabric();
+        invitation(request);
+        var profile = request.verify(host, authority.root());
+        var intent = enrollment.effectiveIntent();
+        var own =
+                AuthorityRecords.await(enrollment, view -> view.settings() != null, "host %s is still starting; try again".formatted(host))
+                        .ranges(intent);
+        try (var _ = authority.lock()) {
+            register(request, profile, intent, own);
+        }
+        var published =
+                AuthorityRecords.await(
+                        enrollment,
+                        view -> admits(view.clusterSet(), cluster, request.root()),
+                        ("host %s accepted the token, but has not published the admission of %s yet; run"
+                                        + " 'selvedge status' on the host, then try again with the same token")
+                                .formatted(host, cluster));
+        var records =
+                published.records().stream()
+                        .filter(record -> isForMembers(record, host))
+                        .sorted(Comparator.comparing(SignedRecord::slot))
+                        .toList();
+        return JoinFields.empty().with("records", RecordBundleFile.content(records)).text();
+    }
+
+    /** Returns whether a cluster is admitted with a root key, and the host's connectors are known. */
+    static boolean admits(ClusterSetView clusterSet, String cluster, RecordPublicKey root) {
+        var member = clusterSet.clusters().get(cluster);
+        var host = clusterSet.clusters().get(clusterSet.host());
+        return member != null && member.admission().root().equals(root) && host != null && !host.connectors().isEmpty();
+    }
+
+    /** Returns whether a record is an admission by the host or the host's profile. */
+    static boolean isForMembers(SignedRecord record, String host) {
+        return record.header().subject().cluster().equals(host)
+                && (record.scope() instanceof Scope.ClusterSet || record.scope().equals(new Scope.OfCluster(host)));
+    }
+
+    /** Records that the cluster has stored the response, after which its token is never accepted. */
+    void confirmJoined(ClusterJoinRequest request) throws IOException {
+        try (var _ = authority.lock()) {
+            var token = invitation(request);
+            request.verify(authority.fabric(), authority.root());
+            if (request.root().equals(token.usedBy())) {
+                invitations.store().put(token.joined());
+            }
+        }
+    }
+
+    private void register(ClusterJoinRequest request, ClusterProfile profile, Intent intent, ClusterRanges own)
+            throws IOException {
+        var cluster = request.cluster();
+        var token = invitation(request);
+        var state = authority.clusterSet().read().state();
+        if (token.usedBy() != null) {
+            var member = state.members().get(cluster);
+            if (token.hasJoined() || member == null || member.removed() || !member.root().equals(request.root())) {
+                throw new JoinRejectedException(
+                        ("the token was already used by a cluster with root key %.8s; on the host, run"
+                                        + " 'selvedge cluster remove %s' and 'selvedge cluster invite %s'")
+                                .formatted(token.usedBy(), cluster, cluster));
+            }
+            return;
+        }
+        try {
+            if (!token.isPending(clock.instant())) {
+                throw new JoinRejectedException(
+                        "the token expired at %s; run 'selvedge cluster invite %s' on the host".formatted(token.until(), cluster));
+            }
+            ClusterInvitations.requireNotMember(state);
+            requireOwnRoot(request, state);
+            requirePermitted(request, intent);
+            requireNoOverlap(request.ranges(), profile, intent, own, state);
+        } catch (JoinRejectedException rejected) {
+            var reason = String.valueOf(rejected.getMessage());
+            if (invitations.recordRejection(cluster, reason)) {
+                LOG.warn("rejected the join of cluster {}: {}", cluster, reason);
+            }
+            throw rejected;
+        }
+        authority.clusterSet().update(now -> now.admit(request.ranges(), request.root(), profileToStore(request, now)));
+        invitations.markUsed(token, request.root());
+        LOG.info("cluster {} joined with root key {}", cluster, request.root());
+    }
+
+    /** Nodes trust neither of two records with the same version, so an earlier one is retained. */
+    private static SignedRecord profileToStore(ClusterJoinRequest request, ClusterSetState state) {
+        var before = state.members().get(request.cluster());
+        var stored = before == null ? null : before.profile();
+        var header = request.profile().header();
+        return stored != null && stored.header().writer().equals(header.writer()) && stored.header().version().equals(header.version())
+                ? stored
+                : request.profile();
+    }
+
+    /** Clusters with the same root key could sign each other's profiles. */
+    private void requireOwnRoot(ClusterJoinRequest request, ClusterSetState state) throws IOException {
+        var other =
+                request.root().equals(authority.root())
+                        ? Optional.of(authority.fabric())
+                        : state.activeMembers().stream()
+                                .filter(member -> member.root().equals(request.root()) && !member.name().equals(request.cluster()))
+                                .map(JoinedMember::name)
+                                .findFirst();
+        if (other.isPresent()) {
+            throw new JoinRejectedException(
+                    "clusters %s and %s have the same root key; give each cluster its own key with 'selvedge enroll root'"
+                            .formatted(request.cluster(), other.get()));
+        }
+    }
+
+    private static void requirePermitted(ClusterJoinRequest request, Intent intent) throws JoinRejectedException {
+        var cluster = request.cluster();
+        var declared = intent.clusterSet().clusters().get(cluster);
+        if (declared == null) {
+            throw new JoinRejectedException(
+                    "the host has no valid Cluster named %s; run 'selvedge cluster invite %s' on the host".formatted(cluster, cluster));
+        }
+        Collection<Cidr> limits = declared.cidrs().isEmpty() ? PRIVATE_RANGES : Cidr.merged(declared.cidrs());
+        for (var cidr : request.ranges().podCidrs()) {
+            if (limits.stream().noneMatch(limit -> limit.contains(cidr))) {
+                throw new JoinRejectedException(
+                        ("pod CIDR %s of cluster %s is %s; on the host, list all its pod CIDRs in spec.cidrs"
+                                        + " of Cluster %s, then use the same token again")
+                                .formatted(cidr, cluster, declared.cidrs().isEmpty() ? "not a private range" : "outside spec.cidrs", cluster));
+            }
+        }
+    }
+
+    private static void requireNoOverlap(
+            ClusterRanges joining, ClusterProfile profile, Intent intent, ClusterRanges own, ClusterSetState state)
+            throws JoinRejectedException {
+        var overlaps = new TreeSet<>(state.overlaps(joining, own));
+        if (overlaps.isEmpty()) {
+            // The CIDRs of a Cluster object are reserved even if that cluster has not joined yet.
+            var pods = new ClusterRanges(joining.name(), joining.podCidrs(), new TreeSet<>());
+            intent.clusterSet().clusters().forEach((name, declared) ->
+                    overlaps.addAll(pods.overlaps(List.of(new ClusterRanges(name, declared.cidrs(), new TreeSet<>())))));
+        }
+        intent.fabric().connectors().values().forEach(addresses -> addCovered(overlaps, joining, own.name(), addresses));
+        profile.connectors().forEach(connector -> addCovered(overlaps, own, joining.name(), connector.publicAddresses()));
+        if (!overlaps.isEmpty()) {
+            throw new JoinRejectedException(
+                    "%s; change one of the clusters so that the ranges do not overlap, then use the same token again"
+                            .formatted(overlaps.stream().limit(MAX_LISTED_OVERLAPS).collect(Collectors.joining(", "))));
+        }
+    }
+
+    /** Adds the connector addresses that would become unreachable because they are in a pod CIDR. */
+    private static void addCovered(Set<String> overlaps, ClusterRanges ranges, String cluster, List<IpAddress> addresses) {
+        for (var address : addresses) {
+            ranges.podCidrs().stream()
+                    .filter(cidr -> cidr.contains(address))
+                    .forEach(cidr -> overlaps.add(
+                            "pod CIDR %s of cluster %s overlaps connector address %s of cluster %s"
+                                    .formatted(cidr, ranges.name(), address, cluster)));
+        }
+    }
+
+    /** A wrong secret and a missing token give the same error, which hides the invited names. */
+    private InvitationState invitation(ClusterJoinRequest request) throws IOException {
+        return invitations
+                .store()
+                .of(request.cluster())
+                .filter(token -> token.matchesSecret(request.secret()))
+                .orElseThrow(() ->
+                        new JoinRejectedException(
+                                ("the token is not valid for cluster %s: it is mistyped, or was replaced or"
+                                                + " canceled; run 'selvedge cluster invite %s' on the host")
+                                        .formatted(request.cluster(), request.cluster())));
+    }
+}

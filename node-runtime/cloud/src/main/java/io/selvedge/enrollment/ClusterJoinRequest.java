@@ -1,0 +1,141 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.enrollment;
+
+import io.selvedge.authority.clusterset.ClusterRanges;
+import io.selvedge.join.ClusterToken;
+import io.selvedge.join.JoinFields;
+import io.selvedge.join.JoinRejectedException;
+import io.selvedge.model.Bytes;
+import io.selvedge.model.Cidr;
+import io.selvedge.model.ClusterProfile;
+import io.selvedge.model.RecordPublicKey;
+import io.selvedge.model.Scope;
+import io.selvedge.replication.record.DecodedRecord;
+import io.selvedge.replication.record.EmbeddedTrust;
+import io.selvedge.replication.record.RecordVerifier;
+import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.record.Signer;
+import io.selvedge.wire.MalformedRecord;
+import java.nio.charset.StandardCharsets;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * The request with which a cluster joins a cluster set. The request is idempotent.
+ *
+ * @param ranges the name and the CIDRs of the joining cluster
+ * @param profile the cluster's signed profile, whose embedded trust bundle links its writer to
+ *     {@code root}
+ * @param proof the signature of the profile's writer over all other components and the host's
+ *     identity. A profile is public, so it alone does not prove who sent the request.
+ */
+record ClusterJoinRequest(
+        ClusterRanges ranges, Bytes secret, RecordPublicKey root, SignedRecord profile, Bytes proof) {
+
+    /** The maximum size of a request in bytes, which allows for the largest profile. */
+    static final int SIZE_MAX = 64 * 1024;
+
+    private static final int MAX_CIDRS = 256;
+    private static final Pattern NAME = Pattern.compile("[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?");
+
+    ClusterJoinRequest {
+        requireName(ranges.name());
+        if (ranges.podCidrs().isEmpty() || ranges.podCidrs().size() + ranges.reservedCidrs().size() > MAX_CIDRS) {
+            throw new IllegalArgumentException(
+                    "a cluster needs a pod CIDR, and can have at most %d CIDRs".formatted(MAX_CIDRS));
+        }
+    }
+
+    /** Throws unless the text is a valid cluster name, which also makes it safe as a file name. */
+    static void requireName(String name) {
+        if (!NAME.matcher(name).matches()) {
+            throw new IllegalArgumentException(
+                    "invalid cluster name: use at most 63 lower-case letters, digits and hyphens, such as shanghai");
+        }
+    }
+
+    static ClusterJoinRequest sign(
+            ClusterToken token, ClusterRanges ranges, RecordPublicKey root, SignedRecord profile, Signer authority) {
+        var secret = token.invitation().secret();
+        var unsigned = new ClusterJoinRequest(ranges, secret, root, profile, Bytes.of(new byte[0]));
+        var proof = authority.sign(unsigned.signingInput(token.host(), token.invitation().root()));
+        return new ClusterJoinRequest(ranges, secret, root, profile, proof);
+    }
+
+    /** Parses the format of {@link #text}, or throws {@link IllegalArgumentException}. */
+    static ClusterJoinRequest parse(String text) {
+        var fields = JoinFields.parse(text);
+        try {
+            return new ClusterJoinRequest(
+                    new ClusterRanges(fields.text("cluster"), cidrs(fields.text("pods")), cidrs(fields.text("reserved"))),
+                    fields.bytes("secret"),
+                    fields.recordKey("root"),
+                    SignedRecord.parse(fields.bytes("profile")),
+                    fields.bytes("proof"));
+        } catch (MalformedRecord malformed) {
+            throw new IllegalArgumentException("the profile is malformed: " + malformed.getMessage(), malformed);
+        }
+    }
+
+    String cluster() {
+        return ranges.name();
+    }
+
+    String text() {
+        return signedFields().with("proof", proof).text();
+    }
+
+    /**
+     * Returns the profile after checking that an authority under {@link #root} signed both the
+     * profile and this request, for this host.
+     */
+    ClusterProfile verify(String host, RecordPublicKey hostRoot) throws JoinRejectedException {
+        var verifier = new RecordVerifier();
+        var header = profile.header();
+        if (verifier.verify(header.writer(), signingInput(host, hostRoot), proof)
+                && verifier.test(profile)
+                && header.subject().equals(ClusterProfile.subject(cluster()))
+                && profile.scope().equals(new Scope.OfCluster(cluster()))
+                && profile.decode().map(DecodedRecord::payload).orElse(null) instanceof ClusterProfile content
+                && !content.left()
+                && AuthorityRecords.view(EmbeddedTrust.of(content), root).trust().isUnconstrained(header.writer())) {
+            return content;
+        }
+        throw new JoinRejectedException(
+                ("the request was not signed for this token by a trusted authority of cluster %s; copy the"
+                                + " token again, and use it on the cloud node that reads that cluster's manifests")
+                        .formatted(cluster()));
+    }
+
+    private Bytes signingInput(String host, RecordPublicKey hostRoot) {
+        var fields = signedFields().with("host", host).with("host-root", hostRoot.bytes());
+        return Bytes.of(("selvedge cluster join 1\0" + fields.text()).getBytes(StandardCharsets.UTF_8));
+    }
+
+    private JoinFields signedFields() {
+        return JoinFields.empty()
+                .with("cluster", cluster())
+                .with("pods", joined(ranges.podCidrs()))
+                .with("reserved", joined(ranges.reservedCidrs()))
+                .with("secret", secret)
+                .with("root", root.bytes())
+                .with("profile", profile.bytes());
+    }
+
+    private static String joined(SortedSet<Cidr> cidrs) {
+        return cidrs.stream().map(Cidr::toString).collect(Collectors.joining(","));
+    }
+
+    private static SortedSet<Cidr> cidrs(String text) {
+        return Stream.of(text.split(",", -1)).map(Cidr::parse).collect(Collectors.toCollection(TreeSet::new));
+    }
+
+    @Override
+    public String toString() {
+        return "ClusterJoinRequest[%s, %s]".formatted(cluster(), root);
+    }
+}
