@@ -3,6 +3,7 @@
 package io.selvedge.plan;
 
 import io.selvedge.model.Cidr;
+import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.CloudNetwork.Cni;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.FabricSettings;
@@ -36,10 +37,7 @@ record BaseNodePlan(
         var filter = new ArrayList<PlannedResource<FilterResource>>();
         var cni = new ArrayList<PlannedResource<Conflist>>();
         var cloud = settings.payload().cloud();
-        boolean otherCni =
-                own == null
-                        ? cloud.cni() != Cni.SELVEDGE && hostConfig.inCloud()
-                        : cloud.usesForeignCni(own.payload());
+        boolean otherCni = usesOtherCni(cloud, own == null ? null : own.payload(), hostConfig);
         var config = otherCni && cloud.cni() == Cni.CALICO ? hostConfig.forCalico() : hostConfig;
         boolean connector = own != null && own.payload().isConnector();
         addFailClosedRules(
@@ -83,6 +81,14 @@ record BaseNodePlan(
             }
         }
         return new BaseNodePlan(Plan.byKey(ip), Plan.byKey(filter), Plan.byKey(cni));
+    }
+
+    /** Returns whether a node's pods use another CNI plugin, even while the node has no grant. */
+    static boolean usesOtherCni(
+            CloudNetwork cloud, @Nullable NodeGrant own, HostNetworkSettings config) {
+        return own == null
+                ? cloud.cni() != Cni.SELVEDGE && config.inCloud()
+                : cloud.usesForeignCni(own);
     }
 
     private static SortedSet<Cidr> prefixes(FabricSettings payload) {
@@ -367,7 +373,7 @@ record BaseNodePlan(
         }
     }
 
-    private static IpResource pathRule(boolean v6) {
+    static IpResource pathRule(boolean v6) {
         return new IpResource.RuleToTable(
                 v6, HostNetworkSettings.PATH_TABLE, HostNetworkSettings.PATH_PRIORITY);
     }

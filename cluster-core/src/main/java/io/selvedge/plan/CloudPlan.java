@@ -19,12 +19,15 @@ import java.util.TreeMap;
  *     connectors through that CNI plugin
  * @param connectorsByPrefix for each edge prefix, the connector addresses through which it is
  *     reachable, in order of preference
+ * @param connectorsByRemotePrefix the same for each prefix of another cluster that the cloud's pods
+ *     may reach
  * @param hosts the address translation for traffic between pods and hosts on the other side
  */
 public record CloudPlan(
         List<IpAddress> gateways,
         List<IpAddress> connectorAddresses,
         SortedMap<Cidr, List<IpAddress>> connectorsByPrefix,
+        SortedMap<Cidr, List<IpAddress>> connectorsByRemotePrefix,
         HostNat hosts) {
 
     public static final CloudPlan NONE =
@@ -34,5 +37,16 @@ public record CloudPlan(
         gateways = List.copyOf(gateways);
         connectorAddresses = List.copyOf(connectorAddresses);
         connectorsByPrefix = Collections.unmodifiableSortedMap(new TreeMap<>(connectorsByPrefix));
+        connectorsByRemotePrefix =
+                Collections.unmodifiableSortedMap(new TreeMap<>(connectorsByRemotePrefix));
+    }
+
+    /** Creates the cloud plan of a node that routes nothing to other clusters. */
+    public CloudPlan(
+            List<IpAddress> gateways,
+            List<IpAddress> connectorAddresses,
+            SortedMap<Cidr, List<IpAddress>> connectorsByPrefix,
+            HostNat hosts) {
+        this(gateways, connectorAddresses, connectorsByPrefix, new TreeMap<>(), hosts);
     }
 }

@@ -3,6 +3,7 @@
 package io.selvedge.plan;
 
 import io.selvedge.model.Cidr;
+import io.selvedge.model.ClusterAdmission;
 import io.selvedge.model.IpAddress;
 import java.util.Collections;
 import java.util.SortedSet;
@@ -77,8 +78,20 @@ public sealed interface FilterResource extends HostResource {
                     false);
         }
 
-        /** Returns a copy for a node in a cluster set. */
-        public FixedRules inClusterSet(SortedSet<Cidr> allProtected, boolean withOverlay) {
+        /**
+         * Returns whether the {@link RemoteCidr}s are protected in addition to {@link
+         * #protectedCidrs}. They are not listed, because there can be hundreds of them.
+         */
+        public boolean protectsRemoteCidrs() {
+            return protectedCidrs.contains(ClusterAdmission.CONTROL_RANGE);
+        }
+
+        /** Returns a copy for a node in a cluster set, which also protects the control range. */
+        public FixedRules inClusterSet(boolean withOverlay) {
+            var allProtected = new TreeSet<>(protectedCidrs);
+            if (!allProtected.isEmpty()) {
+                allProtected.add(ClusterAdmission.CONTROL_RANGE);
+            }
             return new FixedRules(
                     tunnelDevices,
                     localDevices,

@@ -26,6 +26,8 @@ import java.util.TreeSet;
  * @param senders the source addresses for packets to {@code remotePods} that do not come from a
  *     pod, such as NodePort traffic
  * @param apiRelay the forwarding of connections from edges to the Kubernetes API servers
+ * @param otherClusters the pod prefixes of other clusters, whose traffic another CNI plugin must not
+ *     masquerade
  */
 public record HostNat(
         SortedSet<Cidr> pods,
@@ -33,7 +35,8 @@ public record HostNat(
         SortedMap<IpAddress, IpAddress> remoteGateways,
         SortedMap<IpAddress, IpAddress> localGateways,
         List<IpAddress> senders,
-        ApiRelay apiRelay) {
+        ApiRelay apiRelay,
+        SortedSet<Cidr> otherClusters) {
 
     /**
      * The forwarding of {@link CloudNetwork#API_RELAY_PORT} on a connector.
@@ -60,12 +63,30 @@ public record HostNat(
         remoteGateways = Collections.unmodifiableSortedMap(new TreeMap<>(remoteGateways));
         localGateways = Collections.unmodifiableSortedMap(new TreeMap<>(localGateways));
         senders = List.copyOf(senders);
+        otherClusters = Collections.unmodifiableSortedSet(Cidr.merged(otherClusters));
+    }
+
+    /** Creates the translation of a node that knows no other clusters. */
+    public HostNat(
+            SortedSet<Cidr> pods,
+            SortedSet<Cidr> remotePods,
+            SortedMap<IpAddress, IpAddress> remoteGateways,
+            SortedMap<IpAddress, IpAddress> localGateways,
+            List<IpAddress> senders,
+            ApiRelay apiRelay) {
+        this(pods, remotePods, remoteGateways, localGateways, senders, apiRelay, new TreeSet<>());
+    }
+
+    HostNat withOtherClusters(SortedSet<Cidr> prefixes) {
+        return new HostNat(
+                pods, remotePods, remoteGateways, localGateways, senders, apiRelay, prefixes);
     }
 
     public boolean isEmpty() {
         return remoteGateways.isEmpty()
                 && localGateways.isEmpty()
                 && senders.isEmpty()
+                && otherClusters.isEmpty()
                 && apiRelay.gateways().isEmpty();
     }
 }

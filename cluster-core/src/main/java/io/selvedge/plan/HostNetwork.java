@@ -3,6 +3,7 @@
 package io.selvedge.plan;
 
 import io.selvedge.model.Cidr;
+import io.selvedge.model.ClusterAdmission;
 import io.selvedge.model.IpAddress;
 import io.selvedge.replication.trust.View;
 import java.util.ArrayList;
@@ -55,7 +56,9 @@ public record HostNetwork(SortedSet<Cidr> prefixes, SortedMap<Cidr, Router> rout
                 hops.put(connector, hop);
             }
         }
-        cloud.connectorsByPrefix()
+        var connectorsByPrefix = new TreeMap<>(cloud.connectorsByPrefix());
+        connectorsByPrefix.putAll(cloud.connectorsByRemotePrefix());
+        connectorsByPrefix
                 .forEach((to, connectors) ->
                         connectors.stream()
                                 .filter(connector ->
@@ -93,7 +96,10 @@ public record HostNetwork(SortedSet<Cidr> prefixes, SortedMap<Cidr, Router> rout
                 .anyMatch(prefix -> prefix.contains(address));
     }
 
-    /** Returns each host prefix that overlaps a fabric prefix, mapped to that fabric prefix. */
+    /**
+     * Returns each host prefix that overlaps a prefix of the fabric or of another cluster, mapped to
+     * that prefix.
+     */
     public SortedMap<Cidr, Cidr> overlaps(View view) {
         var overlaps = new TreeMap<Cidr, Cidr>();
         var settings = view.settings();
@@ -101,6 +107,10 @@ public record HostNetwork(SortedSet<Cidr> prefixes, SortedMap<Cidr, Router> rout
             var fabric = new ArrayList<>(settings.payload().clusterCidrs());
             fabric.addAll(settings.payload().serviceCidrs());
             fabric.add(settings.payload().fabricCidr());
+            if (view.clusterSet().isMember()) {
+                fabric.addAll(view.clusterSet().remoteCidrs());
+                fabric.add(ClusterAdmission.CONTROL_RANGE);
+            }
             for (var prefix : prefixes) {
                 fabric.stream()
                         .filter(prefix::overlaps)
@@ -138,12 +148,23 @@ public record HostNetwork(SortedSet<Cidr> prefixes, SortedMap<Cidr, Router> rout
             });
             var host = new FilterResource.Underlay(prefix);
             filter.put(host.key(), new PlannedResource<>(host, reason));
-            if (isUnusedByFabric(prefix, view)) {
+            if (isUnusedByFabric(prefix, view) && !hasRemotePeers(prefix, plan, view)) {
                 var lan = new FilterResource.Lan(prefix);
                 filter.put(lan.key(), new PlannedResource<>(lan, reason));
             }
         });
         return plan.with(ip, filter, plan.cloud());
+    }
+
+    /** Returns whether this node passes traffic to pods of another cluster within the prefix. */
+    private static boolean hasRemotePeers(Cidr prefix, Plan plan, View view) {
+        var remote = view.clusterSet().remoteCidrs().stream().filter(prefix::overlaps).toList();
+        return !remote.isEmpty()
+                && plan.filter().values().stream()
+                        .anyMatch(each ->
+                                each.resource() instanceof FilterResource.AllowedPair(_, var to)
+                                        && to.overlaps(prefix)
+                                        && remote.stream().anyMatch(to::overlaps));
     }
 
     private static boolean isUnusedByFabric(Cidr prefix, View view) {

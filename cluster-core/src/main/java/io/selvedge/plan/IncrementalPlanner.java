@@ -31,6 +31,7 @@ public final class IncrementalPlanner {
     private final IncrementalPeerPlanner peers;
     private final ClusterPathPlanner clusterPaths;
     private final PacketFilterPlanner pairs;
+    private final ClusterSetPlanner clusterSet;
     private final Map<Subject, IpAddress> authorities = new HashMap<>();
     private SortedSet<IpAddress> rateLimitExempt = new TreeSet<>();
     private @Nullable Trusted<FabricSettings> settings;
@@ -48,6 +49,7 @@ public final class IncrementalPlanner {
         this.clusterPaths = new ClusterPathPlanner(config);
         this.peers = new IncrementalPeerPlanner(self, config);
         this.pairs = new PacketFilterPlanner(self);
+        this.clusterSet = new ClusterSetPlanner(config);
     }
 
     /**
@@ -56,7 +58,7 @@ public final class IncrementalPlanner {
      */
     public Plan next(View view) {
         try {
-            return clusterPaths.addTo(compute(view), view);
+            return clusterPaths.addTo(clusterSet.addTo(compute(view), view), view);
         } catch (RuntimeException bug) {
             reset();
             throw bug;

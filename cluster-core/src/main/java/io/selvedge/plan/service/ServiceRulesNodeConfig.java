@@ -6,6 +6,7 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.FilterResource;
+import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.IkeWorkerDaemon;
 import io.selvedge.plan.Plan;
 import java.util.Collections;
@@ -78,11 +79,15 @@ public record ServiceRulesNodeConfig(
         }
         // Keys starting with "services" and "skeleton" sort after those starting with "pair", so
         // this skips the many pair rules on a connector.
-        for (var planned : plan.filter().tailMap("s").values()) {
+        for (var planned : plan.filter().tailMap("services ").values()) {
             switch (planned.resource()) {
                 case FilterResource.ServiceCidr(var range) -> ranges.add(range);
                 case FilterResource.FixedRules skeleton -> {
                     tunnels.addAll(skeleton.tunnelDevices());
+                    if (skeleton.overlay()) {
+                        tunnels.add(HostNetworkSettings.OVERLAY_DEVICE);
+                        ports.add(HostNetworkSettings.OVERLAY_PORT);
+                    }
                     ports.addAll(
                             List.of(
                                     skeleton.controlPort(),

@@ -234,6 +234,9 @@ public final class IpDriver implements Driver<IpResource> {
                                 .formatted(name)
                         + " program uses UDP port "
                         + HostNetworkSettings.OVERLAY_PORT);
+        if (IpJsonParser.isIpv6Supported()) {
+            writeSysctls(List.of("net.ipv6.conf." + name + ".disable_ipv6=0"));
+        }
     }
 
     private void batch(String line, String failure) throws IOException {

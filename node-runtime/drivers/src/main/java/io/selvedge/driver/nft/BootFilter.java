@@ -29,7 +29,7 @@ public record BootFilter(String script) implements HostResource {
      * this node's own grant.
      */
     private static final List<String> BASE_KEY_PREFIXES =
-            List.of("cluster ", "fabric ", "lan ", "own ", "services ", "underlay ");
+            List.of("cluster ", "fabric ", "lan ", "own ", "remote ", "services ", "underlay ");
 
     /**
      * Derives the boot filter from a plan. Returns an empty map if the plan has no packet filter.
@@ -51,7 +51,9 @@ public record BootFilter(String script) implements HostResource {
         var boot = new TreeMap<String, PlannedResource<BootFilter>>();
         for (var planned : filter.tailMap("skeleton ").values()) {
             if (planned.resource() instanceof FixedRules skeleton) {
-                var rules = new BootFilter(NftScript.replaceTable(skeleton, elements));
+                // The overlay does not exist at boot, and the host's nft may be too old for its sets.
+                var atBoot = skeleton.overlay() ? skeleton.inClusterSet(false) : skeleton;
+                var rules = new BootFilter(NftScript.replaceTable(atBoot, elements));
                 var reason =
                         new PlanReason(
                                 "the host fails closed from boot", planned.reason().records());

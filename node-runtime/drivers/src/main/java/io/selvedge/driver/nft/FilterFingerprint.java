@@ -41,7 +41,8 @@ final class FilterFingerprint {
                                     4,
                                     true,
                                     new TreeSet<>(List.of(Cidr.parse("10.0.0.0/8"))),
-                                    new TreeSet<>(List.of(IpAddress.parse("10.0.0.1")))),
+                                    new TreeSet<>(List.of(IpAddress.parse("10.0.0.1"))))
+                                    .inClusterSet(true),
                             List.of()));
 
     /**

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.nft;
 
+import io.selvedge.model.ClusterAdmission;
 import io.selvedge.plan.FilterResource.FixedRules;
 import io.selvedge.ratelimit.FloodLimits;
 import io.selvedge.ratelimit.TokenBucketRate;
@@ -42,6 +43,9 @@ final class FloodProtectionRules {
                 "udp dport %d %s".formatted(skeleton.controlPort(), gossip), floods);
         NftRules.addForBothFamilies(
                 "udp dport %d %s".formatted(skeleton.gatewayPort(), reports), floods);
+        if (skeleton.overlay()) {
+            floods.add(betweenControlAddresses(gossip));
+        }
         chains.put("floods", floods);
         if (skeleton.limitsTcpRate()) {
             chains.put("others", otherTrafficRules(skeleton));
@@ -69,7 +73,18 @@ final class FloodProtectionRules {
             lines.add("ip%s saddr %s return".formatted(node.isV6() ? "6" : "", node));
         }
         NftRules.addForBothFamilies(rule("others", FloodLimits.NFT_OTHER), lines);
+        if (skeleton.overlay()) {
+            lines.add(betweenControlAddresses(rule("others", FloodLimits.NFT_OTHER)));
+        }
         return lines;
+    }
+
+    /** Converts a rule for fabric addresses into a rule for the connectors of other clusters. */
+    private static String betweenControlAddresses(String rule) {
+        var both = new ArrayList<String>();
+        NftRules.addForBothFamilies(
+                rule.replace("@fabricN", ClusterAdmission.CONTROL_RANGE.toString()), both);
+        return both.getFirst();
     }
 
     private static List<String> ikeRules(Function<IkeRateLimit, String> rule) {

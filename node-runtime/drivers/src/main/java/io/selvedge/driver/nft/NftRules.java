@@ -51,14 +51,24 @@ final class NftRules {
 
     private final StringBuilder text = new StringBuilder();
     private final FilterResource.FixedRules skeleton;
+    private final OverlayRules overlay;
     private final String localDevices;
     private final String internalDevices;
+
+    /** The devices whose packets are encrypted: the tunnel devices and the overlay device. */
+    private final String encryptedDevices;
 
     private NftRules(FilterResource.FixedRules skeleton) {
         var devices = new TreeSet<>(skeleton.localDevices());
         this.skeleton = skeleton;
+        this.overlay = new OverlayRules(skeleton);
         this.localDevices = names(devices);
-        devices.addAll(skeleton.tunnelDevices());
+        var encrypted = new TreeSet<>(skeleton.tunnelDevices());
+        if (skeleton.overlay()) {
+            encrypted.add(HostNetworkSettings.OVERLAY_DEVICE);
+        }
+        this.encryptedDevices = names(encrypted);
+        devices.addAll(encrypted);
         devices.add("lo");
         this.internalDevices = names(devices);
     }
@@ -71,6 +81,8 @@ final class NftRules {
         rules.deniedChain();
         FloodProtectionRules.chains(skeleton)
                 .forEach((name, lines) -> rules.chain(name, "", lines.toArray(String[]::new)));
+        rules.overlay.chains()
+                .forEach((name, lines) -> rules.chain(name, "", lines.toArray(String[]::new)));
         rules.baseChains();
         rules.policyChain();
         rules.fabricChain();
@@ -78,6 +90,12 @@ final class NftRules {
         rules.cleartextGuardChain();
         rules.masquerade();
         rules.natTraversalChain();
+        if (skeleton.overlay()) {
+            rules.chain(
+                    "overlay_output",
+                    "type filter hook output priority raw; policy accept;",
+                    OverlayRules.untrackOuter().toArray(String[]::new));
+        }
         return rules.text.toString();
     }
 
@@ -96,7 +114,7 @@ final class NftRules {
                 "forward",
                 "type filter hook forward priority filter; policy accept;",
                 forward.toArray(String[]::new));
-        var input = new ArrayList<String>();
+        var input = new ArrayList<>(overlay.firstInput());
         input.add(
                 "udp dport 4500 %s iifname != \"lo\" udp dport set %d"
                         .formatted(stun("0x0101"), HostNetworkSettings.PUNCH_PORT));
@@ -119,6 +137,7 @@ final class NftRules {
         addForBothFamilies("IP saddr @ownN IP daddr @servicesN accept", input);
         input.addAll(TcpRateLimit.SEGMENTS.rules(skeleton));
         input.addAll(TcpRateLimit.OCTETS.rules(skeleton));
+        input.addAll(overlay.control());
         input.add("jump judge");
         chain(
                 "input",
@@ -141,6 +160,7 @@ final class NftRules {
         addForBothFamilies("IP saddr @servicesN IP daddr @ownN ct direction reply accept", output);
         addForBothFamilies("IP daddr @openN " + unprotected("saddr") + " accept", output);
         output.addAll(TcpRateLimit.CONNECTIONS.rules(skeleton));
+        output.addAll(overlay.control());
         output.add("jump judge");
         chain(
                 "output",
@@ -170,6 +190,10 @@ final class NftRules {
             for (var side : sides) {
                 prefixes.forEach(
                         prefix -> line.append("%s %s != %s ".formatted(ipKeyword, side, prefix)));
+                if (skeleton.protectsRemoteCidrs()) {
+                    var remote = FilterSet.REMOTE.nftName(ipKeyword.equals("ip6"));
+                    line.append("%s %s != @%s ".formatted(ipKeyword, side, remote));
+                }
             }
             lines.add(line + condition + "accept");
         }
@@ -194,7 +218,6 @@ final class NftRules {
      * known yet. That packet is therefore checked by its destination only.
      */
     private void serviceChain() {
-        var tunnels = names(skeleton.tunnelDevices());
         var lines = new ArrayList<String>();
         addForBothFamilies("ct reply IP daddr . ct reply IP saddr @pairsN accept", lines);
         addForBothFamilies(
@@ -216,7 +239,8 @@ final class NftRules {
         addForBothFamilies(
                 "iif 0 " + unprotected("daddr").replace("IP", "ct original IP") + " accept", lines);
         addForBothFamilies(
-                "iifname != %s oifname %1$s %s accept".formatted(tunnels, unprotected("saddr")),
+                "iifname != %s oifname %1$s %s accept"
+                        .formatted(encryptedDevices, unprotected("saddr")),
                 lines);
         chain("served", "", lines.toArray(String[]::new));
     }
@@ -264,7 +288,7 @@ final class NftRules {
         addForBothFamilies(
                 "IP saddr @openN " + unprotected("daddr") + " ct status dnat accept", lines);
         matchProtected("goto denied", lines);
-        lines.add("iifname " + names(skeleton.tunnelDevices()) + " goto denied");
+        lines.add("iifname " + encryptedDevices + " goto denied");
         chain("judge", "", lines.toArray(String[]::new));
     }
 
@@ -293,6 +317,7 @@ final class NftRules {
         var lines = new ArrayList<String>();
         lines.add("udp dport " + skeleton.controlPort() + " accept");
         lines.add("udp dport " + skeleton.gatewayPort() + " accept");
+        lines.addAll(overlay.fabric());
         allowTcpPort(skeleton.clusterPort(), lines);
         if (skeleton.apiPort() != 0) {
             allowTcpPort(skeleton.apiPort(), lines);
@@ -315,6 +340,7 @@ final class NftRules {
         var lines =
                 new ArrayList<>(
                         rulePerDevice("iifname", skeleton.tunnelDevices(), "goto spoof_tunnel"));
+        lines.addAll(overlay.fromOverlay());
         lines.addAll(fastPathRules("", "daddr", "saddr"));
         lines.addAll(rulePerDevice("iifname", skeleton.localDevices(), "goto spoof_local"));
         lines.add("iifname \"lo\" accept");
@@ -322,12 +348,14 @@ final class NftRules {
         addForBothFamilies(
                 "IP saddr @cloudN IP daddr @openN fib saddr . iif oif exists accept", lines);
 
+        lines.addAll(overlay.fromCloud());
         matchProtected("counter name \"spoof_dropped\" drop", lines);
         var tunnelled =
                 new ArrayList<>(
                         List.of(
                                 forBothFamilies(
                                         "IP saddr @ownN counter name \"spoof_dropped\" drop")));
+        tunnelled.addAll(overlay.fromTunnel());
         if (skeleton.asymmetric()) {
             // Disable connection tracking for relayed TCP, whose replies may take a different path.
             // Conntrack marks a connection as invalid if it sees only one direction, and kube-proxy
@@ -368,6 +396,7 @@ final class NftRules {
                             .formatted(names(skeleton.tunnelDevices()), TUNNEL_MARK));
             lines.add("meta mark & %s != 0 rt ipsec exists accept".formatted(TUNNEL_MARK));
         }
+        lines.addAll(overlay.toOverlay());
         lines.add("oifname " + internalDevices + " accept");
         addForBothFamilies("IP daddr @lanN accept", lines);
         addForBothFamilies("IP daddr @underlayN fib saddr type local accept", lines);
@@ -397,8 +426,7 @@ final class NftRules {
      * blocked.
      */
     private String mssClampRule() {
-        return "tcp flags syn oifname %s tcp option maxseg size set rt mtu"
-                .formatted(names(skeleton.tunnelDevices()));
+        return "tcp flags syn oifname %s tcp option maxseg size set rt mtu".formatted(encryptedDevices);
     }
 
     /**

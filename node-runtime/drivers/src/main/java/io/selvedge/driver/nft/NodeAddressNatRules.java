@@ -101,6 +101,9 @@ public record NodeAddressNatRules(String script) implements HostResource {
                                         .formatted(ip, gateway, address));
                     }
                 });
+        if (!hosts.otherClusters().isEmpty()) {
+            addOtherClusters(hosts, v6, extraChains);
+        }
         for (var sender : hosts.senders()) {
             if (sender.isV6() == v6) {
                 for (var match : NON_POD_MATCHES) {
@@ -146,6 +149,41 @@ chain leaving_%1$s { type nat hook postrouting priority srcnat - 5; %7$s }
                         dnatRules,
                         snatRules,
                         extraChains);
+    }
+
+    /**
+     * Adds the rules for traffic with other clusters. Pods keep their addresses, because only the
+     * first SNAT rule applies to a connection and this chain runs before those of Flannel, Calico
+     * and kube-proxy. Edges and other clusters cannot use a NodePort on this node to reach each
+     * other with the cloud's source address.
+     */
+    private static void addOtherClusters(HostNat hosts, boolean v6, StringBuilder chains) {
+        var toGateway = new StringBuilder();
+        for (var sender : hosts.senders()) {
+            if (sender.isV6() == v6) {
+                NON_POD_MATCHES.forEach(match ->
+                        toGateway.append(
+                                "IP daddr @clusters_IP %s snat IP to %s;".formatted(match, sender)));
+            }
+        }
+        chains.append(
+                """
+                set clusters_IP { %s; flags interval; %s }
+                chain to_clusters_IP { type nat hook postrouting priority srcnat - 6; %s
+                  IP daddr @clusters_IP meta mark & 0x4000 == 0 snat IP to IP saddr;
+                  IP saddr @clusters_IP meta mark & 0x4000 == 0 snat IP to IP saddr; }
+                chain between_clusters_IP { type filter hook forward priority filter;
+                  IP saddr @far_IP IP daddr @clusters_IP ct status dnat drop;
+                  IP saddr @clusters_IP IP daddr @far_IP ct status dnat drop;
+                  IP saddr @clusters_IP IP daddr @clusters_IP ct status dnat drop; }
+                """
+                        .formatted(
+                                NftScript.addressKey(v6),
+                                elements(
+                                        hosts.otherClusters().stream()
+                                                .filter(each -> each.isV6() == v6)),
+                                toGateway)
+                        .replace("IP", v6 ? "ip6" : "ip"));
     }
 
     /**

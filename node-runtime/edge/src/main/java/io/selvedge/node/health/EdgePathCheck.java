@@ -115,7 +115,8 @@ final class EdgePathCheck implements HostCheck {
         interval = INTERVAL_MILLIS * Math.max(1, agents / prefixes.size());
         var byHop = new LinkedHashMap<IpResource.NextHop, List<Cidr>>();
         for (var planned : plan.ip().values()) {
-            if (planned.resource() instanceof IpResource.EdgeRoute(var to, var hop)) {
+            if (planned.resource() instanceof IpResource.EdgeRoute(var to, var hop)
+                    && !plan.cloud().connectorsByRemotePrefix().containsKey(to)) {
                 var connectors =
                         prefixes.getOrDefault(to, List.of()).stream()
                                 .filter(each -> each.isV6() == to.isV6())

@@ -1,0 +1,291 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.plan;
+
+import io.selvedge.model.Cidr;
+import io.selvedge.model.CloudNetwork.Cni;
+import io.selvedge.model.ClusterAdmission;
+import io.selvedge.model.ClusterRoutes;
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.Payload.NodeGrant;
+import io.selvedge.model.Subject;
+import io.selvedge.plan.FilterResource.AllowedPair;
+import io.selvedge.plan.FilterResource.OverlaySender;
+import io.selvedge.replication.trust.ClusterSetView;
+import io.selvedge.replication.trust.TrustedCluster;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+
+/**
+ * The resources that one node needs for traffic between clusters, apart from the tunnels and the
+ * routes that depend on their health.
+ *
+ * <p>Every node fails closed for the prefixes of other clusters. Connectors, and nodes with pods in
+ * a shared Community, also get the overlay and the filter elements that permit its packets. A cloud
+ * node that runs another CNI plugin instead routes the permitted prefixes to a connector.
+ */
+final class ClusterSetResources {
+    private static final List<Cidr> ANY_SOURCE = List.of(Cidr.parse("0.0.0.0/0"), Cidr.parse("::/0"));
+
+    private final ClusterSetPlanner.Inputs in;
+    private final ClusterSetView set;
+    private final HostNetworkSettings config;
+    private final boolean otherCni;
+
+    private final SortedMap<String, PlannedResource<IpResource>> ip = new TreeMap<>();
+    private final SortedMap<String, PlannedResource<FilterResource>> filter = new TreeMap<>();
+    private final SortedMap<Cidr, List<IpAddress>> connectorsByPrefix = new TreeMap<>();
+
+    /** The IP families of the allowed pairs: true for IPv6, false for IPv4. */
+    private final SortedSet<Boolean> families = new TreeSet<>();
+
+    ClusterSetResources(ClusterSetPlanner.Inputs in, HostNetworkSettings hostConfig) {
+        this.in = in;
+        this.set = in.set();
+        var own = in.own();
+        var cloud = in.settings().cloud();
+        this.otherCni = BaseNodePlan.usesOtherCni(cloud, own, hostConfig);
+        this.config = otherCni && cloud.cni() == Cni.CALICO ? hostConfig.forCalico() : hostConfig;
+        var home = set.own();
+        if (own != null && home != null) {
+            if (own.isConnector()) {
+                planConnector(own, home);
+            } else if (otherCni) {
+                planCloudAgent(own, home);
+            } else {
+                planEndpoint(own, home);
+            }
+        }
+        failClosed();
+    }
+
+    SortedMap<String, PlannedResource<IpResource>> ip() {
+        return ip;
+    }
+
+    SortedMap<String, PlannedResource<FilterResource>> filter() {
+        return filter;
+    }
+
+    boolean hasOverlay() {
+        return ip.containsKey(new IpResource.OverlayDevice().key());
+    }
+
+    /** Returns the cloud plan with the routes and the NAT that another CNI plugin requires. */
+    CloudPlan addTo(CloudPlan cloud) {
+        return otherCni
+                ? new CloudPlan(
+                        cloud.gateways(),
+                        cloud.connectorAddresses(),
+                        cloud.connectorsByPrefix(),
+                        connectorsByPrefix,
+                        cloud.hosts().withOtherClusters(config.supported(set.remoteCidrs())))
+                : cloud;
+    }
+
+    private void failClosed() {
+        var reason = new PlanReason("fail closed: other clusters need a tunnel", List.of());
+        var remote = config.supported(set.remoteCidrs());
+        remote.forEach(cidr -> add(new FilterResource.RemoteCidr(cidr), reason));
+        for (var cidr : Stream.concat(remote.stream(), Stream.of(ClusterAdmission.CONTROL_RANGE)).toList()) {
+            add(new IpResource.UnreachableRoute(cidr), reason);
+            // A cloud agent's packets leave through the other CNI plugin. The connector filters them.
+            if (connectorsByPrefix.keySet().stream().noneMatch(cidr::overlaps)) {
+                add(new FilterResource.ClusterCidr(cidr), reason);
+            }
+            if (!otherCni) {
+                add(new IpResource.BypassRule(cidr), reason);
+                add(new IpResource.RuleToMain(cidr, HostNetworkSettings.LAST_PRIORITY), reason);
+            }
+        }
+    }
+
+    /** Plans an edge, or a cloud node whose CNI plugin is Selvedge. */
+    private void planEndpoint(NodeGrant own, TrustedCluster home) {
+        for (var community : communitiesOf(own, home)) {
+            allowPartners(community, Cidr.intersection(own.podCidrs(), home.podCidrs(community)), home);
+        }
+        if (!families.isEmpty()) {
+            var reason = new PlanReason("is in a shared Community", home.records());
+            addOverlay(reason);
+            in.grants().values().stream()
+                    .filter(grant -> grant.payload().isConnector())
+                    .forEach(grant -> allowSender(grant.payload().fabricAddress(), ANY_SOURCE, reason));
+        }
+    }
+
+    private void planCloudAgent(NodeGrant own, TrustedCluster home) {
+        var communities = communitiesOf(own, home);
+        for (var partner : set.partners()) {
+            var prefixes = new TreeSet<Cidr>();
+            communities.forEach(community -> prefixes.addAll(partner.podCidrs(community)));
+            var connectors = connectorsTo(partner.name());
+            var reason =
+                    new PlanReason(
+                            "cluster %s is reachable only through a connector".formatted(partner.name()),
+                            partner.records());
+            for (var prefix : config.supported(Cidr.merged(prefixes))) {
+                add(new IpResource.EdgeRoute(prefix, null), reason);
+                connectorsByPrefix.put(prefix, connectors);
+            }
+        }
+    }
+
+    /** Returns the addresses of the connectors that reach a cluster, those with a tunnel first. */
+    private List<IpAddress> connectorsTo(String cluster) {
+        var addresses = new ArrayList<IpAddress>();
+        for (var state : List.of(ClusterRoutes.State.DIRECT, ClusterRoutes.State.RELAYED)) {
+            for (var connector : ConnectorRanker.preferred(in.self(), in.routes().keySet())) {
+                var route = in.routes().getOrDefault(connector, ClusterRoutes.NONE).clusters().get(cluster);
+                var grant = in.grants().get(connector);
+                if (route != null && route.state() == state && grant != null) {
+                    addresses.addAll(in.settings().cloud().probeAddresses(grant.payload()));
+                }
+            }
+        }
+        return addresses;
+    }
+
+    private void planConnector(NodeGrant own, TrustedCluster home) {
+        var reason = new PlanReason("a connector links its cluster to other clusters", home.records());
+        home.connectors().stream()
+                .filter(each -> each.name().equals(own.name()) && each.ikeKey().equals(own.ikeKey()))
+                .map(home.admission()::controlAddress)
+                .forEach(address -> add(new IpResource.Address(address, config.ownDevice()), reason));
+        for (var community : home.admission().communities().keySet()) {
+            allowPartners(community, home.podCidrs(community), home);
+        }
+        if (set.isHost()) {
+            allowRelaying();
+        }
+        addOverlay(reason);
+        for (boolean v6 : families) {
+            add(new IpResource.InboundOverlayRule(v6, HostNetworkSettings.UNDERLAY_PRIORITY), reason);
+        }
+        in.grants().forEach((node, grant) -> addLocalNode(node, grant.payload(), grant.record(), own, home));
+        set.clusters().values().stream()
+                .filter(remote -> set.arePeers(set.self(), remote.name()))
+                .forEach(this::allowRemoteConnectors);
+    }
+
+    /** Lets another node of this cluster exchange overlay packets with this connector. */
+    private void addLocalNode(Subject node, NodeGrant grant, String record, NodeGrant own, TrustedCluster home) {
+        if (node.equals(in.self())) {
+            return;
+        }
+        var reason = new PlanReason("node %s uses the overlay".formatted(grant.name()), List.of(record));
+        boolean hasPods =
+                !in.settings().cloud().usesForeignCni(grant) && !communitiesOf(grant, home).isEmpty();
+        if (grant.isConnector()) {
+            allowSender(grant.fabricAddress(), ANY_SOURCE, reason);
+        } else if (hasPods) {
+            allowSender(grant.fabricAddress(), grant.podCidrs(), reason);
+        }
+        for (var pods : grant.podCidrs()) {
+            if (hasPods && families.contains(pods.isV6())) {
+                add(new IpResource.InboundOverlayRoute(pods, own.fabricAddress(), grant.fabricAddress()), reason);
+            }
+        }
+    }
+
+    /** Lets a cluster's connectors send for its pods, and the host's also for all partners. */
+    private void allowRemoteConnectors(TrustedCluster remote) {
+        var sources = new TreeSet<>(remote.admission().podCidrs());
+        if (remote.name().equals(set.host())) {
+            set.partners().forEach(partner -> sources.addAll(partner.admission().podCidrs()));
+        }
+        var reason = new PlanReason("a connector of cluster " + remote.name(), remote.records());
+        remote.connectors()
+                .forEach(each -> allowSender(remote.admission().controlAddress(each), sources, reason));
+    }
+
+    /** Allows the pairs between members, whose traffic a connector of the host may relay. */
+    private void allowRelaying() {
+        var members = new TreeMap<String, List<TrustedCluster>>();
+        for (var cluster : set.clusters().values()) {
+            if (!cluster.name().equals(set.self())) {
+                cluster.admission()
+                        .communities()
+                        .keySet()
+                        .forEach(name -> members.computeIfAbsent(name, _ -> new ArrayList<>()).add(cluster));
+            }
+        }
+        members.forEach((community, clusters) -> {
+            if (clusters.size() > 1) {
+                // Adjacent prefixes merge, even those of different clusters. A packet that returns
+                // to its own cluster fails that cluster's source check.
+                var prefixes = podCidrs(community, clusters);
+                allow(prefixes, prefixes, new PlanReason("relays shared Community " + community, List.of()));
+            }
+        });
+    }
+
+    private void allowPartners(String community, SortedSet<Cidr> local, TrustedCluster home) {
+        allow(
+                local,
+                podCidrs(community, set.partners()),
+                new PlanReason("shared Community " + community, home.records()));
+    }
+
+    private void allow(SortedSet<Cidr> here, SortedSet<Cidr> there, PlanReason reason) {
+        for (var one : config.supported(here)) {
+            for (var other : there) {
+                if (one.isV6() == other.isV6()) {
+                    families.add(one.isV6());
+                    add(new AllowedPair(one, other), reason);
+                    add(new AllowedPair(other, one), reason);
+                }
+            }
+        }
+    }
+
+    private void allowSender(IpAddress sender, Collection<Cidr> sources, PlanReason reason) {
+        for (var source : Cidr.merged(sources)) {
+            if (families.contains(source.isV6())) {
+                add(new OverlaySender(sender, source), reason);
+            }
+        }
+    }
+
+    private void addOverlay(PlanReason reason) {
+        add(new IpResource.OverlayDevice(), reason);
+        add(new IpResource.DeviceForwarding(HostNetworkSettings.OVERLAY_DEVICE), reason);
+        // A host without IPv6 pods may still relay IPv6 between members.
+        if (families.contains(true)) {
+            add(HostNetworkSettings.FORWARDING_V6, reason);
+            add(BaseNodePlan.pathRule(true), reason);
+        }
+    }
+
+    private static SortedSet<Cidr> podCidrs(String community, List<TrustedCluster> clusters) {
+        return Cidr.merged(clusters.stream().flatMap(each -> each.podCidrs(community).stream()).toList());
+    }
+
+    /** Returns the shared Communities that include the pods of a node of this cluster. */
+    private static List<String> communitiesOf(NodeGrant node, TrustedCluster home) {
+        // The name of the cloud member never refers to an edge, even if an edge has that name.
+        if (node.isEdge() && node.name().equals(ClusterAdmission.CLOUD_MEMBER)) {
+            return List.of();
+        }
+        var member = node.isEdge() ? node.name() : ClusterAdmission.CLOUD_MEMBER;
+        return home.admission().communities().entrySet().stream()
+                .filter(community -> community.getValue().contains(member))
+                .map(Map.Entry::getKey)
+                .toList();
+    }
+
+    private void add(IpResource resource, PlanReason reason) {
+        ip.putIfAbsent(resource.key(), new PlannedResource<>(resource, reason));
+    }
+
+    private void add(FilterResource resource, PlanReason reason) {
+        filter.putIfAbsent(resource.key(), new PlannedResource<>(resource, reason));
+    }
+}

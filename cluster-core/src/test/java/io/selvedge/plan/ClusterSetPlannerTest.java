@@ -1,0 +1,202 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.plan;
+
+import static io.selvedge.plan.OverlayCluster.AGENT;
+import static io.selvedge.plan.OverlayCluster.CONNECTOR;
+import static io.selvedge.plan.OverlayCluster.EDGE;
+import static io.selvedge.plan.OverlayCluster.FLANNEL;
+import static io.selvedge.plan.OverlayCluster.HOST;
+import static io.selvedge.plan.OverlayCluster.IPV6_FABRIC;
+import static io.selvedge.plan.OverlayCluster.OTHER_EDGE;
+import static io.selvedge.plan.OverlayCluster.STANDBY;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.selvedge.model.Cidr;
+import io.selvedge.model.CloudNetwork.Cni;
+import io.selvedge.model.ClusterAdmission;
+import io.selvedge.model.ClusterRoutes.State;
+import io.selvedge.model.IpAddress;
+import io.selvedge.plan.FilterResource.AllowedPair;
+import io.selvedge.plan.FilterResource.OverlaySender;
+import io.selvedge.plan.service.ServiceRulesNodeConfig;
+import java.util.List;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** Tests the routes and filter elements that nodes plan for other clusters. */
+class ClusterSetPlannerTest {
+    private static final OverlayCluster MEMBER = IPV6_FABRIC;
+
+    private static <R> List<R> all(Plan plan, Class<R> type) {
+        return Stream.concat(plan.ip().values().stream(), plan.filter().values().stream())
+                .<Object>map(PlannedResource::resource)
+                .filter(type::isInstance)
+                .map(type::cast)
+                .toList();
+    }
+
+    private static boolean allows(Plan plan, Cidr from, Cidr to) {
+        return all(plan, AllowedPair.class).stream()
+                .anyMatch(pair -> pair.source().contains(from) && pair.destination().contains(to));
+    }
+
+    private static List<Cidr> sources(Plan plan, IpAddress sender) {
+        return all(plan, OverlaySender.class).stream()
+                .filter(each -> each.sender().equals(sender))
+                .map(OverlaySender::source)
+                .toList();
+    }
+
+    @Test
+    void leavesThePlanOfAStandaloneFabricAlone() {
+        var view = HOST.standalone();
+        var plan = HOST.plan(CONNECTOR, view);
+
+        assertThat(new ClusterSetPlanner(Fabrics.DEFAULTS).addTo(plan, view)).isSameAs(plan);
+        assertThat(all(plan, IpResource.OverlayDevice.class)).isEmpty();
+    }
+
+    @Test
+    void joiningRemovesNoResourceOtherThanTheFixedRules() {
+        for (int node = CONNECTOR; node <= STANDBY; node++) {
+            var before = MEMBER.plan(node, MEMBER.standalone());
+            var after = MEMBER.plan(node, MEMBER.joined());
+
+            assertThat(after.ip()).containsAllEntriesOf(before.ip());
+            assertThat(after.filter()).containsAllEntriesOf(before.filter().headMap("skeleton "));
+        }
+    }
+
+    @Test
+    void everyNodeFailsClosedEvenWithoutAGrant() {
+        for (var cluster : List.of(MEMBER, FLANNEL)) {
+            var view = cluster.joined();
+            for (int node : List.of(CONNECTOR, EDGE, OTHER_EDGE, AGENT, 99)) {
+                assertThat(all(cluster.plan(node, view), IpResource.UnreachableRoute.class))
+                        .map(IpResource.UnreachableRoute::to)
+                        .contains(ClusterAdmission.CONTROL_RANGE)
+                        .containsAll(view.clusterSet().remoteCidrs());
+            }
+        }
+    }
+
+    @Test
+    void onlyEdgesInASharedCommunityGetPairsAndTheOverlay() {
+        var inside = MEMBER.plan(EDGE, MEMBER.joined());
+        var outside = MEMBER.plan(OTHER_EDGE, MEMBER.joined());
+
+        for (boolean v6 : List.of(false, true)) {
+            assertThat(allows(inside, MEMBER.pods(EDGE, v6), HOST.pods(AGENT, v6))).isTrue();
+            assertThat(allows(inside, FLANNEL.pods(EDGE, v6), MEMBER.pods(EDGE, v6))).isTrue();
+            assertThat(allows(inside, MEMBER.pods(EDGE, v6), HOST.pods(OTHER_EDGE, v6))).isFalse();
+            assertThat(allows(inside, MEMBER.pods(AGENT, v6), HOST.pods(EDGE, v6))).isFalse();
+            assertThat(allows(outside, MEMBER.pods(OTHER_EDGE, v6), HOST.pods(EDGE, v6))).isFalse();
+        }
+        assertThat(IpResource.OverlayDevice.isPlanned(inside)).isTrue();
+        assertThat(IpResource.OverlayDevice.isPlanned(outside)).isFalse();
+        assertThat(all(outside, FilterResource.ClusterCidr.class))
+                .map(FilterResource.ClusterCidr::cidr)
+                .contains(HOST.range(false), ClusterAdmission.CONTROL_RANGE);
+        assertThat(Objects.requireNonNull(ServiceRulesNodeConfig.of(inside)).reservedPorts())
+                .contains(HostNetworkSettings.OVERLAY_PORT);
+    }
+
+    @Test
+    void connectorLimitsEachSenderToItsOwnPrefixes() {
+        var plan = MEMBER.plan(CONNECTOR, MEMBER.joined());
+
+        assertThat(plan.hasAddress(MEMBER.controlAddress(CONNECTOR))).isTrue();
+        assertThat(sources(plan, MEMBER.fabricAddress(EDGE)))
+                .containsExactlyInAnyOrder(MEMBER.pods(EDGE, false), MEMBER.pods(EDGE, true));
+        assertThat(sources(plan, MEMBER.fabricAddress(OTHER_EDGE))).isEmpty();
+        assertThat(sources(plan, FLANNEL.controlAddress(STANDBY)))
+                .containsExactlyInAnyOrder(FLANNEL.range(false), FLANNEL.range(true));
+        assertThat(sources(plan, HOST.controlAddress(CONNECTOR)))
+                .containsExactlyInAnyOrder(
+                        HOST.range(false), HOST.range(true), FLANNEL.range(false), FLANNEL.range(true));
+        assertThat(all(plan, IpResource.InboundOverlayRoute.class))
+                .map(IpResource.InboundOverlayRoute::outerDestination)
+                .containsOnly(
+                        MEMBER.fabricAddress(EDGE), MEMBER.fabricAddress(AGENT), MEMBER.fabricAddress(STANDBY));
+    }
+
+    @Test
+    void onlyTheHostRelaysAndOnlyWithinACommunity() {
+        var host = HOST.plan(CONNECTOR, HOST.joined());
+        var member = MEMBER.plan(CONNECTOR, MEMBER.joined());
+
+        assertThat(allows(host, MEMBER.pods(EDGE, false), FLANNEL.pods(AGENT, false))).isTrue();
+        assertThat(allows(host, MEMBER.pods(OTHER_EDGE, false), FLANNEL.pods(AGENT, false))).isFalse();
+        assertThat(allows(member, HOST.pods(EDGE, false), FLANNEL.pods(EDGE, false))).isFalse();
+    }
+
+    @Test
+    void removedClusterStaysUnreachableAndLosesAllRights() {
+        var old = FLANNEL.admission();
+        var removed =
+                new ClusterAdmission(
+                        old.name(), old.root(), old.podCidrs(), old.reservedCidrs(), old.controlCidr(),
+                        old.exportNamespaces(), old.communities(), true);
+        var planner = new IncrementalPlanner(MEMBER.keys().subject(CONNECTOR), Fabrics.DEFAULTS);
+        var view = MEMBER.joined();
+        assertThat(planner.next(view)).isSameAs(planner.next(view));
+
+        view = view.with(HOST.keys().admit(removed, 2));
+        var plan = planner.next(view);
+
+        assertThat(plan).isEqualTo(MEMBER.plan(CONNECTOR, view));
+        assertThat(plan.ip()).containsKey(new IpResource.UnreachableRoute(FLANNEL.range(false)).key());
+        assertThat(allows(plan, MEMBER.pods(EDGE, false), FLANNEL.pods(EDGE, false))).isFalse();
+        assertThat(sources(plan, FLANNEL.controlAddress(CONNECTOR))).isEmpty();
+        assertThat(sources(plan, HOST.controlAddress(CONNECTOR))).doesNotContain(FLANNEL.range(false));
+    }
+
+    @Test
+    void cloudAgentFollowsTheConnectorsThatReachACluster() {
+        var planner = new IncrementalPlanner(FLANNEL.keys().subject(AGENT), Fabrics.DEFAULTS);
+        var prefix = HOST.pods(AGENT, false);
+        var view = FLANNEL.joined();
+        assertThat(planner.next(view).cloud().connectorsByRemotePrefix().get(prefix)).isEmpty();
+
+        var plan =
+                planner.next(
+                        view.with(FLANNEL.route(CONNECTOR, HOST, State.DOWN))
+                                .with(FLANNEL.route(STANDBY, HOST, State.DIRECT)));
+
+        assertThat(plan.cloud().connectorsByRemotePrefix().get(prefix))
+                .containsExactly(FLANNEL.pods(STANDBY, false).gateway(), FLANNEL.pods(STANDBY, true).gateway());
+        assertThat(plan.cloud().connectorsByRemotePrefix()).doesNotContainKey(HOST.pods(OTHER_EDGE, false));
+        assertThat(IpResource.OverlayDevice.isPlanned(plan)).isFalse();
+    }
+
+    @Test
+    void controlAddressIsOnTheDeviceThatCalicoIgnores() {
+        var calico = new OverlayCluster(FLANNEL.keys(), Cni.CALICO, FLANNEL.fabric());
+
+        assertThat(all(calico.plan(CONNECTOR, calico.joined()), IpResource.Address.class))
+                .contains(
+                        new IpResource.Address(
+                                calico.controlAddress(CONNECTOR), HostNetworkSettings.OWN_DEVICE_WITH_CALICO));
+    }
+
+    @Test
+    void lanThatOverlapsAnotherClusterStaysReachableAndIsReported() {
+        var lan = HOST.pods(EDGE, false);
+        var network = new HostNetwork(new TreeSet<>(List.of(lan)), new TreeMap<>());
+        var view = MEMBER.joined();
+
+        var inside = network.withOverlapExceptions(MEMBER.plan(EDGE, view), view);
+        var outside = network.withOverlapExceptions(MEMBER.plan(OTHER_EDGE, view), view);
+
+        assertThat(network.overlaps(view)).containsEntry(lan, HOST.range(false));
+        assertThat(inside.filter())
+                .as("packets for remote pods must not reach the LAN")
+                .containsKey(new FilterResource.Underlay(lan).key())
+                .doesNotContainKey(new FilterResource.Lan(lan).key());
+        assertThat(outside.filter()).containsKey(new FilterResource.Lan(lan).key());
+    }
+}

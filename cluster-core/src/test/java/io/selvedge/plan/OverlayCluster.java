@@ -1,0 +1,162 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.plan;
+
+import io.selvedge.model.Bytes;
+import io.selvedge.model.Cidr;
+import io.selvedge.model.CloudNetwork;
+import io.selvedge.model.CloudNetwork.Cni;
+import io.selvedge.model.ClusterAdmission;
+import io.selvedge.model.ClusterMembership;
+import io.selvedge.model.ClusterProfile;
+import io.selvedge.model.ClusterRoutes;
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.Payload;
+import io.selvedge.model.RecordVersion;
+import io.selvedge.model.Role;
+import io.selvedge.model.Scope;
+import io.selvedge.model.Subject;
+import io.selvedge.replication.record.RecordSigner;
+import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.trust.View;
+import io.selvedge.testing.TestCluster;
+import io.selvedge.testing.TestKeys;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.IntStream;
+
+/**
+ * Builds the records of three dual-stack clusters with five nodes each. The Community {@code all}
+ * contains the cloud and {@code edge1} of each cluster, but not {@code edge2}.
+ */
+public record OverlayCluster(TestCluster keys, Cni cni, Cidr fabric) {
+    public static final OverlayCluster HOST =
+            new OverlayCluster(TestCluster.BEIJING, Cni.SELVEDGE, Cidr.parse("100.71.0.0/16"));
+    public static final OverlayCluster IPV6_FABRIC =
+            new OverlayCluster(TestCluster.SHANGHAI, Cni.SELVEDGE, Cidr.parse("fd71::/112"));
+    public static final OverlayCluster FLANNEL =
+            new OverlayCluster(TestCluster.SUZHOU, Cni.FLANNEL, Cidr.parse("100.71.0.0/16"));
+
+    public static final int CONNECTOR = 0;
+    public static final int EDGE = 1;
+    public static final int OTHER_EDGE = 2;
+    public static final int AGENT = 3;
+    public static final int STANDBY = 4;
+
+    private static final List<String> NAMES = List.of("cloud1", "edge1", "edge2", "agent", "cloud2");
+    private static final RecordVersion VERSION = new RecordVersion(1, 1);
+
+    public Cidr range(boolean v6) {
+        return v6 ? Cidr.parse("fd4%d::/48".formatted(keys.number())) : keys.podCidr();
+    }
+
+    public Cidr pods(int node, boolean v6) {
+        return range(v6).block(v6 ? 64 : 24, node);
+    }
+
+    public IpAddress fabricAddress(int node) {
+        return fabric.address(10L + node);
+    }
+
+    public IpAddress controlAddress(int connector) {
+        return admission().controlAddress(listed(connector));
+    }
+
+    public ClusterAdmission admission() {
+        var base = keys.admission("all");
+        return new ClusterAdmission(
+                base.name(), base.root(), ranges(), new TreeSet<>(), base.controlCidr(),
+                base.exportNamespaces(), base.communities(), false);
+    }
+
+    /** Returns the view of this cluster's nodes before the cluster has joined. */
+    public View standalone() {
+        var connectors = new TreeMap<Subject, List<IpAddress>>();
+        List.of(CONNECTOR, STANDBY)
+                .forEach(node -> connectors.put(keys.subject(node), List.of(IpAddress.parse("192.0.2." + (1 + node)))));
+        var settings =
+                new Payload.FabricSettings(
+                        keys.name(), ranges(), new TreeSet<>(List.of(Cidr.parse("10.96.0.0/16"))), fabric,
+                        connectors, 1400, Bytes.EMPTY,
+                        new CloudNetwork(cni, podsOf(CONNECTOR, AGENT, STANDBY), new TreeMap<>()));
+        var records = new ArrayList<SignedRecord>();
+        records.add(keys.bundle(1, keys.authority()));
+        records.add(keys.authority().sign(new Subject(keys.name(), "fabric"), new Scope.Fabric(), VERSION, settings));
+        IntStream.range(0, NAMES.size()).forEach(node -> records.add(grant(node)));
+        return View.of(records.stream().map(each -> each.decode().orElseThrow()).toList(), keys.root().key());
+    }
+
+    /** Returns the view of this cluster's nodes after all three clusters have joined. */
+    public View joined() {
+        var membership = new ClusterMembership(HOST.keys.name(), HOST.keys.root().key(), true);
+        var view =
+                standalone()
+                        .with(keys.authority().sign(new Subject(keys.name(), "membership"), new Scope.Fabric(), VERSION, membership));
+        for (var each : List.of(HOST, IPV6_FABRIC, FLANNEL)) {
+            view = view.with(HOST.keys.admit(each.admission(), 1)).with(each.profile());
+        }
+        return view;
+    }
+
+    /** Returns the record in which a connector reports its route to one cluster. */
+    public SignedRecord route(int connector, OverlayCluster to, ClusterRoutes.State state) {
+        var routes = new TreeMap<>(Map.of(to.keys.name(), new ClusterRoutes.Route(state, "cloud1", 0)));
+        var subject = keys.subject(connector);
+        return signer(connector).sign(subject, new Scope.OfNode(subject), VERSION, new ClusterRoutes(routes));
+    }
+
+    public Plan plan(int node, View view) {
+        return Planner.plan(keys.subject(node), view, Fabrics.DEFAULTS);
+    }
+
+    private SignedRecord profile() {
+        var members =
+                new TreeMap<>(
+                        Map.of(ClusterAdmission.CLOUD_MEMBER, podsOf(CONNECTOR, AGENT, STANDBY), "edge1", podsOf(EDGE)));
+        var connectors = List.of(listed(CONNECTOR), listed(STANDBY));
+        return keys.sign(keys.authority(), new ClusterProfile("", "", keys.profile().trust(), connectors, members, false), 1);
+    }
+
+    private ClusterProfile.Connector listed(int node) {
+        return new ClusterProfile.Connector(
+                NAMES.get(node), signer(node).key(), Fabrics.ikeKey(keyNumber(node)), 10 + node, List.of(), 0);
+    }
+
+    private SignedRecord grant(int node) {
+        var roles =
+                switch (node) {
+                    case CONNECTOR, STANDBY -> List.of(Role.CLOUD, Role.CONNECTOR);
+                    case AGENT -> List.of(Role.AGENT);
+                    default -> List.of(Role.EDGE);
+                };
+        var grant =
+                new Payload.NodeGrant(
+                        NAMES.get(node), new TreeSet<>(roles), NAMES.get(node), "", "", fabricAddress(node), podsOf(node),
+                        List.of(), new TreeSet<>(), new TreeSet<>(), signer(node).key(), Fabrics.ikeKey(keyNumber(node)));
+        return keys.authority().sign(keys.subject(node), new Scope.OfNode(keys.subject(node)), VERSION, grant);
+    }
+
+    private RecordSigner signer(int node) {
+        return TestKeys.signer(keyNumber(node));
+    }
+
+    private int keyNumber(int node) {
+        return 200 + NAMES.size() * keys.number() + node;
+    }
+
+    private SortedSet<Cidr> ranges() {
+        return new TreeSet<>(List.of(range(false), range(true)));
+    }
+
+    private SortedSet<Cidr> podsOf(int... nodes) {
+        var all = new TreeSet<Cidr>();
+        for (int node : nodes) {
+            all.addAll(List.of(pods(node, false), pods(node, true)));
+        }
+        return all;
+    }
+}

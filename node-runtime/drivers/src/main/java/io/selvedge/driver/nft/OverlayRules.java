@@ -1,0 +1,172 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.driver.nft;
+
+import static io.selvedge.model.ClusterAdmission.CONTROL_RANGE;
+import static io.selvedge.plan.HostNetworkSettings.OVERLAY_DEVICE;
+import static io.selvedge.plan.HostNetworkSettings.OVERLAY_PORT;
+
+import io.selvedge.plan.FilterResource.FixedRules;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.SequencedMap;
+import java.util.stream.Collectors;
+
+/**
+ * Generates the nftables rules for the overlay between clusters and for the control addresses; part
+ * of {@link NftRules}. A node without the overlay gets none of them.
+ *
+ * <p>A packet from the overlay is checked twice. Before decapsulation, its outer source, which the
+ * tunnel has authenticated, must be permitted to send its inner source. After decapsulation and
+ * before any NAT, its addresses must be an allowed pair that involves another cluster.
+ */
+record OverlayRules(FixedRules skeleton) {
+    private static final String SPOOFED = "counter name \"spoof_dropped\" drop";
+    private static final String OUTER = "udp dport " + OVERLAY_PORT;
+    private static final String CONTROL = "ip saddr %s ip daddr %1$s".formatted(CONTROL_RANGE);
+
+    /** The devices behind which Flannel and Calico attach the pods of a node. */
+    private static final List<String> POD_DEVICES = List.of("cni0", "cali*");
+
+    /** Returns the rules of each chain that the other rules jump to, by chain name. */
+    SequencedMap<String, List<String>> chains() {
+        var chains = new LinkedHashMap<String, List<String>>();
+        if (skeleton.overlay()) {
+            chains.put("overlay_senders", senderRules());
+            chains.put("overlay_port", portRules());
+            chains.put("spoof_overlay", innerRules());
+        }
+        return chains;
+    }
+
+    /** Returns the first rule of the input hook, because the overlay listens at every address. */
+    List<String> firstInput() {
+        return rules(OUTER + " goto overlay_port");
+    }
+
+    private List<String> portRules() {
+        var lines = new ArrayList<String>();
+        for (var device : skeleton.tunnelDevices()) {
+            var from = "iifname \"%s\" ".formatted(device);
+            lines.add(from + "IP saddr @fabricN IP daddr @fabricN goto overlay_senders");
+            lines.add(from + CONTROL + " goto overlay_senders");
+        }
+        lines.add(SPOOFED);
+        return expand(lines);
+    }
+
+    /**
+     * Returns the source check. The first word of the VXLAN-GPE header must announce an IPv4 or IPv6
+     * packet, so that the inner source is at the expected offset.
+     */
+    private static List<String> senderRules() {
+        var lines = new ArrayList<String>();
+        for (boolean v6 : List.of(false, true)) {
+            for (var set : List.of(FilterSet.IP_SENDERS, FilterSet.IP6_SENDERS)) {
+                lines.add(
+                        "meta l4proto udp @th,64,32 0x0c00000%d %s @%s accept"
+                                .formatted(
+                                        set == FilterSet.IP_SENDERS ? 1 : 2,
+                                        set.senderKey(v6),
+                                        set.nftName(v6)));
+            }
+        }
+        lines.add(SPOOFED);
+        return lines;
+    }
+
+    /** Returns the rule that passes decapsulated packets to their own anti-spoofing chain. */
+    List<String> fromOverlay() {
+        return rules("iifname \"%s\" goto spoof_overlay".formatted(OVERLAY_DEVICE));
+    }
+
+    /**
+     * Returns the rules for decapsulated packets. A connector that may see only one direction of a
+     * connection does not track it, because kube-proxy would drop its packets as invalid. The
+     * connections of local pods are tracked, because they may need NAT.
+     */
+    private List<String> innerRules() {
+        var lines = new ArrayList<String>();
+        lines.add("IP saddr @ownN " + SPOOFED);
+        lines.add("IP saddr != @remoteN IP daddr != @remoteN " + SPOOFED);
+        lines.add("IP saddr @remoteN IP daddr @remoteN notrack");
+        if (skeleton.asymmetric()) {
+            lines.add(
+                    "IP daddr != @ownN fib daddr type != local %s notrack"
+                            .formatted(notToPods("fib daddr oifname")));
+        }
+        lines.add("IP saddr . IP daddr @pairsN accept");
+        lines.add("goto denied");
+        return expand(lines);
+    }
+
+    /** Returns the rules that accept the packets of another CNI plugin's network on a connector. */
+    List<String> fromCloud() {
+        var toRemote = "IP saddr @cloudN IP daddr @remoteN ";
+        var reversePath = toRemote + "fib saddr . iif oif exists accept";
+        // Another connector delivers packets for this node's pods through the cloud's network.
+        return skeleton.asymmetric()
+                ? rules(
+                        toRemote + notToPods("iifname") + " notrack",
+                        reversePath,
+                        "IP saddr @remoteN IP daddr @cloudN accept")
+                : rules(reversePath);
+    }
+
+    private static String notToPods(String device) {
+        return POD_DEVICES.stream()
+                .map(name -> "%s != \"%s\"".formatted(device, name))
+                .collect(Collectors.joining(" "));
+    }
+
+    /** Returns the rules for decrypted packets, which must not bypass the source check. */
+    List<String> fromTunnel() {
+        var lines = new ArrayList<>(rules("IP saddr @remoteN " + SPOOFED, "IP daddr @remoteN " + SPOOFED));
+        if (skeleton.overlay()) {
+            lines.addAll(untrackOuter());
+        }
+        return lines;
+    }
+
+    /** Returns the rules that avoid a second conntrack entry for each encapsulated connection. */
+    static List<String> untrackOuter() {
+        return expand(
+                List.of(OUTER + " IP daddr @fabricN notrack", OUTER + " " + CONTROL + " notrack"));
+    }
+
+    /** Returns the rules that check a packet after all NAT, before it is encapsulated. */
+    List<String> toOverlay() {
+        var leaving = "oifname \"%s\" ".formatted(OVERLAY_DEVICE);
+        return rules(leaving + "IP saddr . IP daddr @pairsN accept", leaving + "goto denied");
+    }
+
+    /** Returns the rule for outer packets between fabric addresses. */
+    List<String> fabric() {
+        return rules(OUTER + " accept");
+    }
+
+    /** Returns the rules for packets between control addresses, which no node forwards. */
+    List<String> control() {
+        return rules(
+                "%s udp dport { %d, %d } accept"
+                        .formatted(CONTROL, skeleton.controlPort(), OVERLAY_PORT),
+                CONTROL + " icmp type { echo-request, echo-reply } accept");
+    }
+
+    private List<String> rules(String... lines) {
+        return skeleton.overlay() ? expand(List.of(lines)) : List.of();
+    }
+
+    private static List<String> expand(List<String> templates) {
+        var lines = new ArrayList<String>();
+        for (var template : templates) {
+            if (template.contains("IP")) {
+                NftRules.addForBothFamilies(template, lines);
+            } else {
+                lines.add(template);
+            }
+        }
+        return lines;
+    }
+}
