@@ -11,7 +11,6 @@ import static io.selvedge.plan.OverlayCluster.IPV6_FABRIC;
 import static io.selvedge.plan.OverlayCluster.OTHER_EDGE;
 import static io.selvedge.plan.OverlayCluster.STANDBY;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.Driver;
@@ -240,6 +239,24 @@ class OverlayNetnsIT {
     }
 
     @Test
+    void hostRelaysProbesBetweenMembers() {
+        var from = connector.control();
+        var to = receiving.control();
+        var route = "ip route replace %s tos 0x14 table 219 encap ip id 1 src %s dst %s dev %s";
+        var device = HostNetworkSettings.OVERLAY_DEVICE;
+        var relay = hostConnector.control();
+        connector.host.exec(route.formatted(to, from, relay, device));
+        receiving.host.exec(route.formatted(from, to, relay, device));
+        hostConnector.host.exec(route.formatted(to, relay, to, device));
+        hostConnector.host.exec(route.formatted(from, relay, from, device));
+        var ping = "ping -c 1 -W 1 -Q 0x14 -I %s %s".formatted(from, to);
+
+        assertThat(connector.host.succeeds(ping)).isTrue();
+        hostConnector.host.exec("ip route replace unreachable %s tos 0x14 table 219".formatted(to));
+        assertThat(connector.host.succeeds(ping)).as("without the host's route").isFalse();
+    }
+
+    @Test
     void driversRepairTheOverlayAndRemoveItAfterLeaving() throws IOException {
         var node = new Node(HOST, STANDBY);
         node.route(Map.of(MEMBER, connector));
@@ -258,15 +275,16 @@ class OverlayNetnsIT {
     }
 
     @Test
-    void kernelWithoutVxlanGetsAClearErrorAndStillFailsClosed() {
+    void kernelWithoutVxlanGetsAFaultAndAllOtherResources() throws IOException {
         var host = namespace();
         var script =
                 "if [ \"$*\" = 'ip -batch -' ]; then sed 's/type vxlan.*/type missing/' | \"$@\"; else exec \"$@\"; fi";
         var commands = new CommandRunner(List.of("nsenter", "--net=" + host.path(), "sh", "-c", script, "sh"));
         var driver = new IpDriver(commands, new TreeSet<>(), new TreeSet<>(), new ProbeNamespace(commands, "none"));
 
-        assertThatThrownBy(() -> reconcile(driver, FLANNEL.plan(CONNECTOR, FLANNEL.joined()).ip()))
-                .hasMessageContaining("modprobe vxlan");
+        driver.apply(HostResourceDiff.between(driver.observe(), FLANNEL.plan(CONNECTOR, FLANNEL.joined()).ip()));
+
+        assertThat(driver.findConflict()).contains("modprobe vxlan");
         assertThat(host.exec("ip route")).contains("unreachable 244.0.0.0/6");
     }
 

@@ -62,6 +62,12 @@ public final class IpDriver implements Driver<IpResource> {
     private List<Map<String, Object>> observedLinks = List.of();
 
     /**
+     * The reason why the overlay could not be set up since the last call to {@link #observe}. It is
+     * not thrown, because the tunnels within the cluster must work even on a kernel without VXLAN.
+     */
+    private @Nullable String overlayFault;
+
+    /**
      * Creates a driver for the IP stack of the network namespace in which the commands run.
      *
      * @param sysctls the names of the sysctls to observe; other sysctls are observed once they have
@@ -96,6 +102,7 @@ public final class IpDriver implements Driver<IpResource> {
 
     @Override
     public SortedSet<String> observe() throws IOException {
+        overlayFault = null;
         var found = new ArrayList<IpResource>();
         var listings = listState();
         var links = IpJsonParser.objects(listings.getFirst());
@@ -207,12 +214,15 @@ public final class IpDriver implements Driver<IpResource> {
                                 || each instanceof IpResource.PodBridge)) {
             repairDevices();
         }
-        // The overlay comes last, so that a kernel without VXLAN gets all other resources.
-        if (diff.add().stream()
-                .anyMatch(each -> each.resource() instanceof IpResource.OverlayDevice)) {
-            createOverlayDevice(links);
+        try {
+            if (diff.add().stream()
+                    .anyMatch(each -> each.resource() instanceof IpResource.OverlayDevice)) {
+                createOverlayDevice(links);
+            }
+            batch(batch.overlay());
+        } catch (IOException failed) {
+            overlayFault = failed.getMessage();
         }
-        batch(batch.overlay());
     }
 
     /** Creates the overlay device, or restores the state and MTU of the existing device. */
@@ -298,9 +308,13 @@ public final class IpDriver implements Driver<IpResource> {
      * Describes a conflict that breaks connectivity for only some pods, or returns null if there is
      * none. Such a conflict is a route or routing rule of another program, or a pod's veth on a
      * different bridge. Health probes can miss it, because they use only one address per pod CIDR.
+     * A failure to set up the overlay between clusters is reported in the same way.
      */
     @Override
     public @Nullable String findConflict() throws IOException {
+        if (overlayFault != null) {
+            return overlayFault;
+        }
         var foreignRoutes = new ArrayList<>(overridingRoutes("-4"));
         if (IpJsonParser.isIpv6Supported()) {
             foreignRoutes.addAll(overridingRoutes("-6"));

@@ -57,9 +57,9 @@ public record ConfigFaults(ActiveFaults faults) {
         faults.raise(
                 "underlay",
                 ("this host's network overlaps the fabric's address range (%s), so"
-                                + " fabric nodes in that range are unreachable from here: renumber"
-                                + " one of the networks, or choose a different fabricCIDR when you"
-                                + " create the fabric")
+                                + " fabric nodes or the pods of other clusters in that range are"
+                                + " unreachable from here: renumber one of the networks, or choose"
+                                + " a different fabricCIDR when you create the fabric")
                         .formatted(overlaps));
     }
 
