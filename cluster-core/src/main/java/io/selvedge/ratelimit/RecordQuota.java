@@ -29,6 +29,26 @@ public record RecordQuota(int recordsMax, long bytesMax, TokenBucketRate rate) {
     public static final RecordQuota AUTHORITY =
             new RecordQuota(1_000_000, 512 << 20, new TokenBucketRate(10_000, 1, 1_000_000));
 
+    // In the scopes that span clusters, all writers of a scope share one rate limit, so that a
+    // cluster gains nothing by adding or replacing keys.
+
+    /** The quota for the admissions that a host publishes. */
+    public static final RecordQuota ADMISSIONS = new RecordQuota(4_096, 8 << 20, new TokenBucketRate(32, 1, 4_096));
+
+    /**
+     * The quota for the profile of a cluster. The size is that of {@link #ADMISSIONS}, because a
+     * host signs both with one key. The rate is low because each profile changes the nodes' plans.
+     */
+    public static final RecordQuota PROFILES = new RecordQuota(ADMISSIONS.recordsMax, ADMISSIONS.bytesMax, NODE.rate);
+
+    /** The quota for the exports of the connectors in a node's own cluster. */
+    public static final RecordQuota OWN_EXPORTS = new RecordQuota(100_000, 64 << 20, new TokenBucketRate(256, 1, 65_536));
+
+    /** Returns the quota for the exports of one connector of a remote cluster with this many connectors. */
+    public static RecordQuota remoteExports(int connectors) {
+        return new RecordQuota(32_768 / connectors, (8 << 20) / connectors, new TokenBucketRate(64, 1, 32_768));
+    }
+
     public RecordQuota {
         if (recordsMax <= 0 || bytesMax <= 0 || rate.tokens() <= 0 || rate.burst() <= 0) {
             throw new IllegalArgumentException("all quota limits must be positive");

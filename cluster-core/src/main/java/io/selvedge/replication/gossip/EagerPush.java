@@ -79,7 +79,7 @@ final class EagerPush {
      */
     private boolean isBulk(ScopeIndex index, GossipNeighbour from, GossipEffects effects) {
         if (replicated.all()
-                || !index.scope().isServiceShard()
+                || index.scope().isInView()
                 || !from.info().isConnectorOrAuthority()) {
             return false;
         }

@@ -110,6 +110,12 @@ public final class Gossip {
             implements Input {}
 
     /**
+     * Sets the quotas in the scopes that span clusters. Until the first such input, only local
+     * authorities may write to these scopes.
+     */
+    public record ClusterSetChanged(ClusterSetQuotas quotas) implements Input {}
+
+    /**
      * Sets the function that returns the scopes that each node is authorized to read, regardless of
      * the scopes that it announces. Send this input again whenever the function's results change.
      */
@@ -253,6 +259,10 @@ public final class Gossip {
                             .forEach(added -> antiEntropy.sendSummary(added, effects));
             case Subscribed(var subscriptions) -> subscribe(subscriptions, effects);
             case QuotasChanged(var newQuotas) -> {
+                quotas.update(newQuotas);
+                rejected.clearRetryable();
+            }
+            case ClusterSetChanged(var newQuotas) -> {
                 quotas.update(newQuotas);
                 rejected.clearRetryable();
             }

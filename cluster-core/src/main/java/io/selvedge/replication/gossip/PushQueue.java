@@ -86,12 +86,13 @@ final class PushQueue {
     static int urgency(RecordType type) {
         return switch (type.number()) {
             case 6 -> MOST_URGENT; // Revocation
-            case 1, 7 -> 1; // FabricSettings, TrustBundle
+            case 1, 7, 14 -> 1; // FabricSettings, TrustBundle, ClusterMembership
             case 2, 3, 8 -> 2; // NodeGrant, Community, Roster
-            case 4, 12, 13 -> 3; // Endpoint, ActiveConnectors, NatMapping
+            case 15, 16 -> 2; // ClusterAdmission, ClusterProfile
+            case 4, 12, 13, 18 -> 3; // Endpoint, ActiveConnectors, NatMapping, ClusterRoutes
             case 5 -> 4; // Observation
             case 10, 11 -> 4; // LocalPods, PeerLatencies: ahead of the many services
-            case 9 -> 5; // ServiceSpec
+            case 9, 17 -> 5; // ServiceSpec, ExportedService
             default -> LEAST_URGENT;
         };
     }

@@ -70,7 +70,7 @@ final class RecordAdmission {
             }
             return RejectionReason.DELETED;
         }
-        quotas.charge(record.header().writer(), stored != null, now);
+        quotas.charge(record, stored != null, now);
         return null;
     }
 }

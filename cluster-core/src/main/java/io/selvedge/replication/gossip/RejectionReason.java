@@ -21,7 +21,8 @@ public enum RejectionReason {
     /**
      * The record is obsolete, because its writer was revoked or its subject was removed. This
      * reason is also used when the revocation of an authority is postponed until the new
-     * authority's records have arrived.
+     * authority's records have arrived, and for a record of a cluster set that the signed limits do
+     * not permit, or do not permit yet.
      */
     DELETED,
     /** The writer's storage quota or the node's total storage limit is exhausted. */

@@ -3,6 +3,7 @@
 package io.selvedge.replication.gossip;
 
 import io.selvedge.model.RecordPublicKey;
+import io.selvedge.model.Scope;
 import io.selvedge.ratelimit.FloodLimits;
 import io.selvedge.ratelimit.RecordQuota;
 import io.selvedge.ratelimit.TokenBucket;
@@ -28,6 +29,8 @@ final class WriterQuotas {
     private final TokenBucket unknownRate =
             new TokenBucket(RecordQuota.UNKNOWN_WRITER.rate(), Instant.EPOCH);
     private long unknownBytes;
+    private final Map<Scope, TokenBucket> scopeRates = new HashMap<>();
+    private @Nullable ClusterSetQuotas clusterSet;
     private long countedRevision = -1;
 
     /**
@@ -46,6 +49,28 @@ final class WriterQuotas {
         rates.keySet().removeIf(each -> !each.quota().equals(quotas.apply(each.writer())));
     }
 
+    void update(ClusterSetQuotas quotas) {
+        clusterSet = quotas;
+        countedRevision = -1;
+        scopeRates.keySet().removeIf(scope -> !quotas.isReplicated(scope));
+    }
+
+    private @Nullable RecordQuota assigned(SignedRecord record) {
+        var writer = record.header().writer();
+        if (!usesClusterSetQuota(record)) {
+            return quotaOf.apply(writer);
+        }
+        return clusterSet == null ? null : clusterSet.of(record.scope(), writer);
+    }
+
+    private boolean usesClusterSetQuota(SignedRecord record) {
+        return record.scope().spansClusters() && !isAuthority(record.header().writer());
+    }
+
+    private boolean isRemote(RecordPublicKey writer) {
+        return clusterSet != null && clusterSet.isRemote(writer);
+    }
+
     /**
      * Returns the reason why a record exceeds its writer's quota, or null if it does not. Does not
      * charge the quota.
@@ -53,7 +78,10 @@ final class WriterQuotas {
     @Nullable RejectionReason check(
             SignedRecord record, @Nullable RecordVersionEntries stored, Instant now) {
         var writer = record.header().writer();
-        var assigned = quotaOf.apply(writer);
+        var assigned = assigned(record);
+        if (assigned == null && (record.scope().spansClusters() || isRemote(writer))) {
+            return RejectionReason.DELETED;
+        }
         var quota = assigned == null ? RecordQuota.UNKNOWN_WRITER : assigned;
         var usage = records.usage(writer);
         long growth = record.size();
@@ -66,7 +94,7 @@ final class WriterQuotas {
                         && unknownBytes() + growth > FloodLimits.MAX_UNKNOWN_WRITER_BYTES)) {
             return RejectionReason.FULL;
         }
-        return rate(writer, assigned, now).isEmpty(now) ? RejectionReason.RATE : null;
+        return rate(record, assigned, now).isEmpty(now) ? RejectionReason.RATE : null;
     }
 
     /**
@@ -82,11 +110,15 @@ final class WriterQuotas {
      * costs two tokens instead of one. Such updates use no extra storage, so only the rate limit
      * restricts them.
      */
-    void charge(RecordPublicKey writer, boolean replaces, Instant now) {
-        rate(writer, quotaOf.apply(writer), now).take(replaces ? 2 : 1);
+    void charge(SignedRecord record, boolean replaces, Instant now) {
+        rate(record, assigned(record), now).take(replaces ? 2 : 1);
     }
 
-    private TokenBucket rate(RecordPublicKey writer, @Nullable RecordQuota assigned, Instant now) {
+    private TokenBucket rate(SignedRecord record, @Nullable RecordQuota assigned, Instant now) {
+        if (assigned != null && usesClusterSetQuota(record)) {
+            return scopeRates.computeIfAbsent(record.scope(), _ -> new TokenBucket(assigned.rate(), now));
+        }
+        var writer = record.header().writer();
         return assigned == null
                 ? unknownRate
                 : rates.computeIfAbsent(
@@ -101,7 +133,7 @@ final class WriterQuotas {
         if (countedRevision != records.revision()) {
             unknownBytes =
                     records.usages().stream()
-                            .filter(usage -> quotaOf.apply(usage.writer()) == null)
+                            .filter(usage -> quotaOf.apply(usage.writer()) == null && !isRemote(usage.writer()))
                             .mapToLong(WriterStorageUsage.Usage::bytes)
                             .sum();
             countedRevision = records.revision();

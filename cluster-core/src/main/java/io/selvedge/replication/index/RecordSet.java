@@ -150,6 +150,19 @@ public final class RecordSet {
         }
     }
 
+    /**
+     * Returns an empty set for a subset of this set's records. The new set reads evicted bodies
+     * from this set, so it needs memory only for its index.
+     */
+    public RecordSet newSubset() {
+        return new RecordSet(this::readBody);
+    }
+
+    private @Nullable SignedRecord readBody(Bytes hash) {
+        var record = bodiesOnHeap.get(hash);
+        return record == null && bodies != null ? bodies.read(hash) : record;
+    }
+
     public RecordSet copy() {
         return new RecordSet(this);
     }
@@ -181,6 +194,11 @@ public final class RecordSet {
      */
     public List<SignedRecord> records(RecordSlot slot) {
         return records(slot.scope(), Sha256.of(slot));
+    }
+
+    /** Returns the records of a scope whose index entries match, without reading other bodies. */
+    public List<SignedRecord> matching(Scope scope, Predicate<IndexEntry> filter) {
+        return read(scope, filter).toList();
     }
 
     /** Returns the records of one writer, without reading the bodies of other records. */
@@ -405,10 +423,7 @@ public final class RecordSet {
     }
 
     private List<SignedRecord> body(Scope scope, IndexEntry indexed) {
-        var record = bodiesOnHeap.get(indexed.hash());
-        if (record == null && bodies != null) {
-            record = bodies.read(indexed.hash());
-        }
+        var record = readBody(indexed.hash());
         if (record == null) {
             losses.add(scope, indexed);
             unreadable.put(indexed.slotHash(), scope);

@@ -4,6 +4,7 @@ package io.selvedge.replication.node;
 
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.Subject;
 import io.selvedge.ratelimit.BoundedCache;
 import io.selvedge.ratelimit.FloodLimits;
@@ -95,18 +96,34 @@ final class DatagramAuthenticator {
                     || (rateLimited && !datagramRates.tryTake(from, 1, now))) {
                 return new Rejected(RejectionReason.RATE, "the sender exceeded its rate limit");
             }
-            var message =
-                    datagram.message(verified.get(bytes) == null ? verifier : SKIP_VERIFICATION);
-            if (message == null) {
-                return new Rejected(RejectionReason.BAD_SIGNATURE, "the signature is invalid");
-            }
-            if (bytes.size() <= MAX_CACHED_BYTES) {
-                verified.put(bytes, true);
-            }
-            return new Admitted(from, message);
+            return verify(from, datagram, bytes);
         } catch (MalformedRecord malformed) {
             return new Rejected(RejectionReason.MALFORMED, String.valueOf(malformed.getMessage()));
         }
+    }
+
+    /** Authenticates a datagram from a remote connector. The caller must limit the sender's rate. */
+    Result admitRemote(Subject from, RecordPublicKey key, Bytes bytes) {
+        try {
+            var datagram = SignedDatagram.parse(bytes);
+            return key.equals(datagram.sender())
+                    ? verify(from, datagram, bytes)
+                    : new Rejected(RejectionReason.WRONG_KEY, "the signing key does not match the profile of the sender's cluster");
+        } catch (MalformedRecord malformed) {
+            return new Rejected(RejectionReason.MALFORMED, String.valueOf(malformed.getMessage()));
+        }
+    }
+
+    private Result verify(Subject from, SignedDatagram datagram, Bytes bytes) throws MalformedRecord {
+        var message =
+                datagram.message(verified.get(bytes) == null ? verifier : SKIP_VERIFICATION);
+        if (message == null) {
+            return new Rejected(RejectionReason.BAD_SIGNATURE, "the signature is invalid");
+        }
+        if (bytes.size() <= MAX_CACHED_BYTES) {
+            verified.put(bytes, true);
+        }
+        return new Admitted(from, message);
     }
 
     /**

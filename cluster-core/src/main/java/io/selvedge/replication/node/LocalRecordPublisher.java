@@ -3,6 +3,7 @@
 package io.selvedge.replication.node;
 
 import io.selvedge.model.Payload;
+import io.selvedge.model.RecordHeader;
 import io.selvedge.model.RecordSlot;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.RecordVersion;
@@ -34,6 +35,15 @@ final class LocalRecordPublisher {
         versions.raiseAbove(seen);
     }
 
+    RecordVersion nextVersion() {
+        return versions.next();
+    }
+
+    /** Signs a record whose header has a version from {@link #nextVersion}. */
+    SignedRecord sign(RecordHeader header, Payload payload) {
+        return signer.sign(header, payload);
+    }
+
     /**
      * Signs all of this node's records again, with versions higher than a version seen on another
      * node.
@@ -46,9 +56,7 @@ final class LocalRecordPublisher {
             if (header.writer().equals(signer.key())) {
                 records.add(
                         signer.sign(
-                                header.subject(),
-                                header.scope(),
-                                versions.next(),
+                                new RecordHeader(header.type(), header.subject(), header.writer(), header.scope(), versions.next(), header.publication()),
                                 decoded.payload()));
             }
         }

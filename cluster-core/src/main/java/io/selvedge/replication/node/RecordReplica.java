@@ -5,11 +5,13 @@ package io.selvedge.replication.node;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.RecordPublicKey;
+import io.selvedge.model.RecordSlot;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
 import io.selvedge.ratelimit.BoundedCache;
 import io.selvedge.ratelimit.RecordQuota;
+import io.selvedge.replication.gossip.ClusterSetQuotas;
 import io.selvedge.replication.gossip.Gossip;
 import io.selvedge.replication.gossip.GossipRateLimitTier;
 import io.selvedge.replication.gossip.GossipSettings;
@@ -23,6 +25,7 @@ import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.Signer;
 import io.selvedge.replication.service.ExportReader;
 import io.selvedge.replication.service.ServiceReader;
+import io.selvedge.replication.trust.ClusterSetRules;
 import io.selvedge.replication.trust.View;
 import io.selvedge.wire.GossipMessage;
 import java.time.Duration;
@@ -71,6 +74,16 @@ public final class RecordReplica {
     private final AuthorityHandover handover;
     private final ServiceReader services = new ServiceReader();
     private final ExportReader exports = new ExportReader();
+    private final GossipSettings settings;
+    private final ClusterSetGate clusterSetGate;
+    private final ExportPublisher ownExports;
+
+    /**
+     * The records of a cluster set that came from a trusted source, but whose chain of trust has
+     * not arrived yet. A join provides them before the authority has published the membership.
+     */
+    private final Map<RecordSlot, SignedRecord> awaitingTrust = new TreeMap<>();
+
     private final RejectionCounts rejections = new RejectionCounts();
     private final TreeSet<Subject> reachable = new TreeSet<>();
     private final TreeSet<Scope> changed = new TreeSet<>();
@@ -86,6 +99,9 @@ public final class RecordReplica {
     private Gossip.NeighboursChanged neighbours =
             new Gossip.NeighboursChanged("", GossipRateLimitTier.EDGE, new TreeMap<>());
     private View view;
+    private @Nullable ClusterSetRules appliedRules;
+    private @Nullable ClusterGossip clusterGossip;
+    private Set<IpAddress> remoteConnectors = Set.of();
     private List<IpAddress> underlay = List.of();
     private boolean ownRecordsDirty = true;
     private long ticks;
@@ -126,6 +142,10 @@ public final class RecordReplica {
                                 upTo -> effects.add(new ReplicaEffect.ReserveVersions(upTo))));
         this.localRecords = new LocalRecordSource(own, self.subject());
         this.handover = new AuthorityHandover(self.subject(), self.root());
+        this.settings = settings;
+        this.clusterSetGate = new ClusterSetGate(stored, settings);
+        this.ownExports =
+                new ExportPublisher(own, self.signer().key(), problem -> reject(self.subject().toString(), RejectionReason.NOT_GRANTED, problem));
         this.view =
                 View.of(
                         stored.scopes().stream()
@@ -138,6 +158,16 @@ public final class RecordReplica {
     /** Returns the node's current trusted view. */
     public View view() {
         return view;
+    }
+
+    /**
+     * Returns the view from which the node must derive its plan. It differs from {@link #view} only
+     * on a connector whose cluster has just left its cluster set, and which retains its tunnels for
+     * {@value ClusterGossip#LEAVE_TICKS} ticks in order to announce that.
+     */
+    public View viewForPlanning() {
+        var leaving = clusterGossip == null ? null : clusterGossip.leaving();
+        return leaving == null ? view : view.withClusterSet(leaving);
     }
 
     /** Returns the stored records. The caller must not modify them. */
@@ -169,6 +199,9 @@ public final class RecordReplica {
      */
     public void evictBodies() {
         gossip.records().evictBodies();
+        if (clusterGossip != null) {
+            clusterGossip.evictBodies();
+        }
     }
 
     /**
@@ -212,7 +245,21 @@ public final class RecordReplica {
                 writeOwn(now, random);
             }
             case ReplicaInput.Published(var records) -> publish(records, now, random);
-            case ReplicaInput.ExportsChanged _, ReplicaInput.RemoteConnectorsChanged _, ReplicaInput.RemoteDatagram _ -> {}
+            case ReplicaInput.ExportsChanged(var parts) -> {
+                ownExports.set(parts);
+                writeExports(now, random);
+            }
+            case ReplicaInput.RemoteConnectorsChanged(var addresses) -> {
+                remoteConnectors = addresses;
+                if (clusterGossip != null) {
+                    clusterGossip.setReachable(addresses, now, random);
+                }
+            }
+            case ReplicaInput.RemoteDatagram(var from, var bytes) -> {
+                if (clusterGossip != null) {
+                    clusterGossip.receive(from, bytes, now, random);
+                }
+            }
             case ReplicaInput.LocalRecordChanged(var payload) -> {
                 localRecords.put(payload);
                 ownRecordsDirty = true;
@@ -222,6 +269,7 @@ public final class RecordReplica {
         if (!changed.isEmpty()) {
             updateView(now, random);
         }
+        deleteGarbage(clusterSetGate.sweepExports(view), now, random);
         var exported = exports.read(records(), view.clusterSet());
         if (exported != null) {
             effects.add(new ReplicaEffect.ExportsUpdated(exported));
@@ -241,8 +289,118 @@ public final class RecordReplica {
      */
     private void publish(Collection<SignedRecord> records, Instant now, RandomGenerator random) {
         fromTrustedSource = true;
-        gossip(new Gossip.Published(records), now, random);
+        gossip(new Gossip.Published(records.stream().filter(record -> !record.scope().spansClusters()).toList()), now, random);
         fromTrustedSource = false;
+        for (var record : records) {
+            // The source passes on the records of other clusters, which could be forged.
+            if (record.scope().spansClusters() && isNew(record) && !record.equals(awaitingTrust.get(record.slot()))) {
+                if (hasValidSignature(record)) {
+                    awaitingTrust.merge(record.slot(), record, (one, other) -> one.version().compareTo(other.version()) > 0 ? one : other);
+                } else {
+                    reject(self.subject().toString(), RejectionReason.BAD_SIGNATURE, record.toString());
+                }
+            }
+        }
+        storeAwaitingTrust(now, random);
+    }
+
+    private void storeAwaitingTrust(Instant now, RandomGenerator random) {
+        if (!awaitingTrust.isEmpty()) {
+            gossip(new Gossip.Published(List.copyOf(awaitingTrust.values())), now, random);
+            awaitingTrust.values().removeIf(record -> !isNew(record));
+        }
+    }
+
+    private void writeExports(Instant now, RandomGenerator random) {
+        if (!duplicateKeyGuard.isDuplicateDetected()) {
+            write(ownExports.changes(records(), view.clusterSet().own()), now, random);
+        }
+    }
+
+    private void tickClusterSet(Instant now, RandomGenerator random) {
+        if (clusterSetGate.tick()) {
+            gossip(new Gossip.QuotasChanged(this::quota), now, random);
+            storeAwaitingTrust(now, random);
+            if (clusterGossip != null) {
+                clusterGossip.retryRejected(now, random);
+            }
+        }
+        writeExports(now, random);
+        if (clusterGossip != null) {
+            clusterGossip.tick(now, random);
+            if (stopClusterGossipIfFinished()) {
+                effects.add(new ReplicaEffect.ViewUpdated(view));
+            }
+        }
+    }
+
+    /** Applies a changed cluster set to the store, to the quotas and to gossip between clusters. */
+    @SuppressWarnings("ReferenceEquality") // the rules are replaced when they change
+    private void updateClusterSet(Instant now, RandomGenerator random) {
+        var rules = view.clusterSetRules();
+        if (rules == appliedRules) {
+            return;
+        }
+        appliedRules = rules;
+        var quotas = new ClusterSetQuotas(rules);
+        gossip(new Gossip.ClusterSetChanged(quotas), now, random);
+        if (clusterGossip == null && ClusterGossip.controlAddress(view.clusterSet(), self.signer().key()) != null) {
+            clusterGossip = new ClusterGossip(self, records(), rules, new ClusterGossipAdapter(), verifier, settings);
+            clusterGossip.setReachable(remoteConnectors, now, random);
+        }
+        if (clusterGossip != null) {
+            clusterGossip.update(rules, quotas, now, random);
+            stopClusterGossipIfFinished();
+        }
+        deleteGarbage(clusterSetGate.onClusterSetChanged(view), now, random);
+        storeAwaitingTrust(now, random);
+    }
+
+    private boolean stopClusterGossipIfFinished() {
+        if (clusterGossip == null || !clusterGossip.isFinished()) {
+            return false;
+        }
+        clusterGossip = null;
+        effects.add(new ReplicaEffect.BindControlAddress(null));
+        return true;
+    }
+
+    private void deleteGarbage(List<SignedRecord> garbage, Instant now, RandomGenerator random) {
+        if (!garbage.isEmpty()) {
+            gossip(new Gossip.GarbageFound(garbage, this::isGarbage), now, random);
+        }
+    }
+
+    /** Connects gossip between clusters to this replica's store and effects. */
+    private final class ClusterGossipAdapter implements ClusterGossip.Replica {
+        @Override
+        public boolean isGarbage(SignedRecord record) {
+            return RecordReplica.this.isGarbage(record);
+        }
+
+        @Override
+        public void store(List<SignedRecord> records, Instant now, RandomGenerator random) {
+            gossip(new Gossip.Published(records), now, random);
+            for (var record : records) {
+                if (record.header().writer().equals(self.signer().key())) {
+                    own.raiseAbove(record.version()); // an earlier run signed it, and lost its disk
+                    ownExports.invalidate();
+                }
+            }
+        }
+
+        @Override
+        public Bytes sign(GossipMessage message) {
+            return signed(message);
+        }
+
+        @Override
+        public void emit(ReplicaEffect effect) {
+            if (effect instanceof ReplicaEffect.Rejected(_, var cause, _)) {
+                rejections.add(cause, 1);
+            }
+            effects.add(effect);
+        }
     }
 
     private void tick(Instant now, RandomGenerator random) {
@@ -260,6 +418,7 @@ public final class RecordReplica {
                     effects.add(new ReplicaEffect.DuplicateIdentity(seen));
         }
         writeOwn(now, random);
+        tickClusterSet(now, random);
         if (ticks % ANNOUNCE_TICKS == 1) {
             announce();
         }
@@ -371,14 +530,29 @@ public final class RecordReplica {
                 case Gossip.Stored(var records) -> {
                     effects.add(new ReplicaEffect.Store(records));
                     records.forEach(this::markChanged);
+                    if (input instanceof Gossip.Received && records.stream().anyMatch(this::isOwnExport)) {
+                        ownExports.invalidate();
+                    }
+                    if (clusterGossip != null) {
+                        clusterGossip.onStored(records, now, random);
+                    }
                 }
                 case Gossip.Dropped(var records) -> {
                     effects.add(new ReplicaEffect.Delete(records));
                     records.forEach(this::markChanged);
+                    records.stream().filter(this::isOwnExport).forEach(ownExports::onDeleted);
+                    if (clusterGossip != null) {
+                        clusterGossip.onDeleted(records);
+                    }
                 }
-                case Gossip.CorruptionDetected _ ->
-                        ownRecordsDirty = true; // the node's own endpoint may be among the
-                // lost records
+                case Gossip.CorruptionDetected(var scopes) -> {
+                    // The node's own records may be among the lost records.
+                    ownRecordsDirty = true;
+                    ownExports.invalidate();
+                    if (clusterGossip != null) {
+                        clusterGossip.onCorruption(scopes);
+                    }
+                }
                 case Gossip.Send(var to, var message) -> send(to, message);
                 case Gossip.Rejected(var from, var cause, var detail) ->
                         reject(from.toString(), cause, detail);
@@ -391,11 +565,16 @@ public final class RecordReplica {
         }
     }
 
+    private boolean isOwnExport(SignedRecord record) {
+        return record.scope() instanceof Scope.OfExports && record.header().writer().equals(self.signer().key());
+    }
+
     private void markChanged(SignedRecord record) {
         if (record.scope().isServiceShard()) {
             services.markChanged(record);
         } else if (record.scope() instanceof Scope.OfExports) {
             exports.markChanged(record);
+            clusterSetGate.markChanged(record);
         } else {
             changed.add(record.scope());
         }
@@ -440,6 +619,7 @@ public final class RecordReplica {
      * deletes garbage records.
      */
     private void updateView(Instant now, RandomGenerator random) {
+        updateClusterSet(now, random); // the view that was restored from disk
         while (!changed.isEmpty()) {
             var before = view;
             var stored = new TreeMap<Scope, List<DecodedRecord>>();
@@ -448,15 +628,13 @@ public final class RecordReplica {
             view = view.update(stored);
             ownRecordsDirty = true;
             gossip(new Gossip.Subscribed(view.subscriptions(self.subject())), now, random);
-            var garbage = GarbageRecordFinder.since(before, stored.keySet(), records(), view);
-            if (!garbage.isEmpty()) {
-                gossip(new Gossip.GarbageFound(garbage, this::isGarbage), now, random);
-            }
+            deleteGarbage(GarbageRecordFinder.since(before, stored.keySet(), records(), view), now, random);
+            updateClusterSet(now, random);
         }
         gossip(new Gossip.QuotasChanged(this::quota), now, random);
         gossip(new Gossip.AclsChanged(view::scopeAcl), now, random);
         updateNeighbours(now, random);
-        effects.add(new ReplicaEffect.ViewUpdated(view));
+        effects.add(new ReplicaEffect.ViewUpdated(viewForPlanning()));
     }
 
     /**
@@ -501,6 +679,7 @@ public final class RecordReplica {
     /** Returns whether a record is garbage or is a revocation that must be deferred. */
     private boolean isGarbage(SignedRecord record) {
         return view.isGarbage(record)
+                || (record.scope().spansClusters() && !clusterSetGate.accepts(record, view))
                 || (!fromTrustedSource && handover.shouldDefer(record, view, reachable));
     }
 

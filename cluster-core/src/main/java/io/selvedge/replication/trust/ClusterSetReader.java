@@ -31,21 +31,27 @@ final class ClusterSetReader {
     private final SortedMap<String, TrustedCluster> clusters = new TreeMap<>();
     private final SortedSet<Cidr> remoteCidrs = new TreeSet<>();
     private final SortedMap<String, String> problems = new TreeMap<>();
+    private final Map<String, ClusterAdmission> admitted = new TreeMap<>();
+    private final Map<String, TrustedAuthorities> authorities = new TreeMap<>();
 
     private ClusterSetReader(Map<Scope, List<DecodedRecord>> stored, Payload.FabricSettings settings) {
         this.stored = stored;
         this.settings = settings;
     }
 
-    static ClusterSetView read(
+    static ClusterSetRules read(
             Map<Scope, List<DecodedRecord>> stored,
             RecordPublicKey root,
             TrustedAuthorities trust,
             View.@Nullable Trusted<Payload.FabricSettings> settings) {
         var membership = AuthorizedPayload.first(ClusterMembership.class, stored.getOrDefault(FABRIC, List.of()), trust);
-        return settings == null || membership == null || !membership.payload().active()
-                ? ClusterSetView.NONE
-                : new ClusterSetReader(stored, settings.payload()).read(membership.payload(), root);
+        if (settings == null || membership == null) {
+            return ClusterSetRules.NONE;
+        }
+        var reader = new ClusterSetReader(stored, settings.payload());
+        var clusterSet = membership.payload().active() ? reader.read(membership.payload(), root) : ClusterSetView.NONE;
+        var owner = new ClusterSetRules.Owner(settings.payload().cluster(), membership.payload());
+        return new ClusterSetRules(clusterSet, trust, owner, reader.admitted, reader.authorities);
     }
 
     private ClusterSetView read(ClusterMembership membership, RecordPublicKey root) {
@@ -63,6 +69,7 @@ final class ClusterSetReader {
     /** Returns the admission of each cluster, in the order of the control CIDRs. */
     private List<AuthorizedPayload<ClusterAdmission>> admissions(ClusterMembership membership) {
         var hostTrust = trustOf(membership.host(), membership.hostRoot());
+        authorities.put(membership.host(), hostTrust);
         var byName = new TreeMap<String, AuthorizedPayload<ClusterAdmission>>();
         for (var record : stored.getOrDefault(new Scope.ClusterSet(), List.of())) {
             var header = record.header();
@@ -84,8 +91,12 @@ final class ClusterSetReader {
      * revoked authority cannot hide its revocation by omitting it from its own profile.
      */
     private TrustedAuthorities trustOf(String cluster, RecordPublicKey root) {
+        return trustOf(stored.getOrDefault(new Scope.OfCluster(cluster), List.of()), root);
+    }
+
+    static TrustedAuthorities trustOf(List<DecodedRecord> profiles, RecordPublicKey root) {
         var embedded = new ArrayList<DecodedRecord>();
-        for (var record : stored.getOrDefault(new Scope.OfCluster(cluster), List.of())) {
+        for (var record : profiles) {
             if (record.payload() instanceof ClusterProfile profile) {
                 EmbeddedTrust.of(profile).forEach(each -> RevokedKeyExtractor.decode(each).ifPresent(embedded::add));
             }
@@ -96,6 +107,9 @@ final class ClusterSetReader {
     private void admit(AuthorizedPayload<ClusterAdmission> claim) {
         var admission = claim.payload();
         var name = admission.name();
+        var trust = trustOf(name, admission.root());
+        admitted.put(name, admission);
+        authorities.putIfAbsent(name, trust);
         boolean remote = !name.equals(settings.cluster());
         var conflict = remote ? conflictWithThisCluster(admission) : null;
         if (remote && conflict == null) {
@@ -108,7 +122,6 @@ final class ClusterSetReader {
             problems.put(name, problem);
             return;
         }
-        var trust = trustOf(name, admission.root());
         var profile = AuthorizedPayload.first(ClusterProfile.class, stored.getOrDefault(new Scope.OfCluster(name), List.of()), trust);
         // This cluster's own tunnels end with its membership, so that they can still deliver its last profile.
         if (remote && profile != null && profile.payload().left()) {

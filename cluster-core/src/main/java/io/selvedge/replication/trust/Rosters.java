@@ -33,7 +33,8 @@ public final class Rosters {
 
     private record CompleteRoster(long publication, Set<Bytes> hashes) {}
 
-    static Rosters of(Collection<DecodedRecord> scope) {
+    /** Returns the rosters in effect among the records of one scope. */
+    public static Rosters of(Collection<DecodedRecord> scope) {
         var slices = new HashMap<RecordPublicKey, List<Roster>>();
         for (var record : scope) {
             if (record.payload() instanceof Roster roster) {
@@ -59,7 +60,7 @@ public final class Rosters {
      * omits it. Always false for records without a publication number, and for trust bundles,
      * rosters and revocations.
      */
-    boolean isDeleted(RecordHeader header) {
+    public boolean isDeleted(RecordHeader header) {
         var live = complete.get(header.writer());
         return live != null
                 && header.publication() > 0

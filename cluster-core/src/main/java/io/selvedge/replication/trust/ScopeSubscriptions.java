@@ -46,6 +46,8 @@ public record ScopeSubscriptions(boolean all, SortedSet<Scope> scopes) {
             }
             scopes.add(new Scope.Site(own.site()));
             scopes.addAll(Scope.OfService.SHARDS);
+            var rules = view.clusterSetRules();
+            scopes.addAll(rules.subscriptions(scope -> rules.edgeMayRead(own, scope)));
             nodes.addAll(own.backbone());
             view.grants()
                     .forEach((candidate, other) -> {

@@ -107,6 +107,10 @@ public final class TrustedAuthorities {
         };
     }
 
+    RecordPublicKey root() {
+        return root;
+    }
+
     boolean isAuthority(RecordPublicKey key) {
         return key.equals(root) || authorities.containsKey(key);
     }

@@ -33,6 +33,10 @@ public record TrustedCluster(
         return profile == null ? List.of() : profile.connectors();
     }
 
+    public boolean hasConnector(RecordPublicKey recordKey) {
+        return connectors().stream().anyMatch(connector -> connector.recordKey().equals(recordKey));
+    }
+
     /**
      * Returns the merged pod CIDRs of this cluster's members of a shared Community. A member counts
      * only if both the host's admission and the cluster's own profile list it.

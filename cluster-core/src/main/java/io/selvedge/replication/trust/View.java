@@ -54,7 +54,7 @@ public final class View {
     private final GrantIndex grants;
     private final SortedMap<String, Trusted<Community>> communities;
     private final PeerEndpoints endpoints;
-    private final ClusterSetView clusterSet;
+    private final ClusterSetRules clusterSet;
 
     private View(
             RecordPublicKey root,
@@ -64,7 +64,7 @@ public final class View {
             GrantIndex grants,
             SortedMap<String, Trusted<Community>> communities,
             PeerEndpoints endpoints,
-            ClusterSetView clusterSet) {
+            ClusterSetRules clusterSet) {
         this.root = root;
         this.stored = stored;
         this.trust = trust;
@@ -230,7 +230,17 @@ public final class View {
 
     /** Returns the cluster set. The same object is returned until one of its records changes. */
     public ClusterSetView clusterSet() {
+        return clusterSet.clusterSet();
+    }
+
+    /** Returns the rules for the scopes that span clusters. The object changes as {@link #clusterSet} does. */
+    public ClusterSetRules clusterSetRules() {
         return clusterSet;
+    }
+
+    /** Returns this view with the cluster set of an earlier view. The result must not be updated. */
+    public View withClusterSet(ClusterSetRules earlier) {
+        return new View(root, stored, trust, settings, grants, communities, endpoints, earlier);
     }
 
     /** Returns the other clusters that a connector of this cluster reports as reachable or down. */
@@ -429,7 +439,7 @@ public final class View {
                 && grants().equals(that.grants())
                 && communities.equals(that.communities)
                 && endpoints.equals(that.endpoints)
-                && clusterSet.equals(that.clusterSet)
+                && clusterSet().equals(that.clusterSet())
                 && epoch() == that.epoch();
     }
 

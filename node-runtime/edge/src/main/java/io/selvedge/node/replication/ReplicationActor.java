@@ -295,7 +295,7 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
                 .onMessage(Incoming.class, this::onDatagram)
                 .onMessage(AnnouncementReceived.class, this::onAnnouncement)
                 .onMessage(GossipTick.class, _ -> onTick())
-                .onMessage(DebounceElapsed.class, _ -> publishView(replica.view()))
+                .onMessage(DebounceElapsed.class, _ -> publishView(replica.viewForPlanning()))
                 .onMessage(
                         Publish.class,
                         publish -> handle(new ReplicaInput.Published(publish.records())))

@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.replication.gossip;
+
+import io.selvedge.model.RecordPublicKey;
+import io.selvedge.model.Scope;
+import io.selvedge.ratelimit.RecordQuota;
+import io.selvedge.replication.trust.ClusterSetRules;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The quotas in the scopes that span clusters. They are separate from the quotas within a cluster,
+ * so a profile that names a local key neither changes that key's quota nor obtains it.
+ */
+public final class ClusterSetQuotas {
+    private final ClusterSetRules rules;
+    private final Set<RecordPublicKey> remoteWriters;
+
+    public ClusterSetQuotas(ClusterSetRules rules) {
+        this.rules = rules;
+        this.remoteWriters = rules.remoteWriters();
+    }
+
+    /**
+     * Returns a writer's quota in a scope, or null if the writer's records can be rejected without
+     * verifying them. Any key may attempt a profile, which can prove that the key is an authority.
+     */
+    @Nullable RecordQuota of(Scope scope, RecordPublicKey writer) {
+        if (!isReplicated(scope)) {
+            return null;
+        }
+        if (!(scope instanceof Scope.OfExports(var name))) {
+            return scope instanceof Scope.ClusterSet ? RecordQuota.ADMISSIONS : RecordQuota.PROFILES;
+        }
+        var cluster = rules.clusterSet().clusters().get(name);
+        if (cluster == null || !cluster.hasConnector(writer)) {
+            return null;
+        }
+        return name.equals(rules.clusterSet().self()) ? RecordQuota.OWN_EXPORTS : RecordQuota.remoteExports(cluster.connectors().size());
+    }
+
+    boolean isReplicated(Scope scope) {
+        return rules.isReplicated(scope);
+    }
+
+    boolean isRemote(RecordPublicKey writer) {
+        return remoteWriters.contains(writer);
+    }
+}

@@ -1,0 +1,179 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.replication.node;
+
+import io.selvedge.model.ClusterAdmission;
+import io.selvedge.model.ExportedService;
+import io.selvedge.model.Payload;
+import io.selvedge.model.RecordHeader;
+import io.selvedge.model.RecordPublicKey;
+import io.selvedge.model.RecordType;
+import io.selvedge.model.RecordVersion;
+import io.selvedge.model.Scope;
+import io.selvedge.model.ServiceSpec;
+import io.selvedge.model.Subject;
+import io.selvedge.replication.index.RecordSet;
+import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.service.ExportLimits;
+import io.selvedge.replication.trust.Rosters;
+import io.selvedge.replication.trust.TrustedCluster;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Signs the records for the Services that a connector exports. A new or changed export costs one
+ * record. A removal costs a new roster, which deletes all earlier exports that it does not list.
+ * Not thread-safe.
+ */
+final class ExportPublisher {
+    private static final int SEQUENCE_BITS = 48;
+
+    private final LocalRecordPublisher own;
+    private final RecordPublicKey key;
+    private final Consumer<String> onFailure;
+    private @Nullable Map<String, ServiceSpec> desired;
+
+    /** The stored exports by part name, or null if they must be read from the store again. */
+    private @Nullable Map<String, ServiceSpec> published;
+
+    private @Nullable TrustedCluster cluster;
+    private boolean dirty;
+
+    /**
+     * Creates a publisher that changes nothing until it has been given the desired exports.
+     *
+     * @param onFailure receives the reason why an export cannot be published
+     */
+    ExportPublisher(LocalRecordPublisher own, RecordPublicKey key, Consumer<String> onFailure) {
+        this.own = own;
+        this.key = key;
+        this.onFailure = onFailure;
+    }
+
+    static Subject rosterSubject(String cluster, int slice) {
+        return new Subject(cluster, "roster:" + slice);
+    }
+
+    void set(Map<String, ServiceSpec> parts) {
+        desired = parts;
+        dirty = true;
+    }
+
+    /** Signals that the store may contain other exports of this connector than were signed here. */
+    void invalidate() {
+        published = null;
+    }
+
+    /** Notes a deleted record, so that an export that is still desired is published again. */
+    void onDeleted(SignedRecord record) {
+        var part = ExportedService.partOf(record.header().subject());
+        if (record.header().writer().equals(key) && published != null && (part == null || published.containsKey(part))) {
+            invalidate();
+        }
+    }
+
+    /**
+     * Returns the records that make the stored exports equal to the desired exports. The caller
+     * must store them.
+     *
+     * @param now this cluster, or null if it is not admitted
+     */
+    List<SignedRecord> changes(RecordSet stored, @Nullable TrustedCluster now) {
+        if (!Objects.equals(now, cluster)) {
+            cluster = now;
+            invalidate();
+        }
+        if (desired == null || now == null || !now.hasConnector(key) || (!dirty && published != null)) {
+            return List.of();
+        }
+        dirty = false;
+        var scope = new Scope.OfExports(now.name());
+        var before = published;
+        var after = new HashMap<String, ServiceSpec>();
+        // After a restart or a rejoin, other nodes may have exports that this store does not have.
+        boolean needsRoster = before == null;
+        if (before == null) {
+            before = read(stored, scope);
+        }
+        var signed = new ArrayList<SignedRecord>();
+        for (var export : new TreeMap<>(desired).entrySet()) {
+            var part = export.getKey();
+            var spec = export.getValue();
+            if (spec.equals(before.get(part)) || trySign(now.admission(), part, spec, signed)) {
+                after.put(part, spec);
+            }
+        }
+        if (needsRoster || !after.keySet().containsAll(before.keySet())) {
+            signed.addAll(roster(scope, after.keySet()));
+        }
+        published = after;
+        return signed;
+    }
+
+    private Map<String, ServiceSpec> read(RecordSet stored, Scope scope) {
+        var parts = new HashMap<String, ServiceSpec>();
+        for (var record : stored.decoded(scope)) {
+            var part = ExportedService.partOf(record.header().subject());
+            if (part != null && record.header().writer().equals(key) && record.payload() instanceof ExportedService(var spec)) {
+                parts.put(part, spec);
+            }
+        }
+        return parts;
+    }
+
+    private boolean trySign(ClusterAdmission admission, String part, ServiceSpec spec, List<SignedRecord> signed) {
+        var problem = ExportLimits.violation(spec, admission);
+        if (problem == null) {
+            try {
+                var version = own.nextVersion();
+                var header = new RecordHeader(
+                        RecordType.EXPORTED_SERVICE,
+                        ExportedService.subject(admission.name(), part),
+                        key,
+                        new Scope.OfExports(admission.name()),
+                        version,
+                        publication(version));
+                signed.add(own.sign(header, new ExportedService(spec)));
+                return true;
+            } catch (IllegalArgumentException unsupported) {
+                problem = unsupported.getMessage();
+            }
+        }
+        onFailure.accept("failed to export %s: %s".formatted(part, problem));
+        return false;
+    }
+
+    private List<SignedRecord> roster(Scope.OfExports scope, Set<String> parts) {
+        var hashes = parts.stream()
+                .map(part -> Rosters.hash(RecordType.EXPORTED_SERVICE, ExportedService.subject(scope.cluster(), part)))
+                .sorted()
+                .toList();
+        int size = Payload.Roster.MAX_LIVE;
+        int count = Math.max(1, Math.ceilDiv(hashes.size(), size));
+        long publication = publication(own.nextVersion());
+        var slices = new ArrayList<SignedRecord>();
+        for (int i = 0; i < count; i++) {
+            var live = new TreeSet<>(hashes.subList(i * size, Math.min(hashes.size(), (i + 1) * size)));
+            var header = new RecordHeader(RecordType.ROSTER, rosterSubject(scope.cluster(), i), key, scope, own.nextVersion());
+            slices.add(own.sign(header, new Payload.Roster(publication, i, count, live)));
+        }
+        return slices;
+    }
+
+    /**
+     * Derives a publication number from a record version. Versions are reserved on disk, so the
+     * numbers increase even if the connector's earlier rosters have been deleted.
+     */
+    private static long publication(RecordVersion version) {
+        long epoch = Math.min(version.epoch(), Long.MAX_VALUE >> SEQUENCE_BITS);
+        return (epoch << SEQUENCE_BITS) | Math.clamp(version.sequence(), 1, (1L << SEQUENCE_BITS) - 1);
+    }
+}
