@@ -21,6 +21,9 @@ import org.jspecify.annotations.Nullable;
  *     meaning in another cluster, so a Service that is not headless has the address 0.0.0.0.
  */
 public record ExportedService(ServiceSpec spec) implements Payload {
+    /** The longest session affinity timeout that Kubernetes accepts. */
+    private static final int MAX_AFFINITY_SECONDS = 86_400;
+
     private static final String SUBJECT_PREFIX = "export:";
     private static final List<IpAddress> ANY_CLUSTER_IP = List.of(IpAddress.parse("0.0.0.0"));
 
@@ -54,7 +57,7 @@ public record ExportedService(ServiceSpec spec) implements Payload {
                         service.name(),
                         service.clusterIps().isEmpty() ? List.of() : ANY_CLUSTER_IP,
                         ports,
-                        service.affinitySeconds(),
+                        Math.min(service.affinitySeconds(), MAX_AFFINITY_SECONDS),
                         ServiceSpec.Distribution.EVEN,
                         pods,
                         new ServiceSpec.Options(new TreeMap<>(), List.of(), false, false, service.options().unreadyServe(), "", true)));

@@ -16,6 +16,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Checks the records of exported Services against the signed limits of the exporting cluster. */
 public final class ExportLimits {
+    /** The limit on the ports of an export, because importers need rules for each port and endpoint. */
+    public static final int MAX_PORTS = 100;
+
     private static final Pattern LABEL = Pattern.compile("[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?");
     private static final Pattern POD_NAME = Pattern.compile("[-.a-z0-9]{0,253}");
     private static final Pattern PART_SUFFIX = Pattern.compile("(#[.a-z0-9]{1,80})?");
@@ -62,6 +65,9 @@ public final class ExportLimits {
         }
         if (!spec.options().externalName().isEmpty()) {
             return "the ExternalName Service %s cannot be exported".formatted(spec.id());
+        }
+        if (spec.ports().size() > MAX_PORTS) {
+            return "Service %s has more than %d ports".formatted(spec.id(), MAX_PORTS);
         }
         for (var port : spec.ports()) {
             if (!PROTOCOLS.contains(port.protocol()) || !(port.name().isEmpty() || isLabel(port.name()))) {

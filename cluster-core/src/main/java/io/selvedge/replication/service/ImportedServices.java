@@ -120,7 +120,8 @@ public final class ImportedServices {
         sources.forEach((name, source) -> {
             var exported = partners.test(name) ? source.services().get(id) : null;
             var there = source.cluster().profile();
-            if (exported == null || there == null || own == null) {
+            // The parts of an export can exceed the limit together, although each part is valid.
+            if (exported == null || there == null || own == null || exported.spec().ports().size() > ExportLimits.MAX_PORTS) {
                 return;
             }
             var shared = own.sharedWith(source.cluster()).stream().flatMap(community -> source.cluster().podCidrs(community).stream()).toList();

@@ -21,6 +21,7 @@ import io.selvedge.model.ClusterAdmission;
 import io.selvedge.model.DerivedServiceNames;
 import io.selvedge.model.LocalPods;
 import io.selvedge.model.RecordVersion;
+import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.ServiceSpec.Port;
 import io.selvedge.replication.service.GlobalService;
 import io.selvedge.replication.service.TrustedExports;
@@ -29,6 +30,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class GlobalServicePlannerTest {
@@ -125,6 +127,17 @@ class GlobalServicePlannerTest {
         assertThat(merged.endpoints()).extracting(each -> each.exporter().cluster()).containsExactly("beijing", "shanghai");
         assertThat(merged.ports()).extracting(Port::name).containsExactly("web", "tcp-443");
         assertThat(merged.conflicts()).extracting(GlobalService.Conflict::clusters).containsExactly(List.of("beijing", "berlin"), List.of("beijing", "suzhou"));
+    }
+
+    @Test
+    void limitsPortsAndAffinityOfOtherClusters() {
+        var ports = IntStream.rangeClosed(1, 101).mapToObj(port -> new Port("p" + port, "TCP", port, port, 0));
+        set.export(SHANGHAI, withPorts(till(pod(SHANGHAI, EDGE)), ports.toArray(Port[]::new)));
+        var plain = till();
+        set.export(BERLIN, new ServiceSpec("shop", "till", plain.clusterIps(), plain.ports(), Integer.MAX_VALUE, plain.distribution(), plain.pods(), plain.more()));
+
+        assertThat(backends(NEAREST, 80)).containsExactly("10.102.0.7:8080");
+        assertThat(Objects.requireNonNull(set.planner(EDGE).global(TILL)).service().affinitySeconds()).isEqualTo(86_400);
     }
 
     @Test
