@@ -37,7 +37,15 @@ spec:
     - name: Ready
       type: string
       jsonPath: .status.conditions[?(@.type=="Ready")].status
-      description: Always False, because GlobalService objects are not supported yet
+      description: Whether a reachable cluster has a working endpoint
+    - name: Conflict
+      type: string
+      jsonPath: .status.conditions[?(@.type=="Conflict")].status
+      description: Whether the exporting clusters differ in type or ports
+    - name: Stale
+      type: date
+      jsonPath: .status.staleSince
+      description: The age of the oldest data from an unreachable cluster
     - name: Age
       type: date
       jsonPath: .metadata.creationTimestamp
@@ -45,8 +53,8 @@ spec:
       openAPIV3Schema:
         type: object
         description: >-
-          Not supported yet. In FabEdge, a service of one or more clusters. Selvedge ignores the whole spec and
-          serves no DNS name for it. For a Service of this cluster, use the label fabedge.io/global-service instead.
+          A service of one or more clusters. Selvedge creates this object from the Services that have the label
+          fabedge.io/global-service, and reverts changes to it. An object that Selvedge did not create has no effect.
         properties:
           apiVersion: { type: string }
           kind: { type: string }
@@ -57,7 +65,7 @@ spec:
               type:
                 type: string
                 enum: [ClusterIP, Headless]
-                description: Ignored. In FabEdge, ClusterIP if the endpoints are Services, or Headless if they are the pods of headless Services.
+                description: ClusterIP if the endpoints are Services, or Headless if they are the pods of headless Services.
               ports:
                 type: array
                 maxItems: 1000
@@ -108,6 +116,21 @@ spec:
                 type: integer
                 format: int64
                 description: The generation of the spec that this status describes.
+              staleSince:
+                type: string
+                format: date-time
+                description: The earliest staleSince of all clusters. It is absent while all data is current.
+              clusters:
+                type: array
+                description: The clusters that export the service.
+                items:
+                  type: object
+                  required: [name]
+                  properties:
+                    name: { type: string }
+                    path: { type: string, description: "The path to the cluster: Local, Direct, Relayed or Down." }
+                    endpoints: { type: integer, description: The number of working endpoints that the cluster last reported. }
+                    staleSince: { type: string, format: date-time, description: The time at which contact with the cluster was lost. }
               conditions:
                 type: array
                 maxItems: 16

@@ -32,15 +32,15 @@ rules:
 - apiGroups: [crd.projectcalico.org] # with Calico, these objects contain the pod address ranges
   resources: [ippools, ipamblocks]
   verbs: [list, watch]
+- apiGroups: [dns.fabedge.io]
+  resources: [globalservices]
+  verbs: [list, watch]
 # These kinds are not supported yet, and are read only to warn about them.
 - apiGroups: [networking.k8s.io]
   resources: [networkpolicies]
   verbs: [list, watch]
 - apiGroups: [policy.networking.k8s.io]
   resources: [adminnetworkpolicies, baselineadminnetworkpolicies, clusternetworkpolicies]
-  verbs: [list, watch]
-- apiGroups: [dns.fabedge.io]
-  resources: [globalservices]
   verbs: [list, watch]
 # The host cluster writes spec.token. An admission policy rejects changes to the rest of the spec.
 - apiGroups: [fabedge.io]

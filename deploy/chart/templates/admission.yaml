@@ -2,6 +2,8 @@
 {{ .Files.Get "admission/clusters.yaml" }}
 ---
 {{ .Files.Get "admission/nodes.yaml" }}
+---
+{{ .Files.Get "admission/imports.yaml" }}
 {{- range (.Files.Get "admission/ranges.yaml" | fromYaml).items }}
 ---
 {{ toYaml . }}

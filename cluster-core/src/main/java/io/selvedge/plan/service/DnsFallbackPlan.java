@@ -141,7 +141,7 @@ public record DnsFallbackPlan(
      * Returns the gateway address of a node's first pod CIDR in each IP family. With Calico, only a
      * single address belongs to the host. A pod may have any other, and must not receive queries.
      */
-    private static List<IpAddress> gateways(ServiceDnsSnapshot facts, NodeGrant node) {
+    public static List<IpAddress> gateways(ServiceDnsSnapshot facts, NodeGrant node) {
         var settings = facts.view().settings();
         boolean calico =
                 !node.isEdge()

@@ -78,6 +78,8 @@ final class StandaloneAuthority implements AutoCloseable {
                                 new NodeAuthority.Host(
                                         identity,
                                         this::view,
+                                        () -> null,
+                                        new ActiveFaults(),
                                         new ActiveFaults(),
                                         (_, _) ->
                                                 CompletableFuture.failedStage(

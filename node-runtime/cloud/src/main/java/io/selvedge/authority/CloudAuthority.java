@@ -17,6 +17,7 @@ import io.selvedge.authority.files.AuthorityDirectories;
 import io.selvedge.authority.files.RecordKeyFile;
 import io.selvedge.bootstrap.AkkaClusterBootstrap;
 import io.selvedge.bootstrap.CloudNodeDiscoverySources;
+import io.selvedge.imports.DerivedServiceAllocator;
 import io.selvedge.intent.kubernetes.ObjectListener;
 import io.selvedge.kube.status.ClusterSetStatus;
 import io.selvedge.kube.status.KubeStatusWriter;
@@ -318,6 +319,13 @@ public final class CloudAuthority implements NodeAuthority {
     public void updateClusterSet(ClusterSetStatus status) {
         if (controller != null) {
             controller.updateClusterSet(status);
+        }
+    }
+
+    /** Sets the derived Services that are added to an intent from a directory of manifests. */
+    public void updateDerivedServices(DerivedServiceAllocator.Request request) {
+        if (controller != null) {
+            controller.updateDerivedServices(request);
         }
     }
 

@@ -9,6 +9,7 @@ import io.selvedge.authority.clusterset.ClusterSetPlanner;
 import io.selvedge.authority.clusterset.RemoteRangeCheck;
 import io.selvedge.authority.files.AuthorityDirectories;
 import io.selvedge.authority.files.RegistrationStore;
+import io.selvedge.imports.DerivedServiceAllocator;
 import io.selvedge.intent.DeclaredObject;
 import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.ImmutableFields;
@@ -91,6 +92,9 @@ final class IntentController implements AutoCloseable {
     private final ChangeIdGenerator changeIds = new ChangeIdGenerator();
     private final EndpointOutageTracker outages = new EndpointOutageTracker();
     private boolean outagesResumed;
+    private final DerivedServiceAllocator derivedServices = new DerivedServiceAllocator();
+    private volatile DerivedServiceAllocator.Request derivedRequest =
+            DerivedServiceAllocator.Request.UNKNOWN;
     private long outagesDue = Long.MAX_VALUE;
     private Set<String> unknownNodes = Set.of();
     private final String sourceName;
@@ -263,6 +267,11 @@ final class IntentController implements AutoCloseable {
         return intent;
     }
 
+    void updateDerivedServices(DerivedServiceAllocator.Request request) {
+        derivedRequest = request;
+        wakeUps.release();
+    }
+
     /** Receives the records that the entities on this node publish. */
     void onPublished(List<SignedRecord> records) {
         lossCheck.onPublished(records);
@@ -396,6 +405,7 @@ final class IntentController implements AutoCloseable {
             status.updateNodeWarnings(nodeProblems);
         }
         addNodeProblems();
+        problems.addAll(derivedServices.problems());
         reportProgress(problems, unfulfilled, clusterSetProblems);
     }
 
@@ -419,8 +429,9 @@ final class IntentController implements AutoCloseable {
     }
 
     /**
-     * Returns the intent with flags on the pods that are not ready only because of their Node. The
-     * first call continues from the published records, so that a restart changes no flag.
+     * Returns the intent with the derived Services, and with flags on the pods that are not ready
+     * only because of their Node. The first call continues from the published records, so that a
+     * restart changes no address or flag.
      */
     private Intent withOutages(Intent desired)
             throws InterruptedException, ExecutionException, TimeoutException {
@@ -430,11 +441,18 @@ final class IntentController implements AutoCloseable {
                         && record.decode().map(DecodedRecord::payload).orElse(null)
                                 instanceof ServiceSpec part) {
                     outages.resume(part);
+                    if (source instanceof DirectoryIntentSource) {
+                        derivedServices.resume(part);
+                    }
                 }
             }
             outagesResumed = true;
         }
-        var services = outages.next(desired.services(), unknownNodes, uptimeMillis());
+        var services =
+                derivedServices.addTo(
+                        outages.next(desired.services(), unknownNodes, uptimeMillis()),
+                        desired.fabric().serviceCidrs(),
+                        derivedRequest);
         outagesDue = outages.due();
         return new Intent(desired.fabric(), desired.nodes(), desired.communities(), services, desired.clusterSet());
     }

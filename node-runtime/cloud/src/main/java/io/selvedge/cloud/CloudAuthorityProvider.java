@@ -12,6 +12,7 @@ import io.selvedge.enrollment.AuthorityDirectory;
 import io.selvedge.enrollment.CertificateLifetime;
 import io.selvedge.enrollment.CertificateRenewer;
 import io.selvedge.enrollment.TokenSettings;
+import io.selvedge.kube.imports.KubeImportWriter;
 import io.selvedge.kube.operator.ClusterObjects;
 import io.selvedge.kube.operator.ClusterTokenClient;
 import io.selvedge.kube.operator.Operator;
@@ -52,6 +53,9 @@ public final class CloudAuthorityProvider implements NodeAuthority.Provider {
         }
         var directories = settings.directories();
         if (directories != null) {
+            var writer = cluster == null ? null : new KubeImportWriter(cluster.access());
+            authority.runInBackground(
+                    "global-services", new GlobalServiceLoop(authority, host, node.dns(), writer));
             var enrollment = TokenJoinServer.enrollment(new AuthorityDirectory(directories.state()), directories.intent(), host);
             authority.runInBackground(
                     "token-join", new TokenJoinServer(tokens, enrollment, node, host, authority::intent));

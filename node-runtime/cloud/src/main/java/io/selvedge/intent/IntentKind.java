@@ -44,6 +44,12 @@ public enum IntentKind implements ApiKind {
             "clusternetworkpolicies",
             DeletionRate.HIGH);
 
+    /**
+     * The label on the objects that Selvedge writes for a global service. Its value is the name of
+     * that service.
+     */
+    public static final String IMPORT_LABEL = "selvedge.io/global-service";
+
     private static final String POLICY_API = "policy.networking.k8s.io";
     private static final String CALICO = "crd.projectcalico.org";
 
@@ -99,6 +105,15 @@ public enum IntentKind implements ApiKind {
     @Override
     public boolean isNamespaced() {
         return this == SERVICE || this == ENDPOINTS || this == POLICY || this == GLOBAL_SERVICE;
+    }
+
+    /**
+     * Excludes the objects that Selvedge writes for global services. They are output, so they must
+     * not become endpoints or warnings. A derived Service is included, because it provides an address.
+     */
+    @Override
+    public @Nullable String selector() {
+        return this == ENDPOINTS || this == GLOBAL_SERVICE ? "!" + IMPORT_LABEL : null;
     }
 
     /** Returns whether the kind is optional: a cluster may lack it and install it later. */

@@ -308,7 +308,9 @@ final class ClusterStarter implements AutoCloseable {
         return new NodeAuthority.Host(
                 identity,
                 this::currentView,
+                statusRegistry::serviceInputs,
                 statusRegistry.faults(),
+                statusRegistry.warnings(),
                 this::deliver,
                 this::lastSeen,
                 diagnostics::answer,

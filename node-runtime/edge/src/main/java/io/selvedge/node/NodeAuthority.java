@@ -11,6 +11,7 @@ import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.node.status.ActiveFaults;
 import io.selvedge.node.status.IntentSourceState;
+import io.selvedge.plan.service.ServiceDnsSnapshot;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.View;
 import java.io.IOException;
@@ -102,7 +103,9 @@ public interface NodeAuthority extends AutoCloseable {
     record Host(
             NodeIdentity identity,
             Supplier<View> view,
+            Supplier<@Nullable ServiceDnsSnapshot> services,
             ActiveFaults faults,
+            ActiveFaults warnings,
             RenewalSender renewalSender,
             Supplier<Map<String, Instant>> lastSeen,
             Function<DiagnosticsRequest, String> diagnostics,

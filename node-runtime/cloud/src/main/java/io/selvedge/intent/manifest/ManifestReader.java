@@ -131,9 +131,9 @@ public final class ManifestReader {
     private static ManifestException unsupported(IntentKind kind, YamlField field) {
         return kind == IntentKind.GLOBAL_SERVICE
                 ? field.fault(
-                        "GlobalService is not supported yet, so Selvedge serves no DNS name or"
-                                + " endpoint for this object",
-                        "for a Service of this cluster, set the label %s=true on the Service"
+                        "a GlobalService that Selvedge did not create is not supported, so no DNS name"
+                                + " or endpoint is served for this object",
+                        "delete it, and set the label %s=true on the Service in each exporting cluster"
                                 .formatted(ServiceManifestParser.GLOBAL))
                 : field.fault(
                         ("%s is not enforced by Selvedge, so it does not restrict pods on edges"

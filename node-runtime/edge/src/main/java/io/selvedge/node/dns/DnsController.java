@@ -76,6 +76,7 @@ public final class DnsController implements AutoCloseable {
      * if necessary.
      */
     public synchronized void update(ServiceDnsSnapshot now) {
+        statusRegistry.publish(now);
         if (closed || (facts != null && facts.isSameAs(now))) {
             return;
         }

@@ -174,6 +174,7 @@ public final class StatusRegistry {
     private volatile List<UplinkState> uplinks = List.of();
     private volatile Replication replication = EMPTY;
     private volatile ServiceState serviceState = new ServiceState(TrustedServices.NONE, null, "", null);
+    private volatile @Nullable ServiceDnsSnapshot serviceInputs;
     private volatile @Nullable ViewAndPlan viewAndPlan;
     private volatile HostState host = new HostState(null, false);
     private final CompletableFuture<Void> started = new CompletableFuture<>();
@@ -196,6 +197,15 @@ public final class StatusRegistry {
      */
     public ActiveFaults warnings() {
         return warnings;
+    }
+
+    /** Returns the latest inputs for resolving Services, or null before the node has any. */
+    public @Nullable ServiceDnsSnapshot serviceInputs() {
+        return serviceInputs;
+    }
+
+    public void publish(ServiceDnsSnapshot snapshot) {
+        serviceInputs = snapshot;
     }
 
     public ServiceState serviceState() {

@@ -1,0 +1,126 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.cloud;
+
+import io.selvedge.authority.CloudAuthority;
+import io.selvedge.imports.DerivedServiceAllocator;
+import io.selvedge.imports.ImportPlanner;
+import io.selvedge.kube.imports.KubeImportWriter;
+import io.selvedge.node.NodeAuthority;
+import io.selvedge.node.settings.DnsSettings;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps the objects of global services up to date on the cloud node that reads the intent, until it
+ * is interrupted. The objects are written to Kubernetes, or added to the intent if that comes from a
+ * directory. Problems are warnings, because they do not affect the health of the node.
+ */
+final class GlobalServiceLoop implements Runnable {
+    private static final Logger LOG = LoggerFactory.getLogger(GlobalServiceLoop.class);
+    private static final String WARNING = "global-services";
+    private static final int MAX_REPORTED_PROBLEMS = 5;
+
+    /** The interval for checking the local node's state. The check causes no network traffic. */
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
+
+    private static final Duration RETRY_DELAY = Duration.ofSeconds(10);
+
+    /**
+     * The time that the node gets to load and replicate its records. Objects from an earlier run are
+     * deleted only afterwards, so that a restart changes no ClusterIP.
+     */
+    private static final Duration LOAD_TIME = Duration.ofMinutes(1);
+
+    private final CloudAuthority authority;
+    private final NodeAuthority.Host host;
+    private final DnsSettings dns;
+    private final @Nullable KubeImportWriter writer;
+    private final ImportPlanner planner = new ImportPlanner();
+    private DerivedServiceAllocator.Request request = DerivedServiceAllocator.Request.UNKNOWN;
+    private long completeAt = Long.MAX_VALUE;
+
+    /**
+     * Creates the loop.
+     *
+     * @param writer null if the intent comes from a directory
+     */
+    GlobalServiceLoop(CloudAuthority authority, NodeAuthority.Host host, DnsSettings dns, @Nullable KubeImportWriter writer) {
+        this.authority = authority;
+        this.host = host;
+        this.dns = dns;
+        this.writer = writer;
+    }
+
+    @Override
+    public void run() {
+        try (var _ = writer) {
+            while (true) {
+                try {
+                    Thread.sleep(runRound() ? Duration.ZERO : POLL_INTERVAL);
+                } catch (RuntimeException failed) {
+                    LOG.warn("failed to update the global services", failed);
+                    report(List.of("failed to update the global services: " + failed));
+                    Thread.sleep(RETRY_DELAY);
+                }
+            }
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /** Applies the node's current state, and returns whether more work is waiting. */
+    private boolean runRound() {
+        var facts = host.services().get();
+        if (facts == null || facts.view().settings() == null) {
+            return false;
+        }
+        long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
+        completeAt = Math.min(completeAt, millis + LOAD_TIME.toMillis());
+        boolean complete = millis >= completeAt;
+        var changed = planner.update(facts);
+        var problems = new ArrayList<>(planner.exportProblems());
+        boolean more = false;
+        if (writer == null) {
+            var next = new DerivedServiceAllocator.Request(changed.isEmpty() ? request.services() : planner.derivedServices(), complete);
+            if (!next.equals(request)) {
+                request = next;
+                authority.updateDerivedServices(next);
+            }
+        } else {
+            changed.forEach(id -> writer.update(id, planner.get(id)));
+            writer.updateDns(planner.dnsService(dns.externalAddresses(), dns.enabled() ? dns.externalPort() : 0));
+            if (complete) {
+                writer.markComplete();
+            }
+            if (authority.isStatusWriter()) {
+                more = writer.reconcile(millis, Instant.now());
+                writer.checkCorefile(planner.hasImports(), millis);
+                problems.addAll(0, writer.problems());
+            } else {
+                writer.close();
+            }
+        }
+        report(problems);
+        return more;
+    }
+
+    private void report(List<String> problems) {
+        int shown = Math.min(problems.size(), MAX_REPORTED_PROBLEMS);
+        if (problems.isEmpty()) {
+            host.warnings().clear(WARNING);
+        } else {
+            host.warnings()
+                    .raise(
+                            WARNING,
+                            String.join("; ", problems.subList(0, shown))
+                                    + (shown == problems.size() ? "" : "; and %d more problems".formatted(problems.size() - shown)));
+        }
+    }
+}

@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.imports;
+
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.ServiceSpec;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeSet;
+
+/**
+ * A local Service without a selector, which provides the ClusterIP of a global name.
+ *
+ * @param families the IP families of the ClusterIPs; never empty
+ * @param backends the endpoints to which kube-proxy sends the connections of cloud pods
+ */
+public record DerivedService(
+        String namespace,
+        String name,
+        SortedSet<ServiceSpec.Port> ports,
+        int affinitySeconds,
+        List<Family> families,
+        List<Backend> backends) {
+
+    /** An IP family. */
+    public enum Family {
+        IPV4,
+        IPV6;
+
+        public static Family of(IpAddress address) {
+            return address.isV6() ? IPV6 : IPV4;
+        }
+
+        /** Returns the name of the family in the Kubernetes API. */
+        public String apiName() {
+            return this == IPV6 ? "IPv6" : "IPv4";
+        }
+    }
+
+    /**
+     * One endpoint of a derived Service.
+     *
+     * @param targets the target port for each Service port that the endpoint serves
+     */
+    public record Backend(IpAddress address, SortedMap<ServiceSpec.Port, Integer> targets) {}
+
+    /** Returns the Service's {@code namespace/name}. */
+    public String id() {
+        return namespace + "/" + name;
+    }
+
+    /** Returns this Service without its endpoints, which change much more often than the rest. */
+    public DerivedService withoutBackends() {
+        return new DerivedService(namespace, name, ports, affinitySeconds, families, List.of());
+    }
+
+    /** Returns the Service as the authority publishes it, with addresses but without endpoints. */
+    ServiceSpec spec(List<IpAddress> clusterIps) {
+        return new ServiceSpec(
+                namespace,
+                name,
+                clusterIps,
+                ports,
+                affinitySeconds,
+                ServiceSpec.Distribution.EVEN,
+                new TreeSet<>(),
+                null);
+    }
+}

@@ -1,0 +1,155 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.imports;
+
+import io.selvedge.imports.DerivedService.Family;
+import io.selvedge.model.Cidr;
+import io.selvedge.model.DerivedServiceNames;
+import io.selvedge.model.Intent.ServiceIntent;
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.ServiceSpec;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.LongStream;
+
+/**
+ * Allocates the ClusterIPs of derived Services if the intent comes from a directory, where no API
+ * server allocates them. Not thread-safe.
+ *
+ * <p>A derived Service retains its address until it is deleted or a declared Service claims that
+ * address. New addresses come from the upper half of a Service CIDR, because users usually choose
+ * low addresses. The published records are the only persistent state.
+ */
+public final class DerivedServiceAllocator {
+    private static final int MAX_HOST_BITS = 20;
+
+    private final SortedMap<String, ServiceSpec> allocated = new TreeMap<>();
+    /** The Services of the previous run that have not been requested since the restart. */
+    private final Set<String> unconfirmed = new HashSet<>();
+
+    private final SortedSet<String> problems = new TreeSet<>();
+
+    /**
+     * The derived Services that should exist.
+     *
+     * @param complete whether the node has had time to load all its records; until then, a missing
+     *     Service of the previous run is not deleted
+     */
+    public record Request(List<DerivedService> services, boolean complete) {
+        public static final Request UNKNOWN = new Request(List.of(), false);
+    }
+
+    /** Restores the addresses of a published Service, if it is a derived Service. */
+    public void resume(ServiceSpec published) {
+        if (DerivedServiceNames.isDerived(published.name())
+                && !published.clusterIps().isEmpty()
+                && published.pods().isEmpty()) {
+            allocated.put(published.id(), published);
+            unconfirmed.add(published.id());
+        }
+    }
+
+    /** Returns the declared Services together with the derived Services. */
+    public SortedMap<String, ServiceIntent> addTo(
+            SortedMap<String, ServiceIntent> declared, Collection<Cidr> cidrs, Request request) {
+        problems.clear();
+        var requested = new HashSet<String>();
+        request.services().forEach(each -> requested.add(each.id()));
+        unconfirmed.removeIf(id -> request.complete() || requested.contains(id));
+        allocated.keySet().removeIf(id ->
+                declared.containsKey(id) || !(requested.contains(id) || unconfirmed.contains(id)));
+        if (allocated.isEmpty() && requested.isEmpty()) {
+            return declared;
+        }
+        var used = new HashSet<IpAddress>();
+        declared.values().forEach(each -> used.addAll(each.spec().clusterIps()));
+        allocated.replaceAll((_, spec) -> withUsableAddresses(spec, cidrs, used));
+        for (var service : request.services()) {
+            if (declared.containsKey(service.id())) {
+                problems.add(
+                        ("Service %s is declared in the manifests, but a global service needs that"
+                                        + " name; rename the declared Service")
+                                .formatted(service.id()));
+            } else {
+                allocated.put(service.id(), service.spec(addresses(service, cidrs, used)));
+            }
+        }
+        allocated.values().removeIf(spec -> spec.clusterIps().isEmpty());
+        var all = new TreeMap<>(declared);
+        allocated.forEach((id, spec) -> all.put(id, new ServiceIntent(spec, new TreeMap<>())));
+        return all;
+    }
+
+    /** Returns the problems of the last call to {@link #addTo}. */
+    public SortedSet<String> problems() {
+        return new TreeSet<>(problems);
+    }
+
+    private static ServiceSpec withUsableAddresses(
+            ServiceSpec spec, Collection<Cidr> cidrs, Set<IpAddress> used) {
+        var usable = new ArrayList<IpAddress>();
+        for (var address : spec.clusterIps()) {
+            if (cidrs.stream().anyMatch(cidr -> cidr.contains(address)) && used.add(address)) {
+                usable.add(address);
+            }
+        }
+        return spec.withFrontend(usable, spec.ports());
+    }
+
+    private List<IpAddress> addresses(
+            DerivedService service, Collection<Cidr> cidrs, Set<IpAddress> used) {
+        var before = allocated.get(service.id());
+        var current = before == null ? List.<IpAddress>of() : before.clusterIps();
+        var addresses = new ArrayList<IpAddress>();
+        for (var family : service.families()) {
+            var address =
+                    current.stream()
+                            .filter(each -> Family.of(each) == family)
+                            .findFirst()
+                            .or(() -> freeAddress(service.id(), family, cidrs, used));
+            if (address.isPresent()) {
+                used.add(address.get());
+                addresses.add(address.get());
+            } else {
+                problems.add(
+                        ("no %s address is free for the ClusterIP of a global service; add a CIDR to"
+                                        + " the Fabric's serviceCIDRs")
+                                .formatted(family.apiName()));
+            }
+        }
+        return addresses;
+    }
+
+    /**
+     * Searches from a position that depends on the name, so that a Service that returns usually
+     * gets its previous address, and a freed address is rarely reused while clients cache it.
+     */
+    private static Optional<IpAddress> freeAddress(
+            String id, Family family, Collection<Cidr> cidrs, Set<IpAddress> used) {
+        for (var cidr : cidrs) {
+            int bits = Math.min(cidr.base().bits() - cidr.length(), MAX_HOST_BITS);
+            if (Family.of(cidr.base()) == family && bits >= 2) {
+                long half = 1L << (bits - 1);
+                // The last address is the broadcast address of an IPv4 CIDR.
+                long size = half - 1;
+                var free =
+                        LongStream.range(0, size)
+                                .mapToObj(step -> cidr.address(half + Math.floorMod(id.hashCode() + step, size)))
+                                .filter(address -> !used.contains(address))
+                                .findFirst();
+                if (free.isPresent()) {
+                    return free;
+                }
+            }
+        }
+        return Optional.empty();
+    }
+}

@@ -1,0 +1,353 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.imports;
+
+import io.selvedge.imports.DerivedService.Backend;
+import io.selvedge.imports.DerivedService.Family;
+import io.selvedge.imports.ImportedService.Problem;
+import io.selvedge.model.Cidr;
+import io.selvedge.model.ClusterAdmission;
+import io.selvedge.model.ClusterRoutes;
+import io.selvedge.model.DerivedServiceNames;
+import io.selvedge.model.ExportedService;
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.ServiceSpec;
+import io.selvedge.model.Subject;
+import io.selvedge.plan.service.DnsFallbackPlan;
+import io.selvedge.plan.service.EndpointSelector.Verdict;
+import io.selvedge.plan.service.PeerLink;
+import io.selvedge.plan.service.ServiceDnsSnapshot;
+import io.selvedge.plan.service.ServiceFrontendPlanner;
+import io.selvedge.replication.service.GlobalService;
+import io.selvedge.replication.service.ImportedServices;
+import io.selvedge.replication.service.TrustedServices;
+import io.selvedge.replication.trust.ClusterSetView;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Computes the global services of a cluster from the records and probe results of a cloud node.
+ * Each update plans only the services whose inputs may have changed. Not thread-safe.
+ */
+public final class ImportPlanner {
+    /** The namespace of the Service through which CoreDNS reaches the zone {@code global}. */
+    public static final String DNS_NAMESPACE = "selvedge";
+
+    /** The name of the Service through which CoreDNS reaches the zone, as in FabEdge. */
+    public static final String DNS_NAME = "fabdns";
+
+    private static final int DNS_PORT = 53;
+
+    private final SortedMap<String, ImportedService> services = new TreeMap<>();
+    /** The local Services that have the label of a global Service. */
+    private final Set<String> labeled = new HashSet<>();
+    /** The global service of each derived Service, both as {@code namespace/name}. */
+    private final Map<String, String> owners = new HashMap<>();
+
+    private final SortedMap<String, String> exportProblems = new TreeMap<>();
+    private @Nullable Inputs inputs;
+
+    /** Applies a new snapshot, and returns the {@code namespace/name} of each changed service. */
+    public SortedSet<String> update(ServiceDnsSnapshot facts) {
+        var changed = new TreeSet<String>();
+        var before = inputs;
+        if (before != null && before.facts.isSameAs(facts)) {
+            return changed;
+        }
+        var now = new Inputs(facts);
+        for (var id : affected(before, now)) {
+            var next = plan(id, now);
+            var previous = next == null ? services.remove(id) : services.put(id, next);
+            if (!Objects.equals(previous, next)) {
+                Stream.ofNullable(previous).flatMap(each -> each.derived().stream()).forEach(each -> owners.remove(each.id()));
+                Stream.ofNullable(next).flatMap(each -> each.derived().stream()).forEach(each -> owners.put(each.id(), id));
+                changed.add(id);
+            }
+        }
+        inputs = now;
+        return changed;
+    }
+
+    /** Returns the global service {@code namespace/name}, or null if it does not exist. */
+    public @Nullable ImportedService get(String id) {
+        return services.get(id);
+    }
+
+    /** Returns all derived Services without their endpoints. */
+    public List<DerivedService> derivedServices() {
+        return services.values().stream().flatMap(each -> each.derived().stream()).map(DerivedService::withoutBackends).toList();
+    }
+
+    /** Returns whether another cluster exports a service to this cluster. */
+    public boolean hasImports() {
+        return inputs != null && inputs.imported.namesWithPrefix("").findAny().isPresent();
+    }
+
+    /** Returns a message for each labeled Service that other clusters cannot use. */
+    public Collection<String> exportProblems() {
+        return List.copyOf(exportProblems.values());
+    }
+
+    /**
+     * Returns the Service that leads to the DNS servers of the working connectors, or null if the
+     * cluster has no use for the zone {@code global}.
+     *
+     * @param addresses the configured addresses of the server; if empty, the pod gateway addresses
+     * @param port the server's port, or 0 if it is disabled
+     */
+    public @Nullable DerivedService dnsService(List<IpAddress> addresses, int port) {
+        var now = inputs;
+        if (now == null || port == 0 || (services.isEmpty() && !now.clusterSet.isMember())) {
+            return null;
+        }
+        var targets = new TreeMap<ServiceSpec.Port, Integer>();
+        targets.put(new ServiceSpec.Port("dns", "UDP", DNS_PORT, port, 0), port);
+        targets.put(new ServiceSpec.Port("dns-tcp", "TCP", DNS_PORT, port, 0), port);
+        var servers =
+                !addresses.isEmpty()
+                        ? addresses.stream()
+                        : now.connectors.stream()
+                                .sorted()
+                                .flatMap(connector -> Stream.ofNullable(now.facts.view().grant(connector)))
+                                .flatMap(grant -> DnsFallbackPlan.gateways(now.facts, grant.payload()).stream());
+        return new DerivedService(
+                DNS_NAMESPACE, DNS_NAME, new TreeSet<>(targets.keySet()), 0, now.families,
+                servers.map(address -> new Backend(address, targets)).toList());
+    }
+
+    @SuppressWarnings("ReferenceEquality") // each input is replaced only when it changes
+    private Set<String> affected(@Nullable Inputs before, Inputs now) {
+        var ids = new TreeSet<String>();
+        for (var id : now.facts.services().changedSince(before == null ? TrustedServices.NONE : before.facts.services())) {
+            var local = now.local(id);
+            if (local != null && local.options().global()) {
+                labeled.add(id);
+                ids.add(id);
+            } else if (labeled.remove(id)) {
+                ids.add(id);
+            }
+            Stream.ofNullable(owners.get(id)).forEach(ids::add);
+        }
+        if (before == null
+                || !before.routes.equals(now.routes)
+                || !before.families.equals(now.families)
+                || !before.clusterSet.equals(now.clusterSet)) {
+            ids.addAll(services.keySet());
+            ids.addAll(labeled);
+            ids.addAll(now.imported.names());
+            return ids;
+        }
+        ids.addAll(now.imported.changedSince(before.imported));
+        if (before.facts.view() != now.facts.view() || before.facts.plan() != now.facts.plan() || !before.facts.links().equals(now.facts.links())) {
+            ids.addAll(labeled);
+        }
+        return ids;
+    }
+
+    private @Nullable ImportedService plan(String id, Inputs now) {
+        var declared = labeled.contains(id) ? now.local(id) : null;
+        var local = declared == null ? null : declared.withPods(now.workingPods(id));
+        var problem = local == null ? null : exportProblem(local, now.clusterSet);
+        exportProblems.compute(id, (_, _) -> problem == null ? null : problem.message());
+        var merged = now.imported.get(id, local);
+        if (merged == null) {
+            return null;
+        }
+        var derived = new ArrayList<DerivedService>();
+        merged.derivedServices().forEach((name, service) -> derived.add(now.derive(name, service)));
+        return new ImportedService(
+                merged.namespace(),
+                merged.name(),
+                merged.isHeadless(),
+                merged.ports(),
+                merged.exporters().stream().map(now::describe).sorted(Comparator.comparing(ImportedService.Exporter::cluster)).toList(),
+                merged.conflicts().stream()
+                        .map(each -> new Problem(each.kind() == GlobalService.Conflict.Kind.TYPE ? "TypeConflict" : "PortConflict", each.message()))
+                        .toList(),
+                derived,
+                problem);
+    }
+
+    private static @Nullable Problem exportProblem(ServiceSpec local, ClusterSetView clusterSet) {
+        var subject = "Service %s has the label fabedge.io/global-service, but ".formatted(local.id());
+        if (!ExportedService.isGlobal(local)) {
+            return new Problem(
+                    "Unsupported",
+                    subject
+                            + (DerivedServiceNames.isDerived(local.name())
+                                    ? "its name is reserved for derived Services: remove the label"
+                                    : "an ExternalName Service cannot be global: remove the label"));
+        }
+        var own = clusterSet.own();
+        if (own == null || own.profile() == null) {
+            return null;
+        }
+        if (!own.admission().mayExport(local.namespace())) {
+            return new Problem(
+                    "NamespaceNotPermitted",
+                    subject
+                            + ("cluster %s may not export from that namespace: permit the namespace in"
+                                            + " the Cluster object on the host cluster %s")
+                                    .formatted(own.name(), clusterSet.host()));
+        }
+        var shared = own.admission().communities().keySet().stream().flatMap(name -> own.podCidrs(name).stream()).toList();
+        return local.pods().isEmpty() || local.pods().stream().anyMatch(pod -> isWithin(pod.address(), shared))
+                ? null
+                : new Problem(
+                        "NoSharedEndpoints",
+                        subject
+                                + ("none of its endpoints is a pod in a Community that is shared with another"
+                                                + " cluster: on the host cluster %s, add their edges or %s.connector"
+                                                + " to such a Community")
+                                        .formatted(clusterSet.host(), own.name()));
+    }
+
+    private static boolean isWithin(@Nullable IpAddress address, Collection<Cidr> prefixes) {
+        return address != null && prefixes.stream().anyMatch(prefix -> prefix.contains(address));
+    }
+
+    /** One snapshot, with the data that all services share. */
+    private static final class Inputs {
+        private final ServiceDnsSnapshot facts;
+        private final ClusterSetView clusterSet;
+        /** The connectors of this cluster that are not known to be down, the local node first. */
+        private final List<Subject> connectors;
+
+        private final List<ClusterRoutes> routes;
+        private final List<Family> families;
+        private final ImportedServices imported;
+        private final Map<String, List<Cidr>> reachableByCloud = new HashMap<>();
+        private @Nullable ServiceFrontendPlanner frontends;
+
+        Inputs(ServiceDnsSnapshot facts) {
+            var view = facts.view();
+            var settings = Stream.ofNullable(view.settings()).map(each -> each.payload()).toList();
+            this.facts = facts;
+            this.clusterSet = view.clusterSet();
+            this.connectors =
+                    settings.stream()
+                            .flatMap(each -> each.connectors().keySet().stream())
+                            .filter(each -> facts.links().getOrDefault(each, PeerLink.STABLE).state() != PeerLink.State.DOWN)
+                            .sorted(Comparator.comparing(each -> !each.equals(facts.plan().self())))
+                            .toList();
+            this.routes = connectors.stream().map(view::clusterRoutes).toList();
+            var served = familiesOf(settings.stream().flatMap(each -> each.serviceCidrs().stream()).map(Cidr::base));
+            this.families = served.isEmpty() ? List.of(Family.IPV4) : served;
+            this.imported = new ImportedServices(view, facts.exports(), connectors);
+        }
+
+        private static List<Family> familiesOf(Stream<IpAddress> addresses) {
+            return addresses.map(Family::of).distinct().sorted().toList();
+        }
+
+        @Nullable ServiceSpec local(String id) {
+            var trusted = facts.services().get(id);
+            return trusted == null ? null : trusted.spec();
+        }
+
+        /** Returns the endpoints of a local Service that are ready and whose node responds. */
+        List<ServiceSpec.Pod> workingPods(String id) {
+            frontends = frontends == null ? facts.frontendTable() : frontends;
+            var planner = frontends == null ? null : frontends.planner(id);
+            return planner == null
+                    ? List.of()
+                    : planner.dnsEndpoints(false).stream()
+                            .filter(each -> each.verdict() == Verdict.CHOSEN || each.verdict() == Verdict.FLAPPING)
+                            .map(each -> each.candidate())
+                            .map(each -> new ServiceSpec.Pod(null, each.pod().name(), each.address(), each.pod().more()))
+                            .toList();
+        }
+
+        ImportedService.Exporter describe(GlobalService.Exporter exporter) {
+            var spec = exporter.spec();
+            var cluster = exporter.isRemote() ? exporter.cluster() : facts.plan().self().cluster();
+            var frontend = local(exporter.isRemote() ? spec.namespace() + "/" + DerivedServiceNames.inCluster(spec.name(), cluster) : spec.id());
+            var known = routes.stream().flatMap(each -> Stream.ofNullable(each.clusters().get(cluster))).toList();
+            boolean down = exporter.isRemote() && !imported.reaches(cluster);
+            var path =
+                    !exporter.isRemote()
+                            ? ImportedService.Exporter.LOCAL
+                            : down
+                                    ? ImportedService.Exporter.DOWN
+                                    : known.stream().anyMatch(each -> each.state() == ClusterRoutes.State.DIRECT) ? "Direct" : "Relayed";
+            long since = known.stream().mapToLong(ClusterRoutes.Route::since).max().orElse(0);
+            return new ImportedService.Exporter(
+                    cluster,
+                    exporter.zone(),
+                    exporter.region(),
+                    path,
+                    down && since > 0 && since < Integer.MAX_VALUE * 2L ? Instant.ofEpochSecond(since) : null,
+                    frontend == null ? List.of() : frontend.clusterIps(),
+                    exporter.endpoints().stream().filter(Inputs::isServing).map(GlobalService.ClusterEndpoint::pod).toList());
+        }
+
+        private static boolean isServing(GlobalService.ClusterEndpoint endpoint) {
+            return endpoint.isReady() || endpoint.exporter().spec().options().unreadyServe();
+        }
+
+        /** Selects the nearest endpoints for each port and IP family, as the node agents do. */
+        DerivedService derive(String name, GlobalService service) {
+            var ports = service.ports();
+            var used = familiesOf(service);
+            var usable = service.endpoints().stream().filter(each -> isServing(each) && isReachableByCloud(each)).toList();
+            var targets = new TreeMap<IpAddress, SortedMap<ServiceSpec.Port, Integer>>();
+            for (var family : used) {
+                for (var port : ports) {
+                    var serving = usable.stream().filter(each -> Family.of(each.address()) == family && each.target(port) != 0).toList();
+                    for (var endpoint : GlobalService.nearest(serving)) {
+                        targets.computeIfAbsent(endpoint.address(), _ -> new TreeMap<>()).put(port, endpoint.target(port));
+                    }
+                }
+            }
+            var backends = targets.entrySet().stream().map(each -> new Backend(each.getKey(), each.getValue())).toList();
+            return new DerivedService(service.namespace(), name, ports, service.affinitySeconds(), used, backends);
+        }
+
+        /**
+         * Returns the IP families that this cluster shares with an exporter. They do not depend on
+         * the endpoints, so that the ClusterIPs stay the same while there are none.
+         */
+        private List<Family> familiesOf(GlobalService service) {
+            var exported =
+                    familiesOf(
+                            service.merged().stream()
+                                    .flatMap(each -> Stream.ofNullable(clusterSet.clusters().get(each.cluster())))
+                                    .flatMap(each -> each.admission().podCidrs().stream())
+                                    .map(Cidr::base));
+            var common = families.stream().filter(exported::contains).toList();
+            return common.isEmpty() ? List.of(families.getFirst()) : common;
+        }
+
+        private boolean isReachableByCloud(GlobalService.ClusterEndpoint endpoint) {
+            var cluster = endpoint.exporter().cluster();
+            return !endpoint.exporter().isRemote()
+                    || (imported.reaches(cluster)
+                            && isWithin(endpoint.address(), reachableByCloud.computeIfAbsent(cluster, this::prefixesSharedWithCloud)));
+        }
+
+        private List<Cidr> prefixesSharedWithCloud(String cluster) {
+            var own = clusterSet.own();
+            var other = clusterSet.clusters().get(cluster);
+            return own == null || other == null
+                    ? List.of()
+                    : own.admission().communities().entrySet().stream()
+                            .filter(community -> community.getValue().contains(ClusterAdmission.CLOUD_MEMBER))
+                            .flatMap(community -> other.podCidrs(community.getKey()).stream())
+                            .toList();
+        }
+    }
+}

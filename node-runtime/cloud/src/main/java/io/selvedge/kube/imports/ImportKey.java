@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.kube.imports;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.util.Comparator;
+
+/** Identifies a Kubernetes object that is written for global services. */
+record ImportKey(ImportKind kind, String namespace, String name) implements Comparable<ImportKey> {
+    private static final Comparator<ImportKey> ORDER =
+            Comparator.comparing(ImportKey::kind)
+                    .thenComparing(ImportKey::namespace)
+                    .thenComparing(ImportKey::name);
+
+    static ImportKey of(ImportKind kind, JsonNode object) {
+        var metadata = object.path("metadata");
+        return new ImportKey(kind, metadata.path("namespace").asText(), metadata.path("name").asText());
+    }
+
+    /** Returns the API path of all objects of this kind in this namespace. */
+    String collectionPath() {
+        return "%s/%s/namespaces/%s/%s"
+                .formatted(
+                        kind.apiVersion().contains("/") ? "/apis" : "/api",
+                        kind.apiVersion(),
+                        namespace,
+                        kind.plural());
+    }
+
+    String path() {
+        return collectionPath() + "/" + name;
+    }
+
+    @Override
+    public int compareTo(ImportKey other) {
+        return ORDER.compare(this, other);
+    }
+
+    @Override
+    public String toString() {
+        return "%s %s/%s".formatted(kind.kindName(), namespace, name);
+    }
+}

@@ -1,0 +1,261 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.kube.imports;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.selvedge.imports.DerivedService;
+import io.selvedge.imports.ImportedService;
+import io.selvedge.imports.ImportedService.Exporter;
+import io.selvedge.imports.ImportedService.Problem;
+import io.selvedge.intent.IntentKind;
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.ServiceSpec;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Gatherers;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Builds the desired Kubernetes objects of global services. A field whose value is null must be
+ * absent from the live object. No metadata is copied from another cluster.
+ */
+final class ImportObjects {
+    static final String SERVICE_NAME_LABEL = "kubernetes.io/service-name";
+
+    /** The limit of the EndpointSlice API. */
+    private static final int MAX_SLICE_ENDPOINTS = 1_000;
+
+    // The limits of the GlobalService CRD.
+    private static final int MAX_ENDPOINTS = 5_000;
+    private static final int MAX_PORTS = 1_000;
+    private static final int MAX_MESSAGE_LENGTH = 32_768;
+
+    private static final Pattern ZERO_GROUPS = Pattern.compile("(^|:)0(:0)+(:|$)");
+
+    private ImportObjects() {}
+
+    /** Returns the GlobalService of a global service, its derived Services and their slices. */
+    static Map<ImportKey, ObjectNode> of(ImportedService service) {
+        var objects = new TreeMap<ImportKey, ObjectNode>();
+        var global = add(objects, ImportKind.GLOBAL_SERVICE, service.namespace(), service.name());
+        spec(global.putObject("spec"), service);
+        status(global.putObject("status"), service);
+        service.derived().forEach(derived -> objects.putAll(of(derived)));
+        objects.values().forEach(object -> labels(object).put(IntentKind.IMPORT_LABEL, service.name()));
+        return objects;
+    }
+
+    /** Returns a Service without a selector, and its EndpointSlices. */
+    static Map<ImportKey, ObjectNode> of(DerivedService service) {
+        var objects = new TreeMap<ImportKey, ObjectNode>();
+        var spec = add(objects, ImportKind.SERVICE, service.namespace(), service.name()).putObject("spec");
+        spec.put("type", "ClusterIP").putNull("selector").putNull("externalIPs");
+        spec.put("ipFamilyPolicy", service.families().size() > 1 ? "PreferDualStack" : "SingleStack");
+        if (service.families().size() == 1) {
+            spec.putArray("ipFamilies").add(service.families().getFirst().apiName());
+        }
+        ports(spec.putArray("ports"), service.ports());
+        if (service.affinitySeconds() == 0) {
+            spec.put("sessionAffinity", "None").putNull("sessionAffinityConfig");
+        } else {
+            spec.put("sessionAffinity", "ClientIP")
+                    .withObject("/sessionAffinityConfig/clientIP")
+                    .put("timeoutSeconds", service.affinitySeconds());
+        }
+        service.families().forEach(family -> addSlices(objects, service, family));
+        return objects;
+    }
+
+    /**
+     * Adds the slices of one IP family. All endpoints of a slice have the same target ports. Slices
+     * are numbered, so that a failover replaces the endpoints with a single write.
+     */
+    private static void addSlices(
+            Map<ImportKey, ObjectNode> objects, DerivedService service, DerivedService.Family family) {
+        var groups = new LinkedHashMap<SortedMap<ServiceSpec.Port, Integer>, SortedSet<IpAddress>>();
+        for (var backend : service.backends()) {
+            if (DerivedService.Family.of(backend.address()) == family) {
+                groups.computeIfAbsent(backend.targets(), _ -> new TreeSet<>()).add(backend.address());
+            }
+        }
+        int number = 0;
+        for (var group : groups.entrySet()) {
+            for (var addresses :
+                    group.getValue().stream().gather(Gatherers.windowFixed(MAX_SLICE_ENDPOINTS)).toList()) {
+                var name = "%s-%s-%d".formatted(service.name(), family == DerivedService.Family.IPV6 ? "v6" : "v4", number++);
+                var slice = add(objects, ImportKind.SLICE, service.namespace(), name);
+                labels(slice)
+                        .put(SERVICE_NAME_LABEL, service.name())
+                        .put("endpointslice.kubernetes.io/managed-by", ImportKind.MANAGER);
+                slice.put("addressType", family.apiName());
+                var ports = slice.putArray("ports");
+                group.getKey().forEach((port, target) -> addPort(ports, port, target));
+                var endpoints = slice.putArray("endpoints");
+                for (var address : addresses) {
+                    var endpoint = endpoints.addObject();
+                    endpoint.putArray("addresses").add(text(address));
+                    endpoint.putObject("conditions").put("ready", true);
+                }
+            }
+        }
+    }
+
+    /** Fills in FabEdge's spec, which lists the pods of a headless service and otherwise ClusterIPs. */
+    private static void spec(ObjectNode spec, ImportedService service) {
+        spec.put("type", service.headless() ? "Headless" : "ClusterIP");
+        ports(spec.putArray("ports"), service.ports().stream().limit(MAX_PORTS).toList());
+        var endpoints = spec.putArray("endpoints");
+        for (var exporter : service.exporters()) {
+            if (!service.headless()) {
+                if (!exporter.clusterIps().isEmpty()) {
+                    addEndpoint(endpoints, exporter, exporter.clusterIps());
+                }
+                continue;
+            }
+            var pods =
+                    exporter.endpoints().stream()
+                            .collect(
+                                    Collectors.groupingBy(
+                                            pod -> pod.name().isEmpty() ? String.valueOf(pod.address()) : pod.name(),
+                                            TreeMap::new,
+                                            Collectors.toList()));
+            for (var same : pods.values().stream().limit(Math.max(0, MAX_ENDPOINTS - endpoints.size())).toList()) {
+                var pod = same.getFirst();
+                var addresses = same.stream().map(ServiceSpec.Pod::address).filter(Objects::nonNull).toList();
+                var endpoint = addEndpoint(endpoints, exporter, addresses);
+                endpoint.put("hostname", orNull(pod.traits().hostname())).putNull("targetRef");
+                if (!pod.name().isEmpty()) {
+                    endpoint.putObject("targetRef")
+                            .put("kind", "Pod")
+                            .put("namespace", service.namespace())
+                            .put("name", pod.name());
+                }
+            }
+        }
+    }
+
+    private static ObjectNode addEndpoint(ArrayNode endpoints, Exporter exporter, List<IpAddress> addresses) {
+        var endpoint = endpoints.addObject().put("cluster", exporter.cluster());
+        var texts = endpoint.putArray("addresses");
+        addresses.stream().distinct().forEach(address -> texts.add(text(address)));
+        return endpoint.put("zone", orNull(exporter.zone())).put("region", orNull(exporter.region()));
+    }
+
+    private static void status(ObjectNode status, ImportedService service) {
+        var clusters = status.putArray("clusters");
+        for (var exporter : service.exporters()) {
+            clusters.addObject()
+                    .put("name", exporter.cluster())
+                    .put("path", exporter.path())
+                    .put("endpoints", exporter.endpoints().size())
+                    .put("staleSince", Objects.toString(exporter.staleSince(), null));
+        }
+        status.put(
+                "staleSince",
+                service.exporters().stream()
+                        .map(Exporter::staleSince)
+                        .filter(Objects::nonNull)
+                        .sorted()
+                        .findFirst()
+                        .map(Object::toString)
+                        .orElse(null));
+        var conditions = status.putArray("conditions");
+        addCondition(conditions, "Accepted", true, new Problem("Managed", "Selvedge derives this object from the exported Services"));
+        boolean ready = service.exporters().stream().anyMatch(each -> !each.isDown() && !each.endpoints().isEmpty());
+        addCondition(
+                conditions,
+                "Ready",
+                ready,
+                new Problem(
+                        ready ? "EndpointsAvailable" : "NoEndpoints",
+                        service.exporters().stream().map(ImportObjects::describe).collect(Collectors.joining("; "))));
+        var conflicts = service.conflicts();
+        addCondition(
+                conditions,
+                "Conflict",
+                !conflicts.isEmpty(),
+                conflicts.isEmpty()
+                        ? new Problem("NoConflicts", "all clusters export the same type and ports")
+                        : new Problem(
+                                conflicts.getFirst().reason(),
+                                conflicts.stream().map(Problem::message).collect(Collectors.joining("\n"))));
+        if (service.exportProblem() != null) {
+            addCondition(conditions, "Exported", false, service.exportProblem());
+        }
+    }
+
+    private static String describe(Exporter exporter) {
+        int count = exporter.endpoints().size();
+        return !exporter.isDown()
+                ? "cluster %s has %d working endpoint%s".formatted(exporter.cluster(), count, count == 1 ? "" : "s")
+                : "cluster %s is unreachable%s"
+                        .formatted(
+                                exporter.cluster(),
+                                exporter.staleSince() == null ? "" : ", and its data is from " + exporter.staleSince());
+    }
+
+    private static void addCondition(ArrayNode conditions, String type, boolean value, Problem details) {
+        var message = details.message();
+        conditions.addObject()
+                .put("type", type)
+                .put("status", value ? "True" : "False")
+                .put("reason", details.reason())
+                .put("message", message.substring(0, Math.min(message.length(), MAX_MESSAGE_LENGTH)));
+    }
+
+    private static void ports(ArrayNode array, Collection<ServiceSpec.Port> ports) {
+        ports.forEach(port -> addPort(array, port, port.port()));
+    }
+
+    private static void addPort(ArrayNode array, ServiceSpec.Port port, int number) {
+        array.addObject().put("name", port.name()).put("protocol", port.protocol()).put("port", number);
+    }
+
+    private static ObjectNode add(Map<ImportKey, ObjectNode> objects, ImportKind kind, String namespace, String name) {
+        var object = JsonNodeFactory.instance.objectNode().put("apiVersion", kind.apiVersion()).put("kind", kind.kindName());
+        object.putObject("metadata").put("namespace", namespace).put("name", name);
+        labels(object).put(ImportKind.MANAGED_BY_LABEL, ImportKind.MANAGER);
+        objects.put(new ImportKey(kind, namespace, name), object);
+        return object;
+    }
+
+    private static ObjectNode labels(ObjectNode object) {
+        return object.withObject("/metadata/labels");
+    }
+
+    /** Returns the Service that an EndpointSlice belongs to. */
+    static ImportKey serviceOf(JsonNode slice) {
+        return new ImportKey(
+                ImportKind.SERVICE,
+                slice.at("/metadata/namespace").asText(),
+                slice.at("/metadata/labels").path(SERVICE_NAME_LABEL).asText());
+    }
+
+    /** Formats an address as in RFC 5952, because the EndpointSlice API rejects other forms. */
+    private static String text(IpAddress address) {
+        var text = address.toString();
+        return ZERO_GROUPS
+                .matcher(text)
+                .results()
+                .max(Comparator.comparingLong(run -> run.group().chars().filter(each -> each == '0').count()))
+                .map(run -> text.substring(0, run.start()) + "::" + text.substring(run.end()))
+                .orElse(text);
+    }
+
+    private static @Nullable String orNull(String text) {
+        return text.isEmpty() ? null : text;
+    }
+}

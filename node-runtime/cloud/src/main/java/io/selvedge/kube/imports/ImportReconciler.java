@@ -1,0 +1,332 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.kube.imports;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.selvedge.imports.ImportPlanner;
+import io.selvedge.kube.client.KubeApiConnectionConfig;
+import io.selvedge.model.Backoff;
+import java.net.HttpURLConnection;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.NavigableSet;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reconciles the managed Kubernetes objects of global services with their desired state. Only the
+ * objects whose desired or live state has changed are compared. Not thread-safe.
+ *
+ * <p>A missing object is created, which fails if a foreign object has its name. Every other write
+ * names the resource version of a managed object. A foreign object is therefore never modified.
+ */
+final class ImportReconciler {
+    /** The Service through which the cluster's CoreDNS reaches the zone {@code global}. */
+    static final ImportKey DNS_SERVICE =
+            new ImportKey(ImportKind.SERVICE, ImportPlanner.DNS_NAMESPACE, ImportPlanner.DNS_NAME);
+
+    /** The number of objects per round, so that a large import does not delay a failover. */
+    private static final int BATCH_SIZE = 20;
+
+    private static final Backoff RETRIES = Backoff.between(Duration.ofSeconds(1), Duration.ofSeconds(16));
+
+    private final Map<String, Set<ImportKey>> keysByOwner = new HashMap<>();
+    private final NavigableMap<ImportKey, ObjectNode> desired = new TreeMap<>();
+    private final Map<ImportKey, ObjectNode> live = new HashMap<>();
+    private final Set<String> namespaces = new HashSet<>();
+    private final NavigableSet<ImportKey> changed = new TreeSet<>();
+    private final Map<ImportKey, Failure> failures = new TreeMap<>();
+    private final NavigableSet<ImportKey> withoutNamespace = new TreeSet<>();
+    /** The objects that were desired earlier in this run, until the desired state is complete. */
+    private final Set<ImportKey> withdrawn = new HashSet<>();
+
+    private boolean complete;
+
+    /** Sends requests to the API server. */
+    interface Api {
+        /**
+         * Sends a request and returns the response.
+         *
+         * @throws KubernetesClientException if the request fails
+         */
+        ObjectNode send(String method, String path, JsonNode body);
+    }
+
+    private record Failure(String message, Backoff backoff, long retryAt) {}
+
+    /** Replaces the desired objects of one owner, such as a global service. */
+    void desire(String owner, Map<ImportKey, ObjectNode> objects) {
+        var before = objects.isEmpty() ? keysByOwner.remove(owner) : keysByOwner.put(owner, Set.copyOf(objects.keySet()));
+        for (var key : before == null ? Set.<ImportKey>of() : before) {
+            if (!objects.containsKey(key)) {
+                desired.remove(key);
+                changed.add(key);
+                if (!complete) {
+                    withdrawn.add(key);
+                }
+            }
+        }
+        objects.forEach((key, object) -> {
+            if (!object.equals(desired.put(key, object))) {
+                changed.add(key);
+            }
+        });
+    }
+
+    /**
+     * Allows the deletion of objects from an earlier run. Before this call, they may be missing from
+     * the desired state only because the node is still loading its records.
+     */
+    void markComplete() {
+        if (!complete) {
+            complete = true;
+            withdrawn.clear();
+            changed.addAll(live.keySet());
+        }
+    }
+
+    /** Discards the live state, which the caller must report again before the next round. */
+    void reset() {
+        live.clear();
+        namespaces.clear();
+        changed.addAll(desired.keySet());
+        changed.addAll(withoutNamespace);
+    }
+
+    /** Records a listed, modified or deleted object, unless a later version is already known. */
+    void observe(ImportKind kind, ObjectNode object, boolean deleted) {
+        var key = ImportKey.of(kind, object);
+        var known = live.get(key);
+        if (known == null || version(object) > version(known) || (deleted && version(object) == version(known))) {
+            store(key, deleted ? null : object);
+            changed.add(key);
+        }
+    }
+
+    /** Records whether objects can be created in a namespace. */
+    void observeNamespace(String namespace, boolean usable) {
+        if (usable ? namespaces.add(namespace) : namespaces.remove(namespace)) {
+            desired.keySet().stream().filter(key -> key.namespace().equals(namespace)).forEach(changed::add);
+        }
+    }
+
+    boolean isEmpty() {
+        return desired.isEmpty() && live.isEmpty();
+    }
+
+    /** Returns the ClusterIP of {@link #DNS_SERVICE}, or an empty string if it does not exist. */
+    String dnsAddress() {
+        var service = live.get(DNS_SERVICE);
+        return service == null ? "" : service.at("/spec/clusterIP").asText();
+    }
+
+    /** Returns a message for each object that cannot be written, and for each missing namespace. */
+    SortedSet<String> problems() {
+        var problems = new TreeSet<String>();
+        failures.values().forEach(failure -> problems.add(failure.message()));
+        withoutNamespace.stream()
+                .map(ImportKey::namespace)
+                .distinct()
+                .forEach(namespace ->
+                        problems.add(
+                                ("the global services of namespace %s have no GlobalService and no"
+                                                + " ClusterIP, because that namespace does not exist in this"
+                                                + " cluster: run 'kubectl create namespace %1$s' to use them")
+                                        .formatted(namespace)));
+        return problems;
+    }
+
+    /**
+     * Writes a batch of changes, and returns whether more changes are waiting.
+     *
+     * @param millis the time of a monotonic clock
+     * @throws KubernetesClientException if the API server is unavailable
+     */
+    boolean reconcile(Api api, long millis, Instant now) {
+        failures.forEach((key, failure) -> {
+            if (millis >= failure.retryAt()) {
+                changed.add(key);
+            }
+        });
+        int written = 0;
+        while (!changed.isEmpty() && written < BATCH_SIZE) {
+            var key = changed.removeFirst();
+            try {
+                written += reconcile(api, key, now) ? 1 : 0;
+                failures.remove(key);
+            } catch (KubernetesClientException failed) {
+                // A failing admission webhook causes an internal error for only some objects.
+                if (!KubeApiConnectionConfig.isObjectError(failed) && failed.getCode() != HttpURLConnection.HTTP_INTERNAL_ERROR) {
+                    changed.add(key);
+                    throw failed;
+                }
+                written++;
+                onRejected(key, failed, millis);
+            }
+        }
+        return !changed.isEmpty();
+    }
+
+    private void onRejected(ImportKey key, KubernetesClientException failed, long millis) {
+        var before = failures.get(key);
+        var backoff = before == null ? RETRIES : before.backoff().doubled();
+        var message =
+                failed.getCode() == HttpURLConnection.HTTP_CONFLICT && !live.containsKey(key)
+                        ? "%s exists but is not managed by Selvedge: delete it, so that Selvedge can create it".formatted(key)
+                        : "failed to write %s: %s"
+                                .formatted(key, KubeApiConnectionConfig.describe(failed, "run 'kubectl apply -f deploy/chart/rbac'"));
+        failures.put(key, new Failure(message, backoff, millis + backoff.pause().toMillis()));
+    }
+
+    /** Reconciles one object, and returns whether it sent a request. */
+    private boolean reconcile(Api api, ImportKey key, Instant now) {
+        var target = desired.get(key);
+        var existing = live.get(key);
+        withoutNamespace.remove(key);
+        if (existing != null && existing.path("metadata").hasNonNull("deletionTimestamp")) {
+            return false;
+        }
+        if (target == null) {
+            return existing != null && mayDelete(key, existing) && delete(api, key, existing);
+        }
+        if (!namespaces.contains(key.namespace())) {
+            withoutNamespace.add(key);
+            return false;
+        }
+        // kube-proxy would add the endpoints to any Service with that name, even a foreign Service.
+        if (key.kind() == ImportKind.SLICE && !live.containsKey(ImportObjects.serviceOf(target))) {
+            return existing != null && delete(api, key, existing);
+        }
+        if (existing != null && needsReplacement(existing, target)) {
+            changed.add(key);
+            return delete(api, key, existing);
+        }
+        var content = target.deepCopy();
+        var status = content.remove("status");
+        boolean differs = existing == null || !matches(existing, content);
+        if (existing == null) {
+            existing = write(api, key, "POST", key.collectionPath(), overlay(JsonNodeFactory.instance.objectNode(), content));
+        } else if (differs) {
+            existing = write(api, key, "PUT", key.path(), overlay(existing.deepCopy(), content));
+        }
+        return (status instanceof ObjectNode fields && writeStatus(api, key, existing, fields, now)) || differs;
+    }
+
+    private boolean mayDelete(ImportKey key, JsonNode existing) {
+        // The Corefile contains the address of the DNS Service, so that address must never change.
+        return !key.equals(DNS_SERVICE)
+                && (complete
+                        || withdrawn.contains(key)
+                        || (key.kind() == ImportKind.SLICE && desired.containsKey(ImportObjects.serviceOf(existing))));
+    }
+
+    /** Returns whether the primary IP family of a Service differs, which cannot be updated. */
+    private static boolean needsReplacement(JsonNode existing, JsonNode target) {
+        var family = target.at("/spec/ipFamilies/0");
+        return !family.isMissingNode() && !family.equals(existing.at("/spec/ipFamilies/0"));
+    }
+
+    private boolean writeStatus(Api api, ImportKey key, ObjectNode existing, ObjectNode status, Instant now) {
+        long generation = existing.at("/metadata/generation").asLong();
+        status.put("observedGeneration", generation);
+        for (var condition : status.path("conditions")) {
+            var since = now.truncatedTo(ChronoUnit.SECONDS).toString();
+            for (var before : existing.at("/status/conditions")) {
+                if (before.path("type").equals(condition.path("type")) && before.path("status").equals(condition.path("status"))) {
+                    since = before.path("lastTransitionTime").asText();
+                }
+            }
+            ((ObjectNode) condition).put("lastTransitionTime", since).put("observedGeneration", generation);
+        }
+        if (matches(existing.path("status"), status)) {
+            return false;
+        }
+        var object = existing.deepCopy();
+        overlay(object.putObject("status"), status);
+        write(api, key, "PUT", key.path() + "/status", object);
+        return true;
+    }
+
+    private ObjectNode write(Api api, ImportKey key, String method, String path, ObjectNode object) {
+        var stored = api.send(method, path, object);
+        store(key, stored);
+        return stored;
+    }
+
+    private boolean delete(Api api, ImportKey key, JsonNode existing) {
+        var options = JsonNodeFactory.instance.objectNode();
+        options.putObject("preconditions")
+                .put("uid", existing.at("/metadata/uid").asText())
+                .put("resourceVersion", existing.at("/metadata/resourceVersion").asText());
+        try {
+            api.send("DELETE", key.path(), options);
+        } catch (KubernetesClientException failed) {
+            if (failed.getCode() != HttpURLConnection.HTTP_NOT_FOUND) {
+                throw failed;
+            }
+        }
+        store(key, null);
+        return true;
+    }
+
+    private void store(ImportKey key, @Nullable ObjectNode object) {
+        if (object != null) {
+            object.withObject("/metadata").remove("managedFields");
+        }
+        var before = object == null ? live.remove(key) : live.put(key, object);
+        if (key.kind() == ImportKind.SERVICE && (before == null) != (object == null)) {
+            var first = new ImportKey(ImportKind.SLICE, key.namespace(), key.name() + "-");
+            changed.addAll(desired.subMap(first, new ImportKey(ImportKind.SLICE, key.namespace(), key.name() + ".")).keySet());
+        }
+    }
+
+    private static long version(JsonNode object) {
+        return object.at("/metadata/resourceVersion").asLong();
+    }
+
+    /** Returns whether an object has all desired values. Lists must have exactly the desired items. */
+    private static boolean matches(JsonNode existing, JsonNode target) {
+        if (target.isNull()) {
+            return existing.isMissingNode() || existing.isNull();
+        }
+        if (target.isObject()) {
+            return target.properties().stream().allMatch(field -> matches(existing.path(field.getKey()), field.getValue()));
+        }
+        if (target.isArray()) {
+            return existing.size() == target.size()
+                    && IntStream.range(0, target.size()).allMatch(at -> matches(existing.path(at), target.path(at)));
+        }
+        return existing.asText().equals(target.asText());
+    }
+
+    /** Copies the desired values into an object, and preserves fields such as the ClusterIP. */
+    private static ObjectNode overlay(ObjectNode object, JsonNode target) {
+        for (var field : target.properties()) {
+            var name = field.getKey();
+            var value = field.getValue();
+            if (value.isNull()) {
+                object.remove(name);
+            } else if (value.isObject()) {
+                overlay(object.withObjectProperty(name), value);
+            } else if (value.isArray()) {
+                var items = object.putArray(name);
+                value.forEach(item -> items.add(item.isObject() ? overlay(object.objectNode(), item) : item));
+            } else {
+                object.set(name, value);
+            }
+        }
+        return object;
+    }
+}

@@ -1,0 +1,223 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.kube.imports;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
+import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.fabric8.kubernetes.client.Watcher;
+import io.selvedge.imports.DerivedService;
+import io.selvedge.imports.ImportedService;
+import io.selvedge.intent.ApiKind;
+import io.selvedge.kube.client.KubeApiClient;
+import io.selvedge.kube.client.KubeApiConnectionConfig;
+import io.selvedge.model.Backoff;
+import java.io.IOException;
+import java.net.HttpURLConnection;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.SortedSet;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.BiConsumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Maintains the GlobalService objects, derived Services and EndpointSlices of a cluster. It watches
+ * the managed objects and the namespaces, but only while there are objects to maintain. Calls block.
+ * Not thread-safe.
+ */
+public final class KubeImportWriter implements AutoCloseable {
+    private static final long PAGE_SIZE = 250;
+
+    /** The interval for listing all objects again, because a watch can fail without notification. */
+    private static final Duration RESYNC_INTERVAL = Duration.ofMinutes(5);
+
+    private static final Duration COREFILE_CHECK_INTERVAL = Duration.ofSeconds(30);
+    private static final Duration REPORT_ERRORS_AFTER = Duration.ofSeconds(4);
+    private static final ApiKind NAMESPACES = new NamespaceKind("v1", "Namespace", "namespaces", false);
+
+    private final KubeApiConnectionConfig access;
+    private final ImportReconciler reconciler = new ImportReconciler();
+    private Backoff backoff = Backoff.between(Duration.ofMillis(500), Duration.ofSeconds(8));
+    private @Nullable Session session;
+    private boolean listed;
+    private long retryAt = Long.MIN_VALUE;
+    private long corefileCheckAt = Long.MIN_VALUE;
+    private @Nullable String error;
+    private @Nullable String corefileProblem;
+
+    private record NamespaceKind(String apiVersion, String kindName, String plural, boolean isNamespaced) implements ApiKind {}
+
+    /** A connection with its watches, whose events wait in a queue for the writer's thread. */
+    private record Session(KubeApiClient client, Queue<Runnable> events, long expiresAt) {}
+
+    public KubeImportWriter(KubeApiConnectionConfig access) {
+        this.access = access;
+    }
+
+    /** Sets the desired state of the global service {@code namespace/name}. Null deletes it. */
+    public void update(String id, @Nullable ImportedService service) {
+        reconciler.desire(id, service == null ? Map.of() : ImportObjects.of(service));
+    }
+
+    /** Sets the Service that leads to the connectors' DNS servers. Null deletes only its endpoints. */
+    public void updateDns(@Nullable DerivedService service) {
+        reconciler.desire("", service == null ? Map.of() : ImportObjects.of(service));
+    }
+
+    /** Allows the deletion of objects from an earlier run, once the node has loaded its records. */
+    public void markComplete() {
+        reconciler.markComplete();
+    }
+
+    /**
+     * Writes a batch of changes, and returns whether more changes are waiting. A failure is reported
+     * in {@link #problems} and retried by a later call.
+     *
+     * @param millis the time of a monotonic clock
+     */
+    public boolean reconcile(long millis, Instant now) {
+        if (millis < retryAt) {
+            return false;
+        }
+        if (listed && reconciler.isEmpty()) {
+            disconnect();
+            error = null;
+            return false;
+        }
+        try {
+            var client = connect(millis);
+            boolean more = reconciler.reconcile((method, path, body) -> send(client, method, path, body), millis, now);
+            backoff = backoff.reset();
+            error = null;
+            return more;
+        } catch (IOException | KubernetesClientException failed) {
+            disconnect();
+            // A cluster without global services needs no permissions for them.
+            if (backoff.pause().compareTo(REPORT_ERRORS_AFTER) >= 0 && !reconciler.isEmpty()) {
+                error =
+                        "failed to update the objects of global services on the API server of %s: %s"
+                                .formatted(access, KubeApiConnectionConfig.describe(failed, "run 'kubectl apply -f deploy/chart/rbac'"));
+            }
+            listed = false;
+            retryAt = millis + backoff.pause().toMillis();
+            backoff = backoff.doubled();
+            return false;
+        }
+    }
+
+    /**
+     * Checks periodically that the cluster's CoreDNS forwards to the DNS Service. A cluster with
+     * another DNS server, or with a Corefile that imports other files, is assumed to be configured.
+     *
+     * @param needed whether other clusters export services to this cluster
+     */
+    public void checkCorefile(boolean needed, long millis) {
+        var address = reconciler.dnsAddress();
+        if (!needed || address.isEmpty()) {
+            corefileProblem = null;
+        } else if (session != null && millis >= corefileCheckAt) {
+            corefileCheckAt = millis + COREFILE_CHECK_INTERVAL.toMillis();
+            try {
+                var corefile = session.client().send("GET", "/api/v1/namespaces/kube-system/configmaps/coredns", null).at("/data/Corefile").asText();
+                corefileProblem = corefileProblem(corefile, address);
+            } catch (IOException unreadable) {
+                corefileProblem = null;
+            }
+        }
+    }
+
+    static @Nullable String corefileProblem(String corefile, String address) {
+        var words = corefile.replaceAll("#.*", "").lines().flatMap(line -> Stream.of(line.split("\\s+", -1)));
+        return corefile.isEmpty() || words.anyMatch(word -> word.equals("import") || word.equals(address) || word.equals(address + ":53") || word.equals("[" + address + "]:53") || word.endsWith(":1053"))
+                ? null
+                : ("cloud pods cannot resolve global services, because CoreDNS does not forward"
+                                + " svc.global to %s: run 'kubectl -n kube-system edit configmap coredns' and add"
+                                + " the server block from docs/concepts/dns.md")
+                        .formatted(address);
+    }
+
+    /** Returns the current problems, each with its fix. */
+    public SortedSet<String> problems() {
+        var problems = reconciler.problems();
+        Stream.of(error, corefileProblem).filter(Objects::nonNull).forEach(problems::add);
+        return problems;
+    }
+
+    /** Applies the queued watch events, and starts a new session if the current one has ended. */
+    private KubeApiClient connect(long millis) throws IOException {
+        while (session != null && !session.events().isEmpty()) {
+            session.events().remove().run();
+        }
+        if (session != null && millis < session.expiresAt()) {
+            return session.client();
+        }
+        disconnect();
+        var next = new Session(new KubeApiClient(access), new ConcurrentLinkedQueue<>(), millis + RESYNC_INTERVAL.toMillis());
+        session = next;
+        reconciler.reset();
+        for (var kind : ImportKind.values()) {
+            try {
+                listAndWatch(next, kind, (object, deleted) -> reconciler.observe(kind, object, deleted));
+            } catch (KubernetesClientException failed) {
+                // Derived Services also work without the GlobalService CRD.
+                if (kind != ImportKind.GLOBAL_SERVICE || failed.getCode() != HttpURLConnection.HTTP_NOT_FOUND) {
+                    throw failed;
+                }
+            }
+        }
+        listAndWatch(next, NAMESPACES, (object, deleted) ->
+                reconciler.observeNamespace(KubeApiClient.name(object), !deleted && !object.path("metadata").hasNonNull("deletionTimestamp")));
+        listed = true;
+        return next.client();
+    }
+
+    private void listAndWatch(Session current, ApiKind kind, BiConsumer<ObjectNode, Boolean> observer) {
+        var client = current.client();
+        long version = client.list(kind, PAGE_SIZE, object -> observer.accept(json(client, kind, object), false));
+        client.watch(
+                kind,
+                version,
+                (action, object) -> {
+                    if (action != Watcher.Action.BOOKMARK && action != Watcher.Action.ERROR) {
+                        var json = json(client, kind, object);
+                        current.events().add(() -> observer.accept(json, action == Watcher.Action.DELETED));
+                    }
+                },
+                _ -> current.events().add(() -> {
+                    throw new KubernetesClientException("the watch of %s has ended".formatted(kind.plural()));
+                }));
+    }
+
+    private static ObjectNode json(KubeApiClient client, ApiKind kind, GenericKubernetesResource object) {
+        return client.fabric8()
+                .getKubernetesSerialization()
+                .convertValue(object, ObjectNode.class)
+                .put("apiVersion", kind.apiVersion())
+                .put("kind", kind.kindName());
+    }
+
+    private static ObjectNode send(KubeApiClient client, String method, String path, JsonNode body) {
+        var response = client.fabric8().raw(path, method, body.toString());
+        return client.fabric8().getKubernetesSerialization().unmarshal(response, ObjectNode.class);
+    }
+
+    private void disconnect() {
+        if (session != null) {
+            session.client().close();
+            session = null;
+        }
+    }
+
+    /** Closes the connection. A later call to {@link #reconcile} opens a new connection. */
+    @Override
+    public void close() {
+        disconnect();
+        listed = false;
+    }
+}
