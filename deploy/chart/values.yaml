@@ -114,7 +114,8 @@ uninstall:
   authority: false
 
 # Installs admission policies that reject overlapping CIDRs, and prevent kubelets from changing the
-# fabedge.io annotations of their Nodes.
+# fabedge.io annotations of their Nodes. A third policy limits the cloud node to writing the Services
+# and EndpointSlices of global services.
 admission: true
 
 monitoring:

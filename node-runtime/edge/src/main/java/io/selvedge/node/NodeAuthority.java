@@ -93,6 +93,7 @@ public interface NodeAuthority extends AutoCloseable {
      * The services that a node provides to the authority that runs on it.
      *
      * @param view returns the node's current view; called from many threads
+     * @param services returns the node's Services and exports, or null before it has loaded them
      * @param lastSeen returns the time of the last reply from each node, by name; called from many
      *     threads
      * @param diagnostics answers a diagnostic request with JSON; may block while nodes are queried

@@ -1,0 +1,120 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.imports;
+
+import static io.selvedge.testing.TestCluster.BEIJING;
+import static io.selvedge.testing.TestCluster.SHANGHAI;
+import static io.selvedge.testing.TestCluster.SUZHOU;
+
+import io.selvedge.model.ClusterRoutes;
+import io.selvedge.model.ExportedService;
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.RecordVersion;
+import io.selvedge.model.Scope;
+import io.selvedge.model.ServiceSpec;
+import io.selvedge.model.Subject;
+import io.selvedge.plan.Fabrics;
+import io.selvedge.plan.Planner;
+import io.selvedge.plan.service.PeerLink;
+import io.selvedge.plan.service.ServiceDnsSnapshot;
+import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.service.TrustedExports;
+import io.selvedge.replication.service.TrustedServices;
+import io.selvedge.replication.trust.View;
+import io.selvedge.testing.TestCluster;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/** The state of Shanghai's connector in a cluster set with Beijing and Suzhou, and its planner. */
+public final class ImportFixture {
+    public static final String TILL = "shop/till";
+
+    /** The time at which every route last changed, in seconds: 2026-01-01T00:00:00Z. */
+    private static final long SINCE = 1_767_225_600;
+
+    private final ImportPlanner planner = new ImportPlanner();
+    private final Map<Object, SignedRecord> records = new HashMap<>();
+    private final Map<Subject, PeerLink> links = new HashMap<>();
+    private TrustedServices services = TrustedServices.NONE;
+    private TrustedExports exports = TrustedExports.NONE;
+    private long version = 1;
+
+    public ImportFixture() {
+        SHANGHAI.localRecords(BEIJING).forEach(this::store);
+        TestCluster.sharedRecords("all", BEIJING, SHANGHAI, SUZHOU).forEach(this::store);
+        down();
+    }
+
+    void store(SignedRecord record) {
+        records.put(record.slot(), record);
+    }
+
+    /** Makes exactly the given clusters unreachable. */
+    public void down(TestCluster... clusters) {
+        var routes = new TreeMap<String, ClusterRoutes.Route>();
+        for (var cluster : List.of(BEIJING, SUZHOU)) {
+            var state = List.of(clusters).contains(cluster) ? ClusterRoutes.State.DOWN : ClusterRoutes.State.DIRECT;
+            routes.put(cluster.name(), new ClusterRoutes.Route(state, "cloud1", SINCE));
+        }
+        var self = SHANGHAI.subject(0);
+        store(SHANGHAI.signer(0).sign(self, new Scope.OfNode(self), nextVersion(), new ClusterRoutes(routes)));
+    }
+
+    void edgeDown() {
+        links.put(SHANGHAI.subject(1), new PeerLink(PeerLink.State.DOWN, 0, 0));
+    }
+
+    /** Returns a labeled Service {@code shop/till} with one pod on a node of a cluster. */
+    public static ServiceSpec till(TestCluster cluster, int node, int targetPort) {
+        return new ServiceSpec(
+                "shop",
+                "till",
+                List.of(IpAddress.parse("10.96.0.5")),
+                new TreeSet<>(List.of(new ServiceSpec.Port("http", "TCP", 80, targetPort, 0))),
+                0,
+                ServiceSpec.Distribution.EVEN,
+                new TreeSet<>(List.of(new ServiceSpec.Pod(cluster.subject(node), "till-0", cluster.pods(node).address(7), null))),
+                new ServiceSpec.Options(new TreeMap<>(), List.of(), false, false, false, "", true));
+    }
+
+    public void declare(ServiceSpec service) {
+        services = services.toBuilder().put(service.id(), service, nextVersion()).build();
+    }
+
+    public void export(TestCluster cluster, ServiceSpec service) {
+        var spec = ExportedService.of(service, service.pods()).spec();
+        var copy = exports.of(cluster.name(), "cloud1").toBuilder().put(service.id(), spec, nextVersion());
+        exports = exports.with(cluster.name(), "cloud1", copy.build());
+    }
+
+    public void withdraw(TestCluster cluster) {
+        exports = exports.with(cluster.name(), "cloud1", TrustedServices.NONE);
+    }
+
+    /** Passes the current state to the planner, and returns the changed services. */
+    public SortedSet<String> update() {
+        var decoded = records.values().stream().flatMap(each -> each.decode().stream()).toList();
+        var view = View.of(decoded, SHANGHAI.root().key());
+        var plan = Planner.plan(SHANGHAI.subject(0), view, Fabrics.DEFAULTS);
+        return planner.update(new ServiceDnsSnapshot(services, exports, view, plan, links));
+    }
+
+    public ImportPlanner planner() {
+        return planner;
+    }
+
+    /** Returns the current plan of {@link #TILL}. */
+    public ImportedService till() {
+        update();
+        return Objects.requireNonNull(planner.get(TILL));
+    }
+
+    private RecordVersion nextVersion() {
+        return new RecordVersion(1, ++version);
+    }
+}

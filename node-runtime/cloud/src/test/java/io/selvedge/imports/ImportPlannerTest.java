@@ -1,0 +1,134 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.imports;
+
+import static io.selvedge.imports.ImportFixture.TILL;
+import static io.selvedge.imports.ImportFixture.till;
+import static io.selvedge.testing.TestCluster.BEIJING;
+import static io.selvedge.testing.TestCluster.SHANGHAI;
+import static io.selvedge.testing.TestCluster.SUZHOU;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.selvedge.imports.ImportedService.Exporter;
+import io.selvedge.imports.ImportedService.Problem;
+import io.selvedge.model.ClusterAdmission;
+import io.selvedge.model.ClusterProfile;
+import io.selvedge.model.DerivedServiceNames;
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.ServiceSpec;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.junit.jupiter.api.Test;
+
+class ImportPlannerTest {
+    private final ImportFixture fixture = new ImportFixture();
+
+    private List<String> nearestBackends() {
+        return backends(fixture.till().derived().stream().filter(each -> each.name().equals(DerivedServiceNames.nearest("till"))).findFirst().orElseThrow());
+    }
+
+    private static List<String> backends(DerivedService service) {
+        return service.backends().stream().map(each -> each.address() + " " + each.targets().values()).toList();
+    }
+
+    private void admitShanghai(List<String> namespaces, String... members) {
+        var old = SHANGHAI.admission();
+        var communities = new TreeMap<String, SortedSet<String>>(Map.of("all", new TreeSet<>(List.of(members))));
+        var admission = new ClusterAdmission(old.name(), old.root(), old.podCidrs(), old.reservedCidrs(), old.controlCidr(), new TreeSet<>(namespaces), communities, false);
+        fixture.store(BEIJING.admit(admission, 2));
+    }
+
+    @Test
+    void failsOverFromOwnClusterToZoneToRegion() {
+        var old = SUZHOU.profile();
+        var sameZone = new ClusterProfile(SHANGHAI.profile().zone(), old.region(), old.trust(), old.connectors(), old.members(), false);
+        fixture.store(SUZHOU.sign(SUZHOU.authority(), sameZone, 2));
+        fixture.declare(till(SHANGHAI, 1, 8080));
+        fixture.export(BEIJING, till(BEIJING, 0, 8081));
+        fixture.export(SUZHOU, till(SUZHOU, 1, 8082));
+
+        assertThat(nearestBackends()).containsExactly("10.101.1.7 [8080]");
+        fixture.edgeDown();
+        assertThat(nearestBackends()).containsExactly("10.102.1.7 [8082]");
+        fixture.down(SUZHOU);
+        assertThat(nearestBackends()).containsExactly("10.100.0.7 [8081]");
+        fixture.down(SUZHOU, BEIJING);
+        assertThat(nearestBackends()).isEmpty();
+        assertThat(fixture.till().exporters())
+                .extracting(Exporter::staleSince)
+                .containsExactly(Instant.parse("2026-01-01T00:00:00Z"), null, Instant.parse("2026-01-01T00:00:00Z"));
+    }
+
+    @Test
+    void givesCloudPodsNoEndpointsThatOnlyEdgesMayReach() {
+        admitShanghai(List.of(), "edge1");
+        fixture.export(BEIJING, till(BEIJING, 0, 8080));
+
+        assertThat(nearestBackends()).isEmpty();
+        assertThat(fixture.till().exporters().getFirst().endpoints()).hasSize(1);
+    }
+
+    @Test
+    void leadsPortThatOwnClusterLacksToOtherCluster() {
+        var remote = till(BEIJING, 0, 8080);
+        var ports = new TreeSet<>(remote.ports());
+        ports.add(new ServiceSpec.Port("https", "TCP", 443, 8443, 0));
+        fixture.declare(till(SHANGHAI, 0, 8080));
+        fixture.export(BEIJING, remote.withFrontend(remote.clusterIps(), ports));
+
+        assertThat(nearestBackends()).containsExactly("10.100.0.7 [8443]", "10.101.0.7 [8080]");
+        assertThat(fixture.till().conflicts()).extracting(Problem::reason).containsExactly("PortConflict");
+    }
+
+    @Test
+    void returnsOnlyChangedServices() {
+        fixture.export(BEIJING, till(BEIJING, 0, 8080));
+        assertThat(fixture.update()).containsExactly(TILL);
+        fixture.down(SUZHOU);
+        assertThat(fixture.update()).isEmpty();
+
+        var address = List.of(IpAddress.parse("10.96.200.1"));
+        fixture.declare(fixture.till().derived().getLast().spec(address));
+        assertThat(fixture.update()).containsExactly(TILL);
+        assertThat(fixture.till().exporters().getFirst().clusterIps()).isEqualTo(address);
+
+        fixture.withdraw(BEIJING);
+        assertThat(fixture.update()).containsExactly(TILL);
+        assertThat(fixture.planner().get(TILL)).isNull();
+    }
+
+    @Test
+    void reportsOwnServicesThatCannotBeExported() {
+        var own = till(SHANGHAI, 0, 8080);
+        fixture.declare(own);
+        assertThat(fixture.till().exportProblem()).isNull();
+        assertThat(fixture.till().derived()).isEmpty();
+
+        admitShanghai(List.of(), "edge1");
+        assertThat(fixture.till().exportProblem()).extracting(Problem::reason).isEqualTo("NoSharedEndpoints");
+        admitShanghai(List.of("other"), "connector");
+        assertThat(fixture.till().exportProblem()).extracting(Problem::reason).isEqualTo("NamespaceNotPermitted");
+
+        var alias = new ServiceSpec.Options(new TreeMap<>(), List.of(), false, false, false, "example.org", true);
+        fixture.declare(new ServiceSpec("shop", "till", List.of(), own.ports(), 0, own.distribution(), new TreeSet<>(), alias));
+        fixture.update();
+        assertThat(fixture.planner().exportProblems()).singleElement().asString().contains(TILL, "ExternalName");
+
+        fixture.declare(ServiceSpec.tombstone("shop", "till"));
+        fixture.update();
+        assertThat(fixture.planner().exportProblems()).isEmpty();
+    }
+
+    @Test
+    void leadsDnsServiceToConnectorGateway() {
+        fixture.update();
+
+        assertThat(backends(Objects.requireNonNull(fixture.planner().dnsService(List.of(), 1053)))).containsExactly("10.101.0.1 [1053, 1053]");
+        assertThat(fixture.planner().dnsService(List.of(), 0)).isNull();
+    }
+}

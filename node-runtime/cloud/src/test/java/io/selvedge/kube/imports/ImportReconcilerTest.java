@@ -1,0 +1,200 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.kube.imports;
+
+import static io.selvedge.imports.ImportFixture.TILL;
+import static io.selvedge.imports.ImportFixture.till;
+import static io.selvedge.testing.TestCluster.BEIJING;
+import static io.selvedge.testing.TestCluster.SUZHOU;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.selvedge.imports.DerivedService;
+import io.selvedge.imports.ImportFixture;
+import io.selvedge.model.DerivedServiceNames;
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.ServiceSpec;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.junit.jupiter.api.Test;
+
+class ImportReconcilerTest {
+    private static final String NEAREST = DerivedServiceNames.nearest("till");
+    private static final ImportKey SERVICE = new ImportKey(ImportKind.SERVICE, "shop", NEAREST);
+    private static final ImportKey SLICE = new ImportKey(ImportKind.SLICE, "shop", NEAREST + "-v4-0");
+    private static final ImportKey GLOBAL = new ImportKey(ImportKind.GLOBAL_SERVICE, "shop", "till");
+
+    private final ImportFixture fixture = new ImportFixture();
+    private final Map<String, ObjectNode> stored = new TreeMap<>();
+    private final List<String> requests = new ArrayList<>();
+    private ImportReconciler reconciler = new ImportReconciler();
+    private long version;
+    private long millis;
+
+    ImportReconcilerTest() {
+        fixture.export(BEIJING, till(BEIJING, 0, 8080));
+        reconciler.observeNamespace("shop", true);
+        desireTill();
+    }
+
+    private void desireTill() {
+        reconciler.desire(TILL, ImportObjects.of(fixture.till()));
+    }
+
+    /** Behaves like an API server without validation, defaults and watches. */
+    private ObjectNode send(String method, String path, JsonNode body) {
+        var object = (ObjectNode) body.deepCopy();
+        var target = method.equals("POST") ? path + "/" + object.at("/metadata/name").asText() : path.replace("/status", "");
+        requests.add(method + " " + target);
+        if (method.equals("DELETE")) {
+            return Objects.requireNonNull(stored.remove(target));
+        }
+        if (method.equals("POST") && stored.containsKey(target)) {
+            throw new KubernetesClientException("already exists", 409, null);
+        }
+        object.withObject("/metadata").put("resourceVersion", Long.toString(++version));
+        stored.put(target, object.deepCopy());
+        return object;
+    }
+
+    /** Lets a minute pass, and returns the requests that follow. */
+    private List<String> reconcile() {
+        requests.clear();
+        millis += 60_000;
+        assertThat(reconciler.reconcile(this::send, millis, Instant.ofEpochMilli(millis))).isFalse();
+        return List.copyOf(requests);
+    }
+
+    private void restart() {
+        reconciler = new ImportReconciler();
+        for (var kind : ImportKind.values()) {
+            stored.values().stream()
+                    .filter(object -> object.path("kind").asText().equals(kind.kindName()))
+                    .forEach(object -> reconciler.observe(kind, object.deepCopy(), false));
+        }
+        reconciler.observeNamespace("shop", true);
+    }
+
+    private ObjectNode get(ImportKey key) {
+        return Objects.requireNonNull(stored.get(key.path()));
+    }
+
+    @Test
+    void writesNothingAfterRestart() {
+        reconcile();
+        restart();
+        assertThat(reconcile()).isEmpty();
+        desireTill();
+        reconciler.markComplete();
+
+        assertThat(reconcile()).isEmpty();
+        assertThat(stored).hasSize(5);
+    }
+
+    @Test
+    void deletesObjectsOfEarlierRunOnlyWhenRecordsAreLoaded() {
+        reconciler.desire("", ImportObjects.of(dnsService()));
+        reconciler.observeNamespace("selvedge", true);
+        reconcile();
+        restart();
+        assertThat(reconcile()).isEmpty();
+
+        reconciler.markComplete();
+        reconcile();
+        assertThat(stored).containsOnlyKeys(ImportReconciler.DNS_SERVICE.path());
+    }
+
+    private static DerivedService dnsService() {
+        var targets = new TreeMap<>(Map.of(new ServiceSpec.Port("dns", "UDP", 53, 53, 0), 1053));
+        var backend = new DerivedService.Backend(IpAddress.parse("fd00:0:0:1::1"), targets);
+        return new DerivedService("selvedge", "fabdns", new TreeSet<>(targets.keySet()), 0, List.of(DerivedService.Family.IPV6), List.of(backend));
+    }
+
+    @Test
+    void formatsIpv6AddressesCanonically() {
+        assertThat(ImportObjects.of(dnsService()).toString()).contains("\"fd00:0:0:1::1\"");
+    }
+
+    @Test
+    void deletesWithdrawnObjectsImmediately() {
+        reconcile();
+        reconciler.desire(TILL, Map.of());
+        reconcile();
+
+        assertThat(stored).isEmpty();
+    }
+
+    @Test
+    void failsOverWithoutWritingServices() {
+        fixture.export(SUZHOU, till(SUZHOU, 0, 9090));
+        desireTill();
+        reconcile();
+        assertThat(stored).containsKey(SLICE.path().replace("-v4-0", "-v4-1"));
+
+        fixture.down(BEIJING);
+        desireTill();
+
+        assertThat(reconcile()).noneMatch(request -> request.contains("/services/"));
+        assertThat(get(SLICE).toString()).contains("10.102.0.7", "9090").doesNotContain("10.100.0.7");
+        assertThat(get(GLOBAL).at("/status/staleSince").asText()).isEqualTo("2026-01-01T00:00:00Z");
+        assertThat(get(GLOBAL).at("/status/conditions/1/lastTransitionTime").asText()).isEqualTo("1970-01-01T00:01:00Z");
+    }
+
+    @Test
+    void neitherModifiesForeignObjectsNorAddsEndpointsToThem() {
+        var foreign = JsonNodeFactory.instance.objectNode();
+        stored.put(SERVICE.path(), foreign);
+        stored.put(GLOBAL.path(), foreign);
+
+        assertThat(reconcile()).allMatch(request -> request.startsWith("POST"));
+        assertThat(stored).doesNotContainKey(SLICE.path());
+        assertThat(reconciler.problems()).hasSize(2).allMatch(problem -> problem.contains("is not managed by Selvedge"));
+
+        stored.values().removeIf(JsonNode::isEmpty);
+        reconcile();
+        assertThat(stored).containsKeys(SERVICE.path(), SLICE.path(), GLOBAL.path());
+        assertThat(reconciler.problems()).isEmpty();
+    }
+
+    @Test
+    void revertsEditsButPreservesClusterIp() {
+        reconcile();
+        var edited = get(SERVICE).deepCopy();
+        edited.withObject("/spec").put("clusterIP", "10.96.7.7").putObject("selector").put("app", "till");
+        edited.withObject("/metadata").put("resourceVersion", Long.toString(++version));
+        reconciler.observe(ImportKind.SERVICE, edited, false);
+
+        assertThat(reconcile()).containsExactly("PUT " + SERVICE.path());
+        assertThat(get(SERVICE).toString()).contains("10.96.7.7").doesNotContain("selector");
+    }
+
+    @Test
+    void waitsForMissingNamespace() {
+        reconciler.observeNamespace("shop", false);
+        assertThat(reconcile()).isEmpty();
+        assertThat(reconciler.problems()).singleElement().asString().contains("kubectl create namespace shop");
+
+        reconciler.observeNamespace("shop", true);
+        reconcile();
+        assertThat(stored).hasSize(5);
+        assertThat(reconciler.problems()).isEmpty();
+    }
+
+    @Test
+    void warnsOfCorefileThatDoesNotForwardToDnsService() {
+        var block = "svc.global:53 {\n  forward . 10.96.7.70 {\n force_tcp }\n}";
+
+        assertThat(KubeImportWriter.corefileProblem(block, "10.96.7.70")).isNull();
+        assertThat(KubeImportWriter.corefileProblem(block, "10.96.7.7")).contains("svc.global to 10.96.7.7:");
+        assertThat(KubeImportWriter.corefileProblem("# forward . 10.96.7.7", "10.96.7.7")).isNotNull();
+        assertThat(KubeImportWriter.corefileProblem("import custom/*.server", "10.96.7.7")).isNull();
+    }
+}
