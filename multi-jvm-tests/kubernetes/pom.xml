@@ -32,6 +32,7 @@
       <activation><property><name>!maven.test.skip</name></property></activation>
       <dependencies>
         <dependency><groupId>io.selvedge</groupId><artifactId>cloud</artifactId><type>test-jar</type><scope>test</scope></dependency>
+        <dependency><groupId>io.selvedge</groupId><artifactId>cluster-core</artifactId><type>test-jar</type><scope>test</scope></dependency>
       </dependencies>
     </profile>
   </profiles>

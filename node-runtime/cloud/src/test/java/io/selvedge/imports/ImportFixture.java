@@ -101,7 +101,7 @@ public final class ImportFixture {
         var decoded = records.values().stream().flatMap(each -> each.decode().stream()).toList();
         var view = View.of(decoded, SHANGHAI.root().key());
         var plan = Planner.plan(SHANGHAI.subject(0), view, Fabrics.DEFAULTS);
-        return planner.update(new ServiceDnsSnapshot(services, exports, view, plan, links));
+        return planner.update(new ServiceDnsSnapshot(services, view, plan, links, exports));
     }
 
     public ImportPlanner planner() {
