@@ -85,7 +85,7 @@ final class GlobalServiceLoop implements Runnable {
         completeAt = Math.min(completeAt, millis + LOAD_TIME.toMillis());
         boolean complete = millis >= completeAt;
         var changed = planner.update(facts);
-        var problems = new ArrayList<>(planner.exportProblems());
+        var problems = new ArrayList<>(planner.problems());
         boolean more = false;
         if (writer == null) {
             var next = new DerivedServiceAllocator.Request(changed.isEmpty() ? request.services() : planner.derivedServices(), complete);

@@ -36,6 +36,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -50,6 +51,12 @@ public final class ImportPlanner {
     /** The name of the Service through which CoreDNS reaches the zone, as in FabEdge. */
     public static final String DNS_NAME = "fabdns";
 
+    /**
+     * The limit on derived Services. They also never use more than a quarter of the Service CIDRs,
+     * so that another cluster cannot exhaust the ClusterIPs of this cluster.
+     */
+    private static final int MAX_DERIVED_SERVICES = 5_000;
+
     private static final int DNS_PORT = 53;
 
     private final SortedMap<String, ImportedService> services = new TreeMap<>();
@@ -59,6 +66,9 @@ public final class ImportPlanner {
     private final Map<String, String> owners = new HashMap<>();
 
     private final SortedMap<String, String> exportProblems = new TreeMap<>();
+    /** The global services that lack a derived Service because the limit is reached. */
+    private final SortedSet<String> overLimit = new TreeSet<>();
+
     private @Nullable Inputs inputs;
 
     /** Applies a new snapshot, and returns the {@code namespace/name} of each changed service. */
@@ -97,9 +107,16 @@ public final class ImportPlanner {
         return inputs != null && inputs.imported.namesWithPrefix("").findAny().isPresent();
     }
 
-    /** Returns a message for each labeled Service that other clusters cannot use. */
-    public Collection<String> exportProblems() {
-        return List.copyOf(exportProblems.values());
+    /** Returns a message for each Service that cannot be exported, and for a reached limit. */
+    public List<String> problems() {
+        var problems = new ArrayList<>(exportProblems.values());
+        if (!overLimit.isEmpty()) {
+            problems.addFirst(
+                    ("%d global services, such as %s, resolve to pods instead of a ClusterIP, because"
+                                    + " the limit of derived Services is reached: export fewer Services")
+                            .formatted(overLimit.size(), overLimit.getFirst()));
+        }
+        return problems;
     }
 
     /**
@@ -152,6 +169,9 @@ public final class ImportPlanner {
             return ids;
         }
         ids.addAll(now.imported.changedSince(before.imported));
+        if (owners.size() < now.maxDerived) {
+            ids.addAll(overLimit);
+        }
         if (before.facts.view() != now.facts.view() || before.facts.plan() != now.facts.plan() || !before.facts.links().equals(now.facts.links())) {
             ids.addAll(labeled);
         }
@@ -163,12 +183,22 @@ public final class ImportPlanner {
         var local = declared == null ? null : declared.withPods(now.workingPods(id));
         var problem = local == null ? null : exportProblem(local, now.clusterSet);
         exportProblems.compute(id, (_, _) -> problem == null ? null : problem.message());
+        overLimit.remove(id);
         var merged = now.imported.get(id, local);
         if (merged == null) {
             return null;
         }
         var derived = new ArrayList<DerivedService>();
-        merged.derivedServices().forEach((name, service) -> derived.add(now.derive(name, service)));
+        merged.derivedServices()
+                .forEach((name, service) -> {
+                    var derivedId = merged.namespace() + "/" + name;
+                    if (owners.containsKey(derivedId) || owners.size() < now.maxDerived || now.local(derivedId) != null) {
+                        owners.put(derivedId, id);
+                        derived.add(now.derive(name, service));
+                    } else {
+                        overLimit.add(id);
+                    }
+                });
         return new ImportedService(
                 merged.namespace(),
                 merged.name(),
@@ -229,6 +259,7 @@ public final class ImportPlanner {
 
         private final List<ClusterRoutes> routes;
         private final List<Family> families;
+        private final long maxDerived;
         private final ImportedServices imported;
         private final Map<String, List<Cidr>> reachableByCloud = new HashMap<>();
         private @Nullable ServiceFrontendPlanner frontends;
@@ -247,6 +278,14 @@ public final class ImportPlanner {
             this.routes = connectors.stream().map(view::clusterRoutes).toList();
             var served = familiesOf(settings.stream().flatMap(each -> each.serviceCidrs().stream()).map(Cidr::base));
             this.families = served.isEmpty() ? List.of(Family.IPV4) : served;
+            var sizes =
+                    settings.stream()
+                            .flatMap(each -> each.serviceCidrs().stream())
+                            .collect(
+                                    Collectors.groupingBy(
+                                            Cidr::isV6,
+                                            Collectors.summingLong(cidr -> 1L << Math.min(cidr.base().bits() - cidr.length(), Integer.SIZE))));
+            this.maxDerived = Math.min(MAX_DERIVED_SERVICES, sizes.values().stream().mapToLong(size -> size / 4).min().orElse(0));
             this.imported = new ImportedServices(view, facts.exports(), connectors);
         }
 

@@ -117,11 +117,23 @@ class ImportPlannerTest {
         var alias = new ServiceSpec.Options(new TreeMap<>(), List.of(), false, false, false, "example.org", true);
         fixture.declare(new ServiceSpec("shop", "till", List.of(), own.ports(), 0, own.distribution(), new TreeSet<>(), alias));
         fixture.update();
-        assertThat(fixture.planner().exportProblems()).singleElement().asString().contains(TILL, "ExternalName");
+        assertThat(fixture.planner().problems()).singleElement().asString().contains(TILL, "ExternalName");
 
         fixture.declare(ServiceSpec.tombstone("shop", "till"));
         fixture.update();
-        assertThat(fixture.planner().exportProblems()).isEmpty();
+        assertThat(fixture.planner().problems()).isEmpty();
+    }
+
+    @Test
+    void limitsDerivedServicesOfOtherClusters() {
+        var till = till(BEIJING, 0, 8080);
+        for (int number = 0; number <= 2_500; number++) {
+            fixture.export(BEIJING, new ServiceSpec("shop", "till-" + number, till.clusterIps(), till.ports(), 0, till.distribution(), till.pods(), till.more()));
+        }
+        fixture.update();
+
+        assertThat(fixture.planner().derivedServices()).hasSize(5_000);
+        assertThat(fixture.planner().problems()).singleElement().asString().contains("limit of derived Services");
     }
 
     @Test

@@ -135,7 +135,10 @@ final class ImportReconciler {
     /** Returns a message for each object that cannot be written, and for each missing namespace. */
     SortedSet<String> problems() {
         var problems = new TreeSet<String>();
-        failures.values().forEach(failure -> problems.add(failure.message()));
+        // A first failure is usually a conflict with a change that the watch is about to report.
+        failures.values().stream()
+                .filter(failure -> !failure.backoff().equals(RETRIES))
+                .forEach(failure -> problems.add(failure.message()));
         withoutNamespace.stream()
                 .map(ImportKey::namespace)
                 .distinct()

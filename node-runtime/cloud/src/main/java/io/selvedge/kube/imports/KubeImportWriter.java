@@ -45,7 +45,9 @@ public final class KubeImportWriter implements AutoCloseable {
     private final ImportReconciler reconciler = new ImportReconciler();
     private Backoff backoff = Backoff.between(Duration.ofMillis(500), Duration.ofSeconds(8));
     private @Nullable Session session;
-    private boolean listed;
+    /** The time before which no list is needed as long as there are no objects to maintain. */
+    private long idleUntil = Long.MIN_VALUE;
+
     private long retryAt = Long.MIN_VALUE;
     private long corefileCheckAt = Long.MIN_VALUE;
     private @Nullable String error;
@@ -85,7 +87,7 @@ public final class KubeImportWriter implements AutoCloseable {
         if (millis < retryAt) {
             return false;
         }
-        if (listed && reconciler.isEmpty()) {
+        if (millis < idleUntil && reconciler.isEmpty()) {
             disconnect();
             error = null;
             return false;
@@ -104,7 +106,7 @@ public final class KubeImportWriter implements AutoCloseable {
                         "failed to update the objects of global services on the API server of %s: %s"
                                 .formatted(access, KubeApiConnectionConfig.describe(failed, "run 'kubectl apply -f deploy/chart/rbac'"));
             }
-            listed = false;
+            idleUntil = millis + RESYNC_INTERVAL.toMillis();
             retryAt = millis + backoff.pause().toMillis();
             backoff = backoff.doubled();
             return false;
@@ -173,7 +175,7 @@ public final class KubeImportWriter implements AutoCloseable {
         }
         listAndWatch(next, NAMESPACES, (object, deleted) ->
                 reconciler.observeNamespace(KubeApiClient.name(object), !deleted && !object.path("metadata").hasNonNull("deletionTimestamp")));
-        listed = true;
+        idleUntil = Long.MAX_VALUE;
         return next.client();
     }
 
@@ -218,6 +220,6 @@ public final class KubeImportWriter implements AutoCloseable {
     @Override
     public void close() {
         disconnect();
-        listed = false;
+        idleUntil = Long.MIN_VALUE;
     }
 }

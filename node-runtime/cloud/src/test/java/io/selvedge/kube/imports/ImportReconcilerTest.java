@@ -155,6 +155,7 @@ class ImportReconcilerTest {
         stored.put(GLOBAL.path(), foreign);
 
         assertThat(reconcile()).allMatch(request -> request.startsWith("POST"));
+        assertThat(reconcile()).containsExactly("POST " + SERVICE.path(), "POST " + GLOBAL.path());
         assertThat(stored).doesNotContainKey(SLICE.path());
         assertThat(reconciler.problems()).hasSize(2).allMatch(problem -> problem.contains("is not managed by Selvedge"));
 
