@@ -52,6 +52,7 @@ class GlobalServicesIT {
     void stop() throws IOException {
         writer.close();
         kubectl("delete", "services,endpointslices,globalservices", "--all-namespaces", "-l", "app.kubernetes.io/managed-by=selvedge-imports");
+        kubectl("delete", "namespace", "shop", "--ignore-not-found", "--wait=false");
         kubectl("delete", "configmap", "coredns", "-n", "kube-system", "--ignore-not-found");
     }
 

@@ -15,18 +15,24 @@ import io.selvedge.authority.OfflineAuthorityRunner.Result.Enrolled;
 import io.selvedge.authority.files.AuthorityDirectories;
 import io.selvedge.authority.files.RecordKeyFile;
 import io.selvedge.authority.files.RegistrationStore;
+import io.selvedge.imports.DerivedService;
+import io.selvedge.imports.DerivedServiceAllocator;
 import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.IntentResult;
 import io.selvedge.intent.directory.ManifestDirectory;
 import io.selvedge.intent.kubernetes.ObjectListener;
 import io.selvedge.intent.manifest.EffectiveIntentBuilder;
 import io.selvedge.intent.manifest.IntentHash;
+import io.selvedge.model.DerivedServiceNames;
+import io.selvedge.model.IpAddress;
 import io.selvedge.model.RecordType;
+import io.selvedge.model.ServiceSpec;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.View;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
@@ -35,6 +41,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -97,6 +104,47 @@ class IntentControllerTest {
                                     newRecords(reconciler, before).stream()
                                             .anyMatch(IntentControllerTest::isRevocation));
                 });
+    }
+
+    @Test
+    void publishesDerivedServiceAndRetainsItAfterRestart() throws Exception {
+        var directories = AuthorityFixtures.demoDirectories(temp);
+        var enrolled = (Enrolled) OfflineAuthorityRunner.run(directories, journal(directories), new TreeSet<>());
+        var ports = new TreeSet<>(List.of(new ServiceSpec.Port("", "TCP", 80, 80, 0)));
+        var derived = new DerivedService("shop", DerivedServiceNames.nearest("till"), ports, 0, List.of(DerivedService.Family.IPV4), List.of());
+        var stored = new ArrayList<>(enrolled.published());
+        withController(
+                directories,
+                enrolled.published(),
+                _ -> {},
+                controller -> controller.updateDerivedServices(new DerivedServiceAllocator.Request(List.of(derived), true)),
+                reconciler -> {
+                    await().atMost(Duration.ofSeconds(20)).until(() -> !clusterIps(reconciler, derived).isEmpty());
+                    stored.clear();
+                    stored.addAll(reconciler.published());
+                });
+
+        var progress = new AtomicReference<>(IntentController.Progress.NONE);
+        withController(
+                directories,
+                stored,
+                progress::set,
+                _ -> {},
+                reconciler -> {
+                    await().atMost(Duration.ofSeconds(20)).until(() -> progress.get().deliveredId() != null);
+                    assertThat(clusterIps(reconciler, derived)).hasSize(1);
+                    assertThat(newRecords(reconciler, Set.copyOf(stored))).isEmpty();
+                });
+    }
+
+    private static List<IpAddress> clusterIps(IntentReconciler reconciler, DerivedService service) throws Exception {
+        return reconciler.published().stream()
+                .flatMap(record -> record.decode().stream())
+                .flatMap(record ->
+                        record.payload() instanceof ServiceSpec spec && spec.id().equals(service.id())
+                                ? spec.clusterIps().stream()
+                                : Stream.empty())
+                .toList();
     }
 
     @ParameterizedTest
@@ -208,22 +256,33 @@ class IntentControllerTest {
             Consumer<IntentController.Progress> listener,
             TestBody body)
             throws Exception {
+        withController(directories, enrolled.published(), listener, _ -> {}, body);
+    }
+
+    private static void withController(
+            AuthorityDirectories directories,
+            List<SignedRecord> stored,
+            Consumer<IntentController.Progress> listener,
+            Consumer<IntentController> onStart,
+            TestBody body)
+            throws Exception {
         var cores = new EntityFactory("beijing", RecordKeyFile.read(directories.key()));
         var modeCheck = new JournalModeCheck("beijing", "cloud1", new TreeSet<>(List.of("cloud1")));
         try (var journal = Journal.open(journal(directories), modeCheck);
                 var entities = new LocalEntityClient(journal, cores);
-                var _ =
+                var controller =
                         IntentController.start(
                                 directories,
                                 cores,
                                 entities,
                                 new ClusterSetRecords(
                                         () -> View.of(List.of(), cores.signer().key()),
-                                        _ -> CompletableFuture.completedFuture(enrolled.published())),
+                                        _ -> CompletableFuture.completedFuture(stored)),
                                 _ -> {},
                                 null,
                                 ObjectListener.NONE,
                                 listener)) {
+            onStart.accept(controller);
             body.run(new IntentReconciler(entities, "beijing", new Random(1)));
         }
     }

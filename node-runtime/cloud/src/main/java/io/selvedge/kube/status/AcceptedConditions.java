@@ -22,10 +22,10 @@ record AcceptedConditions(ClusterIntent desired) {
     static final StatusCondition ACCEPTED =
             new StatusCondition(Status.TRUE, "Accepted", "the spec is valid and in effect");
 
-    /** The Ready condition of a GlobalService, or of the Cluster object of another cluster. */
+    /** The Ready condition of a foreign GlobalService, or of the Cluster object of another cluster. */
     static final StatusCondition UNSUPPORTED =
             new StatusCondition(
-                    Status.FALSE, "Unsupported", "Selvedge does not support multiple clusters yet");
+                    Status.FALSE, "Unsupported", "the object has no effect; see the Accepted condition");
 
     /** The kinds on which Selvedge writes a status. All other kinds only get Events. */
     static final Set<IntentKind> KINDS_WITH_STATUS =
