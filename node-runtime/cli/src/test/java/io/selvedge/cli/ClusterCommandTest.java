@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.selvedge.cli.support.ExitCode;
+import io.selvedge.disk.DirectoryLock;
+import io.selvedge.node.settings.NodeIdentity;
+import io.selvedge.node.store.FileRecordStore;
+import io.selvedge.node.testing.JsonSchemas;
+import io.selvedge.replication.record.RecordVerifier;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests the output and the exit codes of {@code selvedge cluster} with a directory of manifests. */
+class ClusterCommandTest {
+    @TempDir private Path temp;
+
+    @Test
+    void invitesListsAndRemovesWithClearErrors() throws IOException {
+        var host = createCluster("beijing");
+        var member = createCluster("shanghai");
+        String token;
+        try (var _ = DirectoryLock.tryAcquire(Files.createDirectories(temp.resolve("beijing/authority/invitations")))) {
+            var json = run(ExitCode.DONE, "cluster invite shanghai --address 127.0.0.1:1 -o json" + host);
+            assertThat(JsonSchemas.violations("cluster-token.schema.json", json)).isEmpty();
+            token = json.replaceFirst("(?s).*(selvedge-cluster-[-\\w]+).*", "$1");
+            assertThat(run(ExitCode.DONE, "cluster invite shanghai --address 127.0.0.1:1" + host)).contains("selvedge cluster join " + token);
+        }
+        assertThat(temp.resolve("beijing/intent/cluster-shanghai.yaml")).content().contains("kind: Cluster");
+        assertThat(run(ExitCode.DONE, "cluster list" + host)).containsPattern("shanghai .*invited").contains("the token is valid until");
+        assertThat(JsonSchemas.violations("clusters.schema.json", run(ExitCode.DONE, "cluster list -o json" + host))).isEmpty();
+
+        assertThat(run(ExitCode.USAGE, "cluster invite beijing" + host)).contains("the name of this cluster");
+        assertThat(run(ExitCode.USAGE, "cluster invite ../Suzhou" + host)).contains("invalid cluster name");
+        assertThat(run(ExitCode.USAGE, "cluster invite suzhou --valid 31d" + host)).contains("at most 30 days");
+        assertThat(temp.resolve("beijing/intent/cluster-suzhou.yaml")).doesNotExist();
+        assertThat(run(ExitCode.USAGE, "cluster join nonsense" + member)).contains("incomplete or invalid").hasLineCount(1);
+        assertThat(run(ExitCode.REFUSED, "cluster join " + token + host)).contains("use the token on the invited cluster");
+        assertThat(run(ExitCode.UNREACHABLE, "cluster join " + token + member)).contains("cannot reach host cluster beijing").hasLineCount(1);
+        assertThat(run(ExitCode.NOT_FOUND, "cluster leave" + member)).contains("is not a member");
+        assertThat(run(ExitCode.DONE, "cluster list" + member)).containsPattern("shanghai .*standalone");
+
+        assertThat(JsonSchemas.violations("cluster-membership.schema.json", run(ExitCode.DONE, "cluster remove shanghai -o json" + host))).isEmpty();
+        assertThat(run(ExitCode.NOT_FOUND, "cluster remove shanghai" + host)).contains("neither a member nor invited");
+    }
+
+    /** Enrolls a cloud node, and returns the option that selects it. */
+    private String createCluster(String name) throws IOException {
+        var directory = temp.resolve(name);
+        var manifests = Files.createDirectories(directory.resolve("intent"));
+        for (var file : List.of("fabric.yaml", "nodes.yaml")) {
+            Files.writeString(manifests.resolve(file), Files.readString(Path.of("../../examples/demo", file)).replace("beijing", name));
+        }
+        run(ExitCode.DONE, "enroll root --to %s/root".formatted(directory));
+        run(ExitCode.DONE, "enroll authority --fabric %2$s --root %1$s/root --to %1$s/authority".formatted(directory, name));
+        run(ExitCode.DONE, "enroll node cloud1 --authority %1$s/authority --manifests %1$s/intent --to %1$s".formatted(directory));
+        try (var store = FileRecordStore.open(directory.resolve("data/records"), new SecureRandom(), new RecordVerifier())) {
+            store.append(NodeIdentity.load(directory.resolve("cloud1")).records());
+        }
+        Files.writeString(
+                directory.resolve("node.conf"),
+                """
+                selvedge.node {
+                  name = cloud1, data-dir = "%1$s/data", enrolment = "%1$s/cloud1"
+                  intent { folder = "%1$s/intent", state = "%1$s/authority", registrations = "%1$s/authority/registrations" }
+                  authority.journal = h2
+                }
+                """
+                        .formatted(directory));
+        return " --config " + directory.resolve("node.conf");
+    }
+
+    private static String run(ExitCode expected, String line) {
+        var output = new StringWriter();
+        var out = new PrintWriter(output);
+        var arguments = line.split(" ", -1);
+        assertThat(Selvedge.commandLine(arguments).setOut(out).setErr(out).execute(arguments)).as("%s: %s", line, output).isEqualTo(expected.code());
+        return output.toString();
+    }
+}

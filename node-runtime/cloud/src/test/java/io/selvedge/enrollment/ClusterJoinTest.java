@@ -1,0 +1,229 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.enrollment;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.selvedge.authority.clusterset.ClusterProfiles;
+import io.selvedge.authority.clusterset.ClusterRanges;
+import io.selvedge.authority.clusterset.ClusterSetState;
+import io.selvedge.enrollment.ClusterInventoryEntry.Stage;
+import io.selvedge.join.ClusterToken;
+import io.selvedge.join.Invitation;
+import io.selvedge.join.InvitationJoin;
+import io.selvedge.join.JoinClient;
+import io.selvedge.join.JoinRejectedException;
+import io.selvedge.join.JoinServerInfo;
+import io.selvedge.model.Bytes;
+import io.selvedge.model.Cidr;
+import io.selvedge.model.ClusterRoutes;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicReference;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests clusters joining a host with tokens, over real TLS on the loopback interface. */
+class ClusterJoinTest {
+    private final AtomicReference<Instant> now = new AtomicReference<>(Instant.now());
+    private final List<LoopbackCluster> clusters = new ArrayList<>();
+
+    @TempDir private Path temp;
+    private LoopbackCluster host;
+    private LoopbackCluster member;
+
+    @BeforeEach
+    void createClusters() throws IOException {
+        host = cluster("beijing", "10.244.0.0/16");
+        member = cluster("shanghai", "10.245.0.0/16");
+    }
+
+    @AfterEach
+    void stopListeners() throws IOException {
+        for (var cluster : clusters) {
+            cluster.close();
+        }
+    }
+
+    @Test
+    void joinsOnceEndsFromEitherSideAndJoinsAgainOnlyWithNewToken() throws IOException {
+        var token = host.invite("shanghai");
+        assertThat(host.invite("shanghai")).isEqualTo(token);
+        assertThat(host.entry("shanghai").stage()).isEqualTo(Stage.INVITED);
+        assertThat(host.invitations().isAnyPending(now.get())).isTrue();
+        member.join().join(token);
+        for (var side : List.of(host, member)) {
+            assertThat(side.inventory().values()).map(ClusterInventoryEntry::stage).containsExactly(Stage.JOINED, Stage.JOINED);
+            assertThat(side.entry("beijing").isHost()).isTrue();
+            assertThat(side.entry("shanghai").podCidrs()).containsExactly(Cidr.parse("10.245.0.0/16"));
+        }
+        assertThat(member.entry("beijing").route()).isEqualTo(ClusterRoutes.State.DOWN);
+        assertThat(host.invitations().isAnyPending(now.get())).isFalse();
+        var impostor = cluster("shanghai", "10.246.0.0/16");
+        assertRejected(() -> impostor.join().join(token), "already used by a cluster with root key");
+
+        assertThat(member.join().leave()).isTrue();
+        assertThat(member.entry("shanghai").stage()).isEqualTo(Stage.LEFT);
+        assertRejected(() -> member.join().join(token), "has already used the token");
+        member.join().join(host.invite("shanghai"));
+        assertThat(member.entry("shanghai").stage()).isEqualTo(Stage.JOINED);
+
+        assertThat(host.invitations().remove("shanghai")).isTrue();
+        assertThat(host.entry("shanghai").stage()).isEqualTo(Stage.REMOVED);
+        assertThat(host.invitations().remove("shanghai")).isFalse();
+        member.join().join(host.invite("shanghai"));
+        assertThat(host.entry("shanghai").stage()).isEqualTo(Stage.JOINED);
+    }
+
+    @Test
+    void repeatsTheAnswerOnlyForTheSameRootAndOnlyUntilRemoval() throws IOException {
+        var token = host.invite("shanghai");
+        host.stall(true);
+        assertThatThrownBy(() -> member.join().join(token)).isNotInstanceOf(JoinRejectedException.class).hasMessageContaining("try again");
+        assertThat(member.state()).isEqualTo(ClusterSetState.EMPTY);
+        host.stall(false);
+        var impostor = cluster("shanghai", "10.246.0.0/16");
+        assertRejected(() -> impostor.join().join(token), "already used");
+        var request = request(member, token).text();
+        assertThat(token.post(JoinClient.CLUSTER_JOIN, request)).isEqualTo(token.post(JoinClient.CLUSTER_JOIN, request));
+        member.join().join(token);
+
+        host.invitations().remove("shanghai");
+        assertRejected(() -> token.post(JoinClient.CLUSTER_JOIN, request), "not valid for cluster shanghai");
+        assertThat(host.state().activeMembers()).isEmpty();
+    }
+
+    @Test
+    void namesOverlapsOnBothSidesWithoutUsingTheToken() throws IOException {
+        member.join().join(host.invite("shanghai"));
+        var token = host.invite("suzhou");
+        var before = host.state();
+        for (var overlap :
+                Map.of(
+                                "10.244.128.0/17", "pod CIDR 10.244.0.0/16 of cluster beijing",
+                                "10.245.0.0/16", "pod CIDR 10.245.0.0/16 of cluster shanghai",
+                                "10.96.8.0/24", "CIDR 10.96.0.0/16 of cluster beijing",
+                                "192.168.0.0/16", "connector address 192.168.77.2 of cluster beijing")
+                        .entrySet()) {
+            var ranges = new ClusterRanges("suzhou", new TreeSet<>(Set.of(Cidr.parse(overlap.getKey()))), new TreeSet<>(Set.of(Cidr.parse("10.97.0.0/16"))));
+            var suzhou = clusters.size() > 2 ? clusters.getLast() : cluster("suzhou", "10.246.0.0/16");
+            var valid = request(suzhou, token);
+            var request = ClusterJoinRequest.sign(token, ranges, valid.root(), valid.profile(), suzhou.enrollment().authority().signer());
+            assertRejected(() -> token.post(JoinClient.CLUSTER_JOIN, request.text()), overlap.getValue());
+            assertThat(host.entry("suzhou").stage()).isEqualTo(Stage.FAILED);
+            assertThat(host.entry("suzhou").problem()).contains(overlap.getKey(), overlap.getValue());
+        }
+        assertThat(host.state()).isEqualTo(before);
+        clusters.getLast().join().join(token);
+        assertThat(host.entry("suzhou").problem()).isEmpty();
+    }
+
+    @Test
+    void acceptsPublicCidrsOnlyWithinSpecCidrs() throws IOException {
+        var suzhou = cluster("suzhou", "11.0.0.0/16");
+        var token = host.invite("suzhou");
+        assertRejected(() -> suzhou.join().join(token), "11.0.0.0/16 of cluster suzhou is not a private range");
+        host.declare("suzhou", "11.0.0.0/17");
+        assertRejected(() -> suzhou.join().join(token), "outside spec.cidrs");
+        assertThat(suzhou.state()).isEqualTo(ClusterSetState.EMPTY);
+        host.declare("suzhou", "11.0.0.0/16");
+        suzhou.join().join(token);
+        assertThat(suzhou.state().isMember()).isTrue();
+    }
+
+    @Test
+    void rejectsBadTokensAndChangesNothing() throws IOException {
+        var token = host.invite("shanghai");
+        var valid = token.invitation();
+        var other = host.invite("suzhou");
+        assertRejected(() -> member.join().join(other), "is for cluster suzhou, but this cluster is named shanghai");
+        var renamed = new ClusterToken(host.server().invitationFor("shanghai", valid.expiresAt(), other.invitation().secret()));
+        assertRejected(() -> member.join().join(renamed), "not valid for cluster shanghai");
+        var server = host.server();
+        var otherRoot = new JoinServerInfo("beijing", server.addresses(), server.serverFingerprint(), member.server().root(), server.authority(), server.ca());
+        assertRejected(() -> member.join().join(new ClusterToken(otherRoot.invitationFor("shanghai", valid.expiresAt(), valid.secret()))), "not signed for this token");
+        var otherServer = new JoinServerInfo("beijing", member.server().addresses(), server.serverFingerprint(), server.root(), server.authority(), server.ca());
+        assertThatThrownBy(() -> member.join().join(new ClusterToken(otherServer.invitationFor("shanghai", valid.expiresAt(), valid.secret()))))
+                .isInstanceOf(ConnectException.class)
+                .hasMessageContaining("cannot reach host cluster beijing");
+        assertThatThrownBy(() -> ClusterToken.parse(token.text().substring(0, 200))).hasMessageContaining("incomplete or invalid");
+        assertThat(host.entry("shanghai").problem()).isEmpty();
+
+        now.set(valid.expiresAt());
+        assertRejected(() -> member.join().join(token), "expired at");
+        assertThat(List.of(host.state(), member.state())).containsOnly(ClusterSetState.EMPTY);
+        assertThat(host.invite("shanghai")).isNotEqualTo(token);
+    }
+
+    @Test
+    void separatesNodeInvitationsFromClusterTokens() throws IOException {
+        var token = host.invite("shanghai");
+        var node = token.invitation();
+        assertThatThrownBy(() -> Invitation.parse(token.text())).hasMessageContaining("for a cluster, not for a node");
+        assertThatThrownBy(() -> ClusterToken.parse(node.token())).hasMessageContaining("for a node, not for a cluster");
+        assertRejected(() -> new InvitationJoin(node, temp.resolve("node")).join(), "no invitation for shanghai");
+
+        var secret = Bytes.of(new byte[] {1, 2, 3});
+        host.enrollment().authority().invitations().put(InvitationState.of("shanghai", secret, node.expiresAt()));
+        assertRejected(() -> member.join().join(new ClusterToken(host.server().invitationFor("shanghai", node.expiresAt(), secret))), "not valid for cluster");
+    }
+
+    @Test
+    void requiresProofByTheClustersOwnAuthorityForThisToken() throws IOException {
+        var earlier = request(member, host.invite("shanghai"));
+        host.invitations().cancel("shanghai");
+        var token = host.invite("shanghai");
+        var victim = request(member, token);
+        var attacker = cluster("shanghai", "10.245.0.0/16");
+        var key = attacker.enrollment().authority().signer();
+        for (var forged :
+                List.of(
+                        new ClusterJoinRequest(earlier.ranges(), victim.secret(), earlier.root(), earlier.profile(), earlier.proof()),
+                        ClusterJoinRequest.sign(token, victim.ranges(), victim.root(), victim.profile(), key),
+                        ClusterJoinRequest.sign(token, victim.ranges(), victim.root(), request(attacker, token).profile(), key))) {
+            assertRejected(() -> token.post(JoinClient.CLUSTER_JOIN, forged.text()), "not signed for this token");
+        }
+        assertThat(host.state()).isEqualTo(ClusterSetState.EMPTY);
+        member.join().join(token);
+    }
+
+    @Test
+    void rejectsSecondRoleForHostAndMember() throws IOException {
+        var suzhou = cluster("suzhou", "10.246.0.0/16");
+        var issuedBeforeJoining = member.invite("suzhou");
+        member.join().join(host.invite("shanghai"));
+        assertRejected(() -> member.join().join(suzhou.invite("shanghai")), "already a member of host beijing");
+        assertRejected(() -> host.join().join(suzhou.invite("beijing")), "is the host of shanghai");
+        assertRejected(() -> member.invite("suzhou"), "only a host admits clusters");
+        assertRejected(() -> suzhou.join().join(issuedBeforeJoining), "only a host admits clusters");
+        assertThat(suzhou.state()).isEqualTo(ClusterSetState.EMPTY);
+    }
+
+    private static ClusterJoinRequest request(LoopbackCluster cluster, ClusterToken token) throws IOException {
+        var authority = cluster.enrollment().authority();
+        var intent = cluster.enrollment().effectiveIntent();
+        var own = AuthorityRecords.await(cluster.enrollment(), _ -> true, "");
+        var profile = ClusterProfiles.signForJoin(authority.signer(), token.cluster(), own.view(), own.records(), intent.clusterSet());
+        return ClusterJoinRequest.sign(token, own.ranges(intent), authority.root(), profile, authority.signer());
+    }
+
+    private static void assertRejected(ThrowingCallable action, String message) {
+        assertThatThrownBy(action).isInstanceOf(JoinRejectedException.class).hasMessageContaining(message);
+    }
+
+    private LoopbackCluster cluster(String name, String podCidr) throws IOException {
+        clusters.add(new LoopbackCluster(temp.resolve("cluster" + clusters.size()), name, podCidr, now::get));
+        return clusters.getLast();
+    }
+}

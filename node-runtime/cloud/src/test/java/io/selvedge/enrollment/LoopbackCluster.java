@@ -1,0 +1,171 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.enrollment;
+
+import io.selvedge.actors.persistence.JournalSettings;
+import io.selvedge.authority.clusterset.ClusterSetPlanner;
+import io.selvedge.authority.clusterset.ClusterSetState;
+import io.selvedge.join.ClusterToken;
+import io.selvedge.join.JoinServerInfo;
+import io.selvedge.membership.TlsContexts;
+import io.selvedge.membership.TlsStores;
+import io.selvedge.model.Cidr;
+import io.selvedge.model.ClusterAdmission;
+import io.selvedge.model.ClusterProfile;
+import io.selvedge.model.Payload;
+import io.selvedge.model.RecordVersion;
+import io.selvedge.model.Scope;
+import io.selvedge.model.Subject;
+import io.selvedge.node.settings.NodeIdentity;
+import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.record.SignedRecords;
+import io.selvedge.replication.record.Signer;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/**
+ * A cluster with one cloud node, whose join listener is on the loopback interface. It signs the
+ * output of the real {@link ClusterSetPlanner} instead of running the entities.
+ */
+public final class LoopbackCluster implements AutoCloseable {
+    private final String name;
+    private final Path directory;
+    private final InstantSource clock;
+    private final NodeEnrollment enrollment;
+    private final List<SignedRecord> records = new ArrayList<>();
+    private final Map<String, Payload> published = new HashMap<>();
+    private final AtomicBoolean stalled = new AtomicBoolean();
+    private final JoinListener listener;
+    private final JoinServerInfo server;
+    private long sequence;
+
+    public LoopbackCluster(Path directory, String name, String podCidr, InstantSource clock) throws IOException {
+        this.name = name;
+        this.directory = directory;
+        this.clock = clock;
+        var manifests = Files.createDirectories(directory.resolve("intent"));
+        Files.writeString(
+                manifests.resolve("fabric.yaml"),
+                """
+                apiVersion: selvedge.io/v1alpha1
+                kind: Fabric
+                metadata: { name: %s }
+                spec:
+                  clusterCIDRs: [%s]
+                  serviceCIDRs: [10.96.0.0/16]
+                  connectors: [{ node: cloud1, publicAddresses: [192.168.77.2] }]
+                ---
+                apiVersion: v1
+                kind: Node
+                metadata: { name: cloud1, labels: { node-role.kubernetes.io/connector: "" } }
+                spec: { podCIDRs: [%s] }
+                """
+                        .formatted(name, podCidr, Cidr.parse(podCidr).block(24, 0)));
+        var random = new SecureRandom();
+        var root = RootKeyDirectory.create(directory.resolve("root"), random);
+        var authority = AuthorityDirectory.create(directory.resolve("authority"), root.signer(), name, random);
+        var offline = new OfflineGrantAwaiter(JournalSettings.parse("h2", "", authority.path()), new TreeSet<>());
+        var node = directory.resolve("cloud1");
+        records.addAll(new NodeEnrollment(authority, manifests, offline).enroll(new TreeMap<>(Map.of("cloud1", node))).published());
+        enrollment = new NodeEnrollment(authority, manifests, (_, _) -> new GrantAwaiter.Published(publish(), List.of()));
+        listener =
+                Objects.requireNonNull(
+                        JoinListener.open(
+                                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+                                TlsContexts.of(TlsStores.in(node)),
+                                enrollment,
+                                TokenAdmission.NONE,
+                                clock));
+        server = new InvitationIssuer(enrollment, List.of("127.0.0.1:" + listener.port()), NodeIdentity.load(node).grant().ikeKey()).endpoint();
+    }
+
+    public NodeEnrollment enrollment() {
+        return enrollment;
+    }
+
+    public JoinServerInfo server() {
+        return server;
+    }
+
+    public ClusterInvitations invitations() {
+        return new ClusterInvitations(enrollment.authority());
+    }
+
+    public ClusterJoin join() {
+        return new ClusterJoin(enrollment, clock);
+    }
+
+    public ClusterSetState state() throws IOException {
+        return enrollment.authority().clusterSet().read().state();
+    }
+
+    /** Sets whether the authority has stopped publishing, so that the host's responses fail. */
+    public void stall(boolean now) {
+        stalled.set(now);
+    }
+
+    public void declare(String cluster, String cidrs) throws IOException {
+        Files.writeString(
+                directory.resolve("intent").resolve(cluster + ".yaml"),
+                "{ apiVersion: fabedge.io/v1alpha1, kind: Cluster, metadata: { name: %s }, spec: { cidrs: [%s] } }".formatted(cluster, cidrs));
+    }
+
+    /** Declares an empty Cluster, and returns its token after a round trip through the text form. */
+    public ClusterToken invite(String cluster) throws IOException {
+        declare(cluster, "");
+        return ClusterToken.parse(invitations().invite(cluster, server, null, clock.instant()).text());
+    }
+
+    public SortedMap<String, ClusterInventoryEntry> inventory() throws IOException {
+        return ClusterInventory.read(enrollment, publish(), clock.instant());
+    }
+
+    public ClusterInventoryEntry entry(String cluster) throws IOException {
+        return Objects.requireNonNull(inventory().get(cluster));
+    }
+
+    synchronized List<SignedRecord> publish() throws IOException {
+        var authority = enrollment.authority();
+        if (!stalled.get()) {
+            var state = state();
+            records.addAll(state.remoteRecords());
+            var view = AuthorityRecords.view(SignedRecords.newest(records), authority.root());
+            var planned = ClusterSetPlanner.plan(enrollment.effectiveIntent(), state, view, List.of(authority.trust()), false);
+            for (var record : planned.intent().clusterSet().records().entrySet()) {
+                if (!record.getValue().equals(published.put(record.getKey(), record.getValue()))) {
+                    records.add(sign(authority.signer(), record.getValue()));
+                }
+            }
+        }
+        return SignedRecords.newest(records);
+    }
+
+    private SignedRecord sign(Signer signer, Payload payload) {
+        sequence += 2;
+        var version = new RecordVersion(1, sequence);
+        return switch (payload) {
+            case ClusterAdmission admission -> signer.sign(ClusterAdmission.subject(name, admission.name()), new Scope.ClusterSet(), version, payload);
+            case ClusterProfile _ -> signer.sign(ClusterProfile.subject(name), new Scope.OfCluster(name), version, payload);
+            default -> signer.sign(new Subject(name, "membership"), new Scope.Fabric(), version, payload);
+        };
+    }
+
+    @Override
+    public void close() throws IOException {
+        listener.close();
+    }
+}
