@@ -13,6 +13,11 @@ import io.selvedge.model.ActiveConnectors;
 import io.selvedge.model.AuthorityConstraints;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.ClusterAdmission;
+import io.selvedge.model.ClusterMembership;
+import io.selvedge.model.ClusterProfile;
+import io.selvedge.model.ClusterRoutes;
+import io.selvedge.model.ExportedService;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.LocalPods;
@@ -49,6 +54,11 @@ public final class Arbitraries {
                     Map.entry(ServiceSpec.class, any(services())),
                     Map.entry(LocalPods.class, any(localPods())),
                     Map.entry(PeerLatencies.class, any(links())),
+                    Map.entry(ClusterMembership.class, any(memberships())),
+                    Map.entry(ClusterAdmission.class, any(admissions())),
+                    Map.entry(ClusterProfile.class, any(profiles())),
+                    Map.entry(ExportedService.class, any(services().map(ExportedService::new))),
+                    Map.entry(ClusterRoutes.class, any(clusterRoutes())),
                     Map.entry(
                             ActiveConnectors.class,
                             any(
@@ -102,7 +112,9 @@ public final class Arbitraries {
 
     public static Arbitrary<Scope> scopes() {
         return oneOf(
-                net.jqwik.api.Arbitraries.of(new Scope.Fabric()),
+                net.jqwik.api.Arbitraries.of(new Scope.Fabric(), new Scope.ClusterSet()),
+                names().map(Scope.OfCluster::new),
+                names().map(Scope.OfExports::new),
                 names().map(Scope.Site::new),
                 names().map(Scope.OfCommunity::new),
                 names().map(Scope.OfService::new),
@@ -300,6 +312,45 @@ public final class Arbitraries {
                         subjects(), integers().between(1, PeerLatencies.DISTANCE_MAX))
                 .ofMaxSize(4)
                 .map(distances -> new PeerLatencies(new TreeMap<>(distances)));
+    }
+
+    private static Arbitrary<ClusterMembership> memberships() {
+        return Combinators.combine(names(), recordKeys(), flags()).as(ClusterMembership::new);
+    }
+
+    private static Arbitrary<ClusterAdmission> admissions() {
+        var control = integers().between(0, 1_023).map(index -> ClusterAdmission.CONTROL_RANGE.block(ClusterAdmission.CONTROL_LENGTH, index));
+        var communities = maps(names(), sets(names())).ofMaxSize(3).map(TreeMap::new);
+        return Combinators.combine(labels(), recordKeys(), sets(cidrs()), sets(cidrs()), control, sets(names()), communities, flags())
+                .as(ClusterAdmission::new);
+    }
+
+    private static Arbitrary<ClusterProfile> profiles() {
+        var connectors =
+                Combinators.combine(labels(), recordKeys(), ikeKeys(), integers().between(1, 0xfffe), addresses().list().ofMaxSize(3), integers().between(0, 0xffff))
+                        .as(ClusterProfile.Connector::new)
+                        .list()
+                        .ofMaxSize(3)
+                        .uniqueElements(ClusterProfile.Connector::name)
+                        .uniqueElements(ClusterProfile.Connector::offset);
+        var members = maps(names(), sets(cidrs())).ofMaxSize(3).map(TreeMap::new);
+        return Combinators.combine(texts(), texts(), bytesOf(40).list().ofMaxSize(2), connectors, members, flags())
+                .as(ClusterProfile::new);
+    }
+
+    private static Arbitrary<ClusterRoutes> clusterRoutes() {
+        var routes =
+                Combinators.combine(net.jqwik.api.Arbitraries.of(ClusterRoutes.State.class), texts(), longs().greaterOrEqual(0))
+                        .as(ClusterRoutes.Route::new);
+        return maps(names(), routes).ofMaxSize(3).map(each -> new ClusterRoutes(new TreeMap<>(each)));
+    }
+
+    private static Arbitrary<String> labels() {
+        return strings().withCharRange('a', 'z').ofMinLength(1).ofMaxLength(12);
+    }
+
+    private static Arbitrary<Boolean> flags() {
+        return net.jqwik.api.Arbitraries.of(true, false);
     }
 
     private static Arbitrary<Payload> any(Arbitrary<? extends Payload> payloads) {

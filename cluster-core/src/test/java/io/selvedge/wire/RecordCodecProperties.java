@@ -47,7 +47,7 @@ class RecordCodecProperties {
         if (bytes.length > 0) {
             bytes[Math.floorMod(at, bytes.length)] = noise;
         }
-        for (int type = 1; type <= 9; type++) {
+        for (int type = 1; type <= RecordType.CLUSTER_ROUTES.number(); type++) {
             try {
                 RecordCodec.payload(new RecordType(type), Bytes.of(bytes));
             } catch (MalformedRecord malformed) {

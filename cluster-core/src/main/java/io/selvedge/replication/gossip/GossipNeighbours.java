@@ -270,7 +270,7 @@ final class GossipNeighbours {
      * false if the queue is full.
      */
     boolean offer(GossipNeighbour to, ScopeIndex index, RecordVersionEntries entry) {
-        var urgency = PushQueue.urgency(new RecordType(entry.highest().type()));
+        var urgency = PushQueue.urgency(index.scope(), new RecordType(entry.highest().type()));
         boolean room = to.pushQueue().offer(index.scope(), entry.slotHash(), urgency);
         if (!room) {
             differing.add(to);

@@ -36,14 +36,15 @@ final class PushQueue {
 
     /**
      * Queues a record unless it is already queued. Returns false if the queue is full, in which
-     * case a later comparison with the neighbour delivers the record.
+     * case a later comparison with the neighbour delivers the record. Exports may fill only half of
+     * the queue.
      */
     boolean offer(Scope scope, Bytes slotHash, int urgency) {
         var queue = waiting.get(urgency);
         if (queue != null && queue.containsKey(slotHash)) {
             return true;
         }
-        if (size == max) {
+        if (size == max || (scope instanceof Scope.OfExports && size > max / 2)) {
             return false;
         }
         waiting.computeIfAbsent(urgency, _ -> new LinkedHashMap<>()).put(slotHash, scope);
@@ -52,7 +53,7 @@ final class PushQueue {
     }
 
     void remove(SignedRecord record) {
-        var queue = waiting.get(urgency(record.header().type()));
+        var queue = waiting.get(urgency(record.scope(), record.header().type()));
         if (queue != null && queue.remove(record.slotHash()) != null) {
             size--;
         }
@@ -82,8 +83,14 @@ final class PushQueue {
         return size == 0;
     }
 
-    /** Returns the push priority of a record type. Lower values are sent first. */
-    static int urgency(RecordType type) {
+    /**
+     * Returns the push priority of a record. Lower values are sent first. Exports and their rosters
+     * are sent last, so that another cluster cannot delay this cluster's own records.
+     */
+    static int urgency(Scope scope, RecordType type) {
+        if (scope instanceof Scope.OfExports) {
+            return LEAST_URGENT;
+        }
         return switch (type.number()) {
             case 6 -> MOST_URGENT; // Revocation
             case 1, 7, 14 -> 1; // FabricSettings, TrustBundle, ClusterMembership
@@ -92,7 +99,7 @@ final class PushQueue {
             case 4, 12, 13, 18 -> 3; // Endpoint, ActiveConnectors, NatMapping, ClusterRoutes
             case 5 -> 4; // Observation
             case 10, 11 -> 4; // LocalPods, PeerLatencies: ahead of the many services
-            case 9, 17 -> 5; // ServiceSpec, ExportedService
+            case 9 -> 5; // ServiceSpec
             default -> LEAST_URGENT;
         };
     }

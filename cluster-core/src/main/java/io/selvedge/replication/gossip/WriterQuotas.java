@@ -108,10 +108,12 @@ final class WriterQuotas {
     /**
      * Charges an accepted record to its writer's rate limit. A new version of an existing record
      * costs two tokens instead of one. Such updates use no extra storage, so only the rate limit
-     * restricts them.
+     * restricts them. An export also costs one token per KiB, which limits the traffic that another
+     * cluster can cause on the links to edges.
      */
     void charge(SignedRecord record, boolean replaces, Instant now) {
-        rate(record, assigned(record), now).take(replaces ? 2 : 1);
+        int kibibytes = record.scope() instanceof Scope.OfExports ? record.size() >> 10 : 0;
+        rate(record, assigned(record), now).take((replaces ? 2 : 1) + kibibytes);
     }
 
     private TokenBucket rate(SignedRecord record, @Nullable RecordQuota assigned, Instant now) {

@@ -301,7 +301,9 @@ public final class RecordReplica {
                 }
             }
         }
-        storeAwaitingTrust(now, random);
+        if (records.stream().anyMatch(record -> record.scope().spansClusters())) {
+            storeAwaitingTrust(now, random);
+        }
     }
 
     private void storeAwaitingTrust(Instant now, RandomGenerator random) {

@@ -64,6 +64,10 @@ class LimitsPageTest {
                 .containsEntry("Cloud node", numbers(RecordQuota.forCloudNode(1_024)))
                 .containsEntry(
                         "Connector, on a cloud node", numbers(RecordQuota.betweenCloudNodes(1_024)))
+                .containsEntry("Admissions", numbers(RecordQuota.ADMISSIONS))
+                .containsEntry("Cluster profile", numbers(RecordQuota.PROFILES))
+                .containsEntry("Own exports", numbers(RecordQuota.OWN_EXPORTS))
+                .containsEntry("Remote exports", numbers(RecordQuota.remoteExports(1)))
                 .containsEntry("Authority key", numbers(RecordQuota.AUTHORITY));
     }
 

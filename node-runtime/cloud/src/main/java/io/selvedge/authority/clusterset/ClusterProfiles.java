@@ -92,6 +92,11 @@ public final class ClusterProfiles {
             }
         }
         pods.replace(ClusterAdmission.CLOUD_MEMBER, Cidr.merged(cloud));
+        // Other clusters reject a profile that claims a prefix outside the admission.
+        var own = view.clusterSet().own();
+        if (own != null) {
+            pods.replaceAll((_, cidrs) -> Cidr.intersection(cidrs, Cidr.merged(own.admission().podCidrs())));
+        }
         return new ClusterProfile(
                 intent.zone(),
                 intent.region(),
