@@ -51,6 +51,7 @@ public record ClusterProfile(
             int offset,
             List<IpAddress> publicAddresses,
             int publicPort) {
+        private static final int MAX_IKE_KEY_BYTES = 1_024;
         private static final Pattern NODE_NAME = Pattern.compile("[a-z0-9][-.a-z0-9]{0,252}");
 
         public Connector {
@@ -65,6 +66,10 @@ public record ClusterProfile(
                 throw new IllegalArgumentException(
                         "a connector can have at most %d public addresses"
                                 .formatted(Payload.Endpoint.MAX_ADDRESSES));
+            }
+            if (ikeKey.spki().size() > MAX_IKE_KEY_BYTES) {
+                throw new IllegalArgumentException(
+                        "an IKE key can have at most %d bytes".formatted(MAX_IKE_KEY_BYTES));
             }
             publicAddresses = List.copyOf(publicAddresses);
         }

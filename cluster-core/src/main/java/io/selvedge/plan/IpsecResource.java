@@ -3,6 +3,7 @@
 package io.selvedge.plan;
 
 import io.selvedge.model.Cidr;
+import io.selvedge.model.ClusterAdmission;
 import io.selvedge.model.Digests;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
@@ -176,6 +177,11 @@ public sealed interface IpsecResource extends HostResource {
                             localSelectors,
                             remoteSelectors)
                     .withTransit(transit);
+        }
+
+        /** Returns whether the peer is a connector of a remote cluster. */
+        public boolean isToRemoteCluster() {
+            return remoteSelectors.stream().anyMatch(ClusterAdmission.CONTROL_RANGE::contains);
         }
 
         /** Returns the UDP ports that must be reachable at {@link #remoteAddresses}. */

@@ -15,10 +15,14 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * An {@link IpsecBackend} for one strongSwan daemon with its own tunnel device. Adopts a running
@@ -26,6 +30,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
  * Thread-safe; calls to the daemon are serialized.
  */
 public final class CharonIpsec implements IpsecBackend, AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(CharonIpsec.class);
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
     private static final List<String> EVENTS =
             List.of("ike-updown", "child-updown", "ike-rekey", "child-rekey");
@@ -42,6 +47,12 @@ public final class CharonIpsec implements IpsecBackend, AutoCloseable {
     private final TreeMap<String, LocalIkeKeyPair> keysById = new TreeMap<>();
 
     private final TreeMap<String, String> idsByKey = new TreeMap<>();
+
+    /**
+     * The resource keys of the connections to remote clusters that the daemon has rejected. They are
+     * reported as loaded, so that an invalid key in one cluster's profile is no fault of this node.
+     */
+    private final Set<String> skipped = ConcurrentHashMap.newKeySet();
 
     public CharonIpsec(CharonDaemon charon, Collection<LocalIkeKeyPair> keys) {
         this.charon = charon;
@@ -82,7 +93,7 @@ public final class CharonIpsec implements IpsecBackend, AutoCloseable {
         charon.log().trim();
         charon.killIfXfrmFlushed();
         ensureResponsive();
-        var observed = new TreeSet<String>();
+        var observed = new TreeSet<>(skipped);
         for (String id : vici.call("get-keys").texts("keys")) {
             var key = keysById.get(id);
             if (key != null) {
@@ -131,7 +142,7 @@ public final class CharonIpsec implements IpsecBackend, AutoCloseable {
         for (var planned : diff.add()) {
             if (planned.resource() instanceof IpsecResource.Connection connection) {
                 var message = ViciLoadConnRequest.of(connection, charon.settings(), esp, loaded++);
-                attempt(rejected, connection.key(), () -> vici.call("load-conn", message));
+                attempt(rejected, connection.key(), () -> call("load-conn", message, connection));
             }
         }
         for (String key : diff.remove()) {
@@ -141,6 +152,25 @@ public final class CharonIpsec implements IpsecBackend, AutoCloseable {
             throw new IOException(
                     "the IKE daemon rejected %d of %d changes: %s"
                             .formatted(rejected.size(), diff.size(), String.join("; ", rejected)));
+        }
+    }
+
+    /** Sends a command for a connection. A rejection is only logged for a remote cluster. */
+    private void call(String command, ViciMessage message, IpsecResource.Connection connection)
+            throws IOException {
+        try {
+            vici.call(command, message);
+        } catch (ViciCommandException rejection) {
+            if (!connection.isToRemoteCluster()) {
+                throw rejection;
+            }
+            if (command.equals("load-conn")) {
+                skipped.add(connection.key());
+            }
+            LOG.warn(
+                    "the IKE daemon rejected the connection to {}; check its key: {}",
+                    connection.remoteId(),
+                    rejection.getMessage());
         }
     }
 
@@ -188,6 +218,9 @@ public final class CharonIpsec implements IpsecBackend, AutoCloseable {
     }
 
     private void remove(String key) throws IOException {
+        if (skipped.remove(key)) {
+            return;
+        }
         if (key.startsWith("connection ")) {
             String name = key.substring("connection ".length());
             vici.call("unload-conn", ViciMessage.builder().put("name", name).build());
@@ -267,14 +300,15 @@ public final class CharonIpsec implements IpsecBackend, AutoCloseable {
     }
 
     private void initiate(IpsecResource.Connection connection, String child) throws IOException {
-        vici.call(
+        call(
                 "initiate",
                 ViciMessage.builder()
                         .put("ike", connection.name())
                         .put("child", child)
                         .put("timeout", "-1")
                         .put("loglevel", "-1")
-                        .build());
+                        .build(),
+                connection);
     }
 
     @Override

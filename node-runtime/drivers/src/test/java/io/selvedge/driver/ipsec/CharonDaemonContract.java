@@ -10,7 +10,9 @@ import io.selvedge.driver.IpsecBackend;
 import io.selvedge.driver.IpsecBackendContract;
 import io.selvedge.jvici.ViciClient;
 import io.selvedge.jvici.ViciMessage;
+import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
+import io.selvedge.paths.IkeSas;
 import io.selvedge.plan.IpsecResource.Selectors;
 import io.selvedge.testkit.FixtureResetExtension;
 import java.io.IOException;
@@ -172,6 +174,23 @@ abstract class CharonDaemonContract extends IpsecBackendContract {
     @Override
     protected IpAddress rightAddress() {
         return IpAddress.parse("10.9.0.2");
+    }
+
+    @Test
+    void skipsRemoteConnectorWithInvalidKeyAndUsesOwnKeyUnderTwoIdentities() throws IOException {
+        var invalid = connection("left@one", LEFT_KEY, "right@two", IkeKey.ofHex("01".repeat(91)), true, cidrs("244.0.0.1/32"), cidrs("244.1.0.1/32"));
+        var here = cidrs("100.71.0.1/32");
+        var there = cidrs("100.71.0.2/32");
+        var second = connection("left@one", LEFT_KEY, "right@three", RIGHT_KEY.publicKey(), true, here, there);
+        connect();
+
+        apply(left, LEFT_KEY.publicKey(), leftToRight(), invalid, second);
+        apply(right, RIGHT_KEY.publicKey(), connection("right@three", RIGHT_KEY, "left@one", LEFT_KEY.publicKey(), false, there, here));
+        left.initiate(invalid);
+        left.initiate(second);
+
+        untilAsserted(() -> assertThat(left.listSas()).filteredOn(IkeSas::isUsable).hasSize(2));
+        apply(left, LEFT_KEY.publicKey());
     }
 
     @Test

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.jvici.ViciMessage;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.ClusterAdmission;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.IpsecResource.Connection;
@@ -57,6 +58,25 @@ class ViciLoadConnRequestTest {
         assertThat(settings(connection(true)).text("rekey_time"))
                 .isNotEqualTo(settings(connection(false)).text("rekey_time"));
         assertThat(ViciLoadConnRequest.rekeySeconds("x")).isBetween(4 * 3600, 4 * 3600 + 1800);
+    }
+
+    @Test
+    void assignsUniqueReqidsToRemoteConnectorsWithEqualOffsets() {
+        var own = new TreeSet<>(List.of(Cidr.parse("244.0.0.10/32")));
+        for (var esp : List.of(EspBackend.USERSPACE, EspBackend.KERNEL)) {
+            var reqids = new TreeSet<String>();
+            for (int cluster = 0; cluster < 1_024; cluster++) {
+                var address = ClusterAdmission.CONTROL_RANGE.block(16, cluster).address(10);
+                var connection = new Connection("cloud1@own", OWN, "cloud1@remote", PEER, List.of(), 500, false, own, new TreeSet<>(List.of(address.asCidr())));
+                reqids.add(
+                        ViciLoadConnRequest.of(connection, CharonSettings.relay(Path.of("/run/x"), Path.of("/no/charon")), esp, 0)
+                                .section(connection.name())
+                                .section("children")
+                                .section(connection.child())
+                                .text("reqid", ""));
+            }
+            assertThat(reqids).hasSize(1_024);
+        }
     }
 
     private static ViciMessage settings(Connection connection) {
