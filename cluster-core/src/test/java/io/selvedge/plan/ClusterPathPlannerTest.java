@@ -9,7 +9,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.ClusterPathPlan.Tunnel;
-import io.selvedge.testing.Fabrics;
 import io.selvedge.testing.TestCluster;
 import io.selvedge.testing.TestConnectors;
 import java.util.List;

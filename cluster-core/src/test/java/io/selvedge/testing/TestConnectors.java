@@ -15,6 +15,7 @@ import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Role;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
+import io.selvedge.plan.Fabrics;
 import io.selvedge.plan.Plan;
 import io.selvedge.plan.Planner;
 import io.selvedge.replication.record.SignedRecord;
