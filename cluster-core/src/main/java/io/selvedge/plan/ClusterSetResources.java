@@ -198,8 +198,11 @@ final class ClusterSetResources {
     /** Lets a cluster's connectors send for its pods, and the host's also for all partners. */
     private void allowRemoteConnectors(TrustedCluster remote) {
         var sources = new TreeSet<>(remote.admission().podCidrs());
+        // The filter accepts only the probes of a relayed path from control addresses.
+        sources.add(remote.admission().controlCidr());
         if (remote.name().equals(set.host())) {
             set.partners().forEach(partner -> sources.addAll(partner.admission().podCidrs()));
+            set.partners().forEach(partner -> sources.add(partner.admission().controlCidr()));
         }
         var reason = new PlanReason("a connector of cluster " + remote.name(), remote.records());
         remote.connectors()
@@ -248,7 +251,7 @@ final class ClusterSetResources {
 
     private void allowSender(IpAddress sender, Collection<Cidr> sources, PlanReason reason) {
         for (var source : Cidr.merged(sources)) {
-            if (families.contains(source.isV6())) {
+            if (families.contains(source.isV6()) || source.overlaps(ClusterAdmission.CONTROL_RANGE)) {
                 add(new OverlaySender(sender, source), reason);
             }
         }

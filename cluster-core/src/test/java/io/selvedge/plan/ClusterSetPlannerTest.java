@@ -114,10 +114,11 @@ class ClusterSetPlannerTest {
                 .containsExactlyInAnyOrder(MEMBER.pods(EDGE, false), MEMBER.pods(EDGE, true));
         assertThat(sources(plan, MEMBER.fabricAddress(OTHER_EDGE))).isEmpty();
         assertThat(sources(plan, FLANNEL.controlAddress(STANDBY)))
-                .containsExactlyInAnyOrder(FLANNEL.range(false), FLANNEL.range(true));
+                .containsExactlyInAnyOrder(FLANNEL.range(false), FLANNEL.range(true), Cidr.parse("244.2.0.0/16"));
         assertThat(sources(plan, HOST.controlAddress(CONNECTOR)))
                 .containsExactlyInAnyOrder(
-                        HOST.range(false), HOST.range(true), FLANNEL.range(false), FLANNEL.range(true));
+                        HOST.range(false), HOST.range(true), FLANNEL.range(false), FLANNEL.range(true),
+                        Cidr.parse("244.0.0.0/16"), Cidr.parse("244.2.0.0/16"));
         assertThat(all(plan, IpResource.InboundOverlayRoute.class))
                 .map(IpResource.InboundOverlayRoute::outerDestination)
                 .containsOnly(

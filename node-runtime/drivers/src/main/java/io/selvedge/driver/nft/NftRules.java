@@ -109,6 +109,7 @@ final class NftRules {
                         + internalDevices
                         + " IP saddr @lanN IP daddr @ownN ct state established,related accept",
                 forward);
+        forward.addAll(overlay.relayedProbes());
         forward.add("jump judge");
         chain(
                 "forward",

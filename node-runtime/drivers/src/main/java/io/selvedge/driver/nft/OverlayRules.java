@@ -26,6 +26,9 @@ record OverlayRules(FixedRules skeleton) {
     private static final String OUTER = "udp dport " + OVERLAY_PORT;
     private static final String CONTROL = "ip saddr %s ip daddr %1$s".formatted(CONTROL_RANGE);
 
+    /** Matches probes between connectors, including those that verify that the host relays. */
+    private static final String PROBE = CONTROL + " icmp type { echo-request, echo-reply }";
+
     /** The devices behind which Flannel and Calico attach the pods of a node. */
     private static final List<String> POD_DEVICES = List.of("cni0", "cali*");
 
@@ -88,6 +91,7 @@ record OverlayRules(FixedRules skeleton) {
      */
     private List<String> innerRules() {
         var lines = new ArrayList<String>();
+        lines.add(PROBE + " notrack accept");
         lines.add("IP saddr @ownN " + SPOOFED);
         lines.add("IP saddr != @remoteN IP daddr != @remoteN " + SPOOFED);
         lines.add("IP saddr @remoteN IP daddr @remoteN notrack");
@@ -138,7 +142,10 @@ record OverlayRules(FixedRules skeleton) {
     /** Returns the rules that check a packet after all NAT, before it is encapsulated. */
     List<String> toOverlay() {
         var leaving = "oifname \"%s\" ".formatted(OVERLAY_DEVICE);
-        return rules(leaving + "IP saddr . IP daddr @pairsN accept", leaving + "goto denied");
+        return rules(
+                leaving + "IP saddr . IP daddr @pairsN accept",
+                leaving + PROBE + " accept",
+                leaving + "goto denied");
     }
 
     /** Returns the rule for outer packets between fabric addresses. */
@@ -146,12 +153,17 @@ record OverlayRules(FixedRules skeleton) {
         return rules(OUTER + " accept");
     }
 
-    /** Returns the rules for packets between control addresses, which no node forwards. */
+    /** Returns the rule with which the host's connectors forward the probes between members. */
+    List<String> relayedProbes() {
+        return rules("iifname \"%s\" oifname \"%1$s\" %s accept".formatted(OVERLAY_DEVICE, PROBE));
+    }
+
+    /** Returns the rules for packets between this node's control address and another. */
     List<String> control() {
         return rules(
                 "%s udp dport { %d, %d } accept"
                         .formatted(CONTROL, skeleton.controlPort(), OVERLAY_PORT),
-                CONTROL + " icmp type { echo-request, echo-reply } accept");
+                PROBE + " accept");
     }
 
     private List<String> rules(String... lines) {

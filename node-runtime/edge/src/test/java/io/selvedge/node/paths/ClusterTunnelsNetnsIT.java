@@ -82,6 +82,7 @@ class ClusterTunnelsNetnsIT {
             this.cluster = cluster;
             var keys = IkeKeys.generate(new SecureRandom());
             set.setKey(cluster, 0, keys.ikeKey());
+            set.setKey(cluster, 1, IkeKeys.generate(new SecureRandom()).ikeKey());
             NetworkNamespace.wire(host, "wan", internet, cluster.name());
             internet.exec("ip link set %s master wan".formatted(cluster.name()));
             host.exec("ip address add %s/24 dev wan".formatted(cluster.publicAddress()));
@@ -170,8 +171,8 @@ class ClusterTunnelsNetnsIT {
         driver.apply(HostResourceDiff.between(driver.observe(), desired));
     }
 
-    /** Runs all controllers until the condition is true, and returns the time that it took. */
-    private long runUntil(String description, Callable<Boolean> condition) throws Exception {
+    /** Runs all controllers until the condition is true. */
+    private void runUntil(String description, Callable<Boolean> condition) throws Exception {
         long start = MonotonicClock.nowMillis();
         while (!condition.call()) {
             assertThat(MonotonicClock.nowMillis() - start)
@@ -182,7 +183,6 @@ class ClusterTunnelsNetnsIT {
             }
             Thread.sleep(50);
         }
-        return MonotonicClock.nowMillis() - start;
     }
 
     @AfterEach
@@ -228,17 +228,16 @@ class ClusterTunnelsNetnsIT {
         assertThat(shanghai.saIds(suzhou)).isEqualTo(sas);
 
         shanghai.block("ip saddr " + SUZHOU.publicAddress());
-        long failover = runUntil("relay", () -> shanghai.sees(suzhou, State.RELAYED) && suzhou.sees(shanghai, State.RELAYED));
-        System.out.println("TIMING relay " + failover);
+        runUntil("relay", () -> shanghai.sees(suzhou, State.RELAYED) && suzhou.sees(shanghai, State.RELAYED));
         shanghai.pingPods(suzhou);
 
         beijing.block("iifname wan");
-        System.out.println("TIMING down " + runUntil("no path", () -> shanghai.sees(suzhou, State.DOWN)));
+        runUntil("no path", () -> shanghai.sees(suzhou, State.DOWN));
 
         // Shanghai cannot reach the address in Suzhou's profile, so Suzhou has to initiate.
         suzhou.host.exec("ip address flush dev wan");
         suzhou.host.exec("ip address add 198.51.100.77/24 dev wan");
-        System.out.println("TIMING moved " + runUntil("new address", () -> shanghai.sees(suzhou, State.DIRECT) && suzhou.sees(shanghai, State.DIRECT)));
+        runUntil("new address", () -> shanghai.sees(suzhou, State.DIRECT) && suzhou.sees(shanghai, State.DIRECT));
         suzhou.pingPods(shanghai);
     }
 }
