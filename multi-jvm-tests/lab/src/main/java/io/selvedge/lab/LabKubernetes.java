@@ -7,16 +7,19 @@ import io.selvedge.intent.manifest.ManifestObject;
 import io.selvedge.lab.kubernetes.ControlPlaneCommands;
 import io.selvedge.lab.kubernetes.ControlPlaneFiles;
 import io.selvedge.lab.kubernetes.KubernetesBinaries;
+import io.selvedge.model.Cidr;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs the Kubernetes API server and etcd of a lab in the network namespace of the authority node.
@@ -26,6 +29,8 @@ final class LabKubernetes {
     static final int PORT = 6443;
     private static final int ETCD_PORT = 2379;
     private static final Duration START_TIMEOUT = Duration.ofMinutes(1);
+    private static final Cidr DEFAULT_CLUSTER_CIDR = Cidr.parse("10.244.0.0/16");
+    private static final Cidr DEFAULT_SERVICE_CIDR = Cidr.parse("10.96.0.0/16");
 
     /** The custom resource kinds that the Selvedge Helm chart installs. */
     static final Set<String> SELVEDGE_KINDS = Set.of("Fabric", "Community", "Cluster");
@@ -33,12 +38,14 @@ final class LabKubernetes {
     private final ControlPlaneCommands commands;
     private final Netns netns;
     private final Path ranges;
+    private final LabPaths paths;
 
     private LabKubernetes(LabPaths paths, String node) {
         this.commands =
                 new ControlPlaneCommands(
                         programs(), new ControlPlaneFiles(paths.kubernetes(), PORT), ETCD_PORT);
         this.netns = paths.netns(node);
+        this.paths = paths;
         this.ranges = paths.kubernetes().resolve("service-cidrs");
     }
 
@@ -73,6 +80,8 @@ final class LabKubernetes {
             var ranges = OfflineLabEnroller.intent(paths).fabric().serviceCidrs();
             if (!ranges.isEmpty() && ranges.first().isV6() != ranges.last().isV6()) {
                 Files.writeString(kubernetes.ranges, ranges.first() + "," + ranges.last());
+            } else if (replacement(DEFAULT_SERVICE_CIDR, ranges) instanceof Cidr range) {
+                Files.writeString(kubernetes.ranges, range.toString());
             }
             kubernetes.start();
             kubernetes.initialize(paths);
@@ -148,13 +157,29 @@ final class LabKubernetes {
     }
 
     private void startControllers() throws IOException {
-        start(commands.controllers(/* nodeLifecycle= */ true));
+        var controllers = commands.controllers(/* nodeLifecycle= */ true);
+        // The controller manager exits if the pod CIDR of a Node is outside its cluster CIDR.
+        var podCidrs = OfflineLabEnroller.intent(paths).fabric().clusterCidrs();
+        if (replacement(DEFAULT_CLUSTER_CIDR, podCidrs) instanceof Cidr range) {
+            controllers.add("--cluster-cidr=" + range);
+        }
+        start(controllers);
         start(commands.scheduler());
         var getServiceAccount = kubectl(List.of("get", "serviceaccount", "default"));
         if (!Await.until(
                 START_TIMEOUT, () -> ProcessRunner.run(getServiceAccount, "").code() == 0)) {
             ProcessRunner.runOrThrow(getServiceAccount, "");
         }
+    }
+
+    /**
+     * Returns the fabric's first IPv4 CIDR if the fabric does not use the control plane's default
+     * CIDR, and otherwise null.
+     */
+    private static @Nullable Cidr replacement(Cidr defaultCidr, Collection<Cidr> cidrs) {
+        return cidrs.stream().anyMatch(defaultCidr::overlaps)
+                ? null
+                : cidrs.stream().filter(cidr -> !cidr.isV6()).findFirst().orElse(null);
     }
 
     /** Kills the API server and etcd to simulate a crash. The data in etcd is preserved. */
