@@ -286,6 +286,12 @@ class OverlayNetnsIT {
 
         assertThat(driver.findConflict()).contains("modprobe vxlan");
         assertThat(host.exec("ip route")).contains("unreachable 244.0.0.0/6");
+
+        var route = new IpResource.OverlayRoute(HOST.range(false), sending.control(), hostConnector.control(), null);
+        var planned = new PlannedResource<IpResource>(route, new PlanReason("test", List.of()));
+        var paths = new PathRouteDriver(commands);
+        paths.apply(new HostResourceDiff<>(new TreeSet<>(), List.of(planned)));
+        assertThat(paths.observe()).isEmpty();
     }
 
     private void assertTransfer(Node from, Node to, boolean v6) throws Exception {

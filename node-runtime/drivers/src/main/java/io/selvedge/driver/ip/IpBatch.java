@@ -158,7 +158,8 @@ record IpBatch(
             case IpResource.EdgeRoute route -> last.add("route replace " + edgeRoute(route));
             case IpResource.PathRoute route -> first.add("route replace " + pathRoute(route));
             case IpResource.ProbeRoute route -> first.add("route replace " + probeRoute(route));
-            case IpResource.OverlayRoute route -> first.add("route replace " + overlayRoute(route));
+            case IpResource.OverlayRoute route ->
+                    overlay.add("route replace " + overlayRoute(route));
             case IpResource.InboundOverlayRoute route ->
                     overlay.add("route replace " + inboundRoute(route));
             // IpDriver creates the device separately, to explain a failure.

@@ -10,6 +10,7 @@ import io.selvedge.plan.IpResource;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -62,6 +63,28 @@ public final class PathRouteDriver implements Driver<IpResource> {
         if (!lines.isEmpty()) {
             commands.run(String.join("\n", lines) + "\n", "ip", "-force", "-batch", "-");
         }
+        if (!batch.overlay().isEmpty()) {
+            addOverlayRoutes(batch.overlay());
+        }
+    }
+
+    /**
+     * Adds routes into the overlay. A missing or stopped device is not an error here, because
+     * {@link IpDriver} repairs or reports it, and the paths within the cluster must keep working.
+     */
+    private void addOverlayRoutes(List<String> lines) throws IOException {
+        var command = List.of("ip", "-force", "-batch", "-");
+        var output = commands.attempt(Map.of(), String.join("\n", lines) + "\n", command);
+        if (output.exit() != 0 && isOverlayUp()) {
+            throw commands.failed(command, output);
+        }
+    }
+
+    private boolean isOverlayUp() throws IOException {
+        var command = List.of("ip", "-j", "link", "show", HostNetworkSettings.OVERLAY_DEVICE);
+        var output = commands.attempt(Map.of(), "", command);
+        return output.exit() == 0
+                && IpJsonParser.objects(output.stdout()).stream().anyMatch(IpJsonParser::isUp);
     }
 
     private static String prefixOf(String key) {
