@@ -11,9 +11,11 @@ import io.selvedge.dns.message.DomainName;
 import io.selvedge.dns.message.Rcode;
 import io.selvedge.dns.resolve.DnsCounters;
 import io.selvedge.dns.resolve.DnsJava;
+import io.selvedge.dns.resolve.DnsResponder;
 import io.selvedge.dns.resolve.DnsResponseSource;
 import io.selvedge.dns.resolve.ResolveSettings;
 import io.selvedge.dns.zone.DnsFixtures;
+import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.service.ServiceFixture;
 import io.selvedge.ratelimit.FloodLimits;
@@ -115,6 +117,21 @@ class DnsServerTest {
 
         assertThat(DnsJava.summary(receive(socket))).isEqualTo("REFUSED");
         await().ignoreExceptions().untilAsserted(() -> new DatagramSocket(serverAddress).close());
+    }
+
+    @Test
+    void rejectsPodsOfOtherClustersOnExternalListener() {
+        var sockets = new DnsSockets(batching);
+        opened.add(sockets::close);
+        var resolve = new ResolveSettings(DnsFixtures.ZONES, Map.of(), Duration.ZERO, false, 0, 0);
+        var counts = new DnsCounters();
+        var responder = new DnsResponder(resolve, plant.facts(), new SocketResolverIo(sockets), counts);
+        var access = new DnsClientAccessControl(responder, counts);
+
+        access.reject(List.of(Cidr.parse("10.101.0.0/16")));
+
+        assertThat(access.client(new byte[] {10, 101, 0, 7}, true)).isNull();
+        assertThat(access.client(new byte[] {10, 100, 0, 7}, true)).isNotNull();
     }
 
     @Test

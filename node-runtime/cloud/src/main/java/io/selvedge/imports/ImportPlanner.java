@@ -230,8 +230,8 @@ public final class ImportPlanner {
             return new Problem(
                     "NamespaceNotPermitted",
                     subject
-                            + ("cluster %s may not export from that namespace: permit the namespace in"
-                                            + " the Cluster object on the host cluster %s")
+                            + ("cluster %s may not export from that namespace: add the namespace to"
+                                            + " spec.exportNamespaces of its Cluster object on the host cluster %s")
                                     .formatted(own.name(), clusterSet.host()));
         }
         var shared = own.admission().communities().keySet().stream().flatMap(name -> own.podCidrs(name).stream()).toList();

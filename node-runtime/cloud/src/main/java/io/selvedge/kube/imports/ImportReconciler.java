@@ -40,6 +40,12 @@ final class ImportReconciler {
     /** The number of objects per round, so that a large import does not delay a failover. */
     private static final int BATCH_SIZE = 20;
 
+    /**
+     * The time for which a Service outlives its export, so that its ClusterIP survives a brief gap,
+     * for example while another connector of the exporting cluster takes over.
+     */
+    private static final Duration DELETION_DELAY = Duration.ofSeconds(15);
+
     private static final Backoff RETRIES = Backoff.between(Duration.ofSeconds(1), Duration.ofSeconds(16));
 
     private final Map<String, Set<ImportKey>> keysByOwner = new HashMap<>();
@@ -48,6 +54,7 @@ final class ImportReconciler {
     private final Set<String> namespaces = new HashSet<>();
     private final NavigableSet<ImportKey> changed = new TreeSet<>();
     private final Map<ImportKey, Failure> failures = new TreeMap<>();
+    private final Map<ImportKey, Long> deleteAt = new HashMap<>();
     private final NavigableSet<ImportKey> withoutNamespace = new TreeSet<>();
     /** The objects that were desired earlier in this run, until the desired state is complete. */
     private final Set<ImportKey> withdrawn = new HashSet<>();
@@ -163,11 +170,16 @@ final class ImportReconciler {
                 changed.add(key);
             }
         });
+        deleteAt.forEach((key, due) -> {
+            if (millis >= due && !failures.containsKey(key)) {
+                changed.add(key);
+            }
+        });
         int written = 0;
         while (!changed.isEmpty() && written < BATCH_SIZE) {
             var key = changed.removeFirst();
             try {
-                written += reconcile(api, key, now) ? 1 : 0;
+                written += reconcile(api, key, millis, now) ? 1 : 0;
                 failures.remove(key);
             } catch (KubernetesClientException failed) {
                 // A failing admission webhook causes an internal error for only some objects.
@@ -194,15 +206,26 @@ final class ImportReconciler {
     }
 
     /** Reconciles one object, and returns whether it sent a request. */
-    private boolean reconcile(Api api, ImportKey key, Instant now) {
+    private boolean reconcile(Api api, ImportKey key, long millis, Instant now) {
         var target = desired.get(key);
         var existing = live.get(key);
+        var due = deleteAt.remove(key);
         withoutNamespace.remove(key);
         if (existing != null && existing.path("metadata").hasNonNull("deletionTimestamp")) {
             return false;
         }
         if (target == null) {
-            return existing != null && mayDelete(key, existing) && delete(api, key, existing);
+            if (existing == null || !mayDelete(key, existing)) {
+                return false;
+            }
+            if (key.kind() == ImportKind.SERVICE) {
+                long at = due == null ? millis + DELETION_DELAY.toMillis() : due;
+                deleteAt.put(key, at);
+                if (millis < at) {
+                    return false;
+                }
+            }
+            return delete(api, key, existing);
         }
         if (!namespaces.contains(key.namespace())) {
             withoutNamespace.add(key);

@@ -109,6 +109,7 @@ class ImportReconcilerTest {
 
         reconciler.markComplete();
         reconcile();
+        reconcile();
         assertThat(stored).containsOnlyKeys(ImportReconciler.DNS_SERVICE.path());
     }
 
@@ -124,11 +125,17 @@ class ImportReconcilerTest {
     }
 
     @Test
-    void deletesWithdrawnObjectsImmediately() {
+    void deletesWithdrawnServicesOnlyAfterDelay() {
         reconcile();
         reconciler.desire(TILL, Map.of());
         reconcile();
+        assertThat(stored).hasSize(2).containsKey(SERVICE.path());
+        desireTill();
+        assertThat(reconcile()).isNotEmpty().noneMatch(request -> request.contains("/services/"));
 
+        reconciler.desire(TILL, Map.of());
+        assertThat(reconcile()).noneMatch(request -> request.contains("/services/"));
+        reconcile();
         assertThat(stored).isEmpty();
     }
 
