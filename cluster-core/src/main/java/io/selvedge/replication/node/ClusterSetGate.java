@@ -144,17 +144,14 @@ final class ClusterSetGate {
             deferredProfile = record;
             return true;
         }
-        if (deferredProfile != null && deferredProfile.slotHash().equals(record.slotHash())) {
-            deferredProfile = null;
-            deferralTicks = AuthorityHandover.TIMEOUT_TICKS;
-        }
         return false;
     }
 
     /** Advances time by one tick. Returns true if rejected records should be fetched again. */
     boolean tick() {
         ticks++;
-        boolean due = retry || (deferredProfile != null && deferralTicks > 0 && --deferralTicks == 0);
+        boolean expired = deferredProfile != null && deferralTicks > 0 && --deferralTicks == 0;
+        boolean due = retry || expired;
         retry = false;
         return due;
     }
@@ -175,8 +172,9 @@ final class ClusterSetGate {
         if (!rules.hasMembershipRecord()) {
             return List.of();
         }
-        if (!view.clusterSet().isMember()) {
+        if (!view.clusterSet().isMember() || (deferredProfile != null && records.previewMerge(deferredProfile) != RecordSet.MergeResult.ACCEPTED)) {
             deferredProfile = null;
+            deferralTicks = AuthorityHandover.TIMEOUT_TICKS;
         }
         rights.entrySet().removeIf(each -> !each.getValue().equals(ExportRights.of(view, each.getKey())));
         var garbage = new ArrayList<SignedRecord>();

@@ -245,6 +245,21 @@ class ClusterGossipTest {
         }
     }
 
+    @Test
+    void revocationOfTheHostsAuthorityIsDeferredOnlyUntilTheTimeout() {
+        var next = TestKeys.signer(90);
+        var trust = List.of(HOST.bundle(2, HOST.authority(), next), HOST.revoke(HOST.authority().key()));
+        var push = new GossipMessage.Push(List.of(HOST.sign(next, HOST.profile(trust, HOST.pods(1)), 1).bytes()));
+        var member = network.connector(WUHAN);
+
+        network.inject(HOST, WUHAN, push);
+        assertThat(member.clusterSet().own()).isNotNull();
+
+        IntStream.range(0, AuthorityHandover.TIMEOUT_TICKS).forEach(_ -> member.on(new ReplicaInput.Tick()));
+        network.inject(HOST, WUHAN, push);
+        assertThat(member.clusterSet().own()).isNull();
+    }
+
     private static SignedRecord membership(boolean active, long version) {
         var membership = new ClusterMembership(HOST.name(), HOST.root().key(), active);
         return SUZHOU.authority().sign(new Subject(SUZHOU.name(), "membership"), new Scope.Fabric(), new RecordVersion(1, version), membership);
