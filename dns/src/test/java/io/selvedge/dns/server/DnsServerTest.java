@@ -11,14 +11,17 @@ import io.selvedge.dns.message.DomainName;
 import io.selvedge.dns.message.Rcode;
 import io.selvedge.dns.resolve.DnsCounters;
 import io.selvedge.dns.resolve.DnsJava;
-import io.selvedge.dns.resolve.DnsResponder;
 import io.selvedge.dns.resolve.DnsResponseSource;
 import io.selvedge.dns.resolve.ResolveSettings;
 import io.selvedge.dns.zone.DnsFixtures;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.ClusterAdmission;
 import io.selvedge.model.IpAddress;
+import io.selvedge.plan.service.ServiceDnsSnapshot;
 import io.selvedge.plan.service.ServiceFixture;
 import io.selvedge.ratelimit.FloodLimits;
+import io.selvedge.replication.trust.View;
+import io.selvedge.testing.TestCluster;
 import java.io.BufferedOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -37,6 +40,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.function.UnaryOperator;
@@ -120,18 +124,28 @@ class DnsServerTest {
     }
 
     @Test
-    void rejectsPodsOfOtherClustersOnExternalListener() {
-        var sockets = new DnsSockets(batching);
-        opened.add(sockets::close);
-        var resolve = new ResolveSettings(DnsFixtures.ZONES, Map.of(), Duration.ZERO, false, 0, 0);
-        var counts = new DnsCounters();
-        var responder = new DnsResponder(resolve, plant.facts(), new SocketResolverIo(sockets), counts);
-        var access = new DnsClientAccessControl(responder, counts);
+    void dropsPodsOfOtherClustersOnExternalListener() throws Exception {
+        var host = TestCluster.BEIJING;
+        var old = TestCluster.SHANGHAI.admission();
+        var loopback = new TreeSet<>(List.of(Cidr.parse("127.0.1.0/24")));
+        var member = new ClusterAdmission(old.name(), old.root(), loopback, old.reservedCidrs(), old.controlCidr(), old.exportNamespaces(), old.communities(), false);
+        var records = Stream.concat(host.localRecords(host).stream(), Stream.of(host.sign(host.authority(), host.profile(), 1), host.admit(host.admission(), 1), host.admit(member, 1)));
+        var view = View.of(records.flatMap(each -> each.decode().stream()).toList(), host.root().key());
+        start(Map.of(), Duration.ofMinutes(1));
+        var server = (DnsServer) opened.getFirst();
+        var external = new InetSocketAddress(InetAddress.ofLiteral("127.0.53.2"), serverAddress.getPort());
+        server.serve(
+                new ServiceDnsSnapshot(plant.facts().services(), view, plant.facts().plan(), Map.of()),
+                Set.of(new DnsServer.ListenEndpoint(external, true)));
+        assertThat(conditions.take().bindErrors()).isEmpty();
+        var query = DnsJava.query(TILL, DnsType.A).toWire();
+        var other = udp("127.0.0.2");
 
-        access.reject(List.of(Cidr.parse("10.101.0.0/16")));
+        udp("127.0.1.2").send(new DatagramPacket(query, query.length, external));
+        other.send(new DatagramPacket(query, query.length, external));
 
-        assertThat(access.client(new byte[] {10, 101, 0, 7}, true)).isNull();
-        assertThat(access.client(new byte[] {10, 100, 0, 7}, true)).isNotNull();
+        assertThat(DnsJava.summary(receive(other))).isEqualTo("REFUSED");
+        await().until(() -> server.counts().of(DnsCounters.DropReason.EXTERNAL) == 1);
     }
 
     @Test
