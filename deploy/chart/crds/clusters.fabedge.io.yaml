@@ -26,7 +26,7 @@ spec:
     - name: CIDRs
       type: string
       jsonPath: .spec.cidrs
-      description: The pod and Service CIDRs of the cluster
+      description: The limit for the pod CIDRs of the cluster
     - name: Accepted
       type: string
       jsonPath: .status.conditions[?(@.type=="Accepted")].status
@@ -38,7 +38,7 @@ spec:
     - name: Ready
       type: string
       jsonPath: .status.ready
-      description: False for another cluster, because tunnels to other clusters are not supported yet
+      description: Whether the cluster has joined and is connected
     - name: Age
       type: date
       jsonPath: .metadata.creationTimestamp
@@ -46,8 +46,8 @@ spec:
       openAPIV3Schema:
         type: object
         description: >-
-          Another Kubernetes cluster. Selvedge only reserves its CIDRs. Edge clusters are not supported yet, so the
-          cluster gets no tunnels, and its nodes cannot be members of Communities.
+          A Kubernetes cluster that may join this cluster's cluster set. Deleting the object removes the cluster
+          from the set. The object has no effect in a cluster that is a member of another cluster's set.
         x-kubernetes-validations:
         - rule: "!self.metadata.name.contains('.') && size(self.metadata.name) <= 63"
           message: the name of a Cluster must have no dots and at most 63 characters, so that CLUSTER.NODE is unambiguous
@@ -61,11 +61,11 @@ spec:
               token:
                 type: string
                 maxLength: 16384
-                description: Ignored. Selvedge neither generates nor accepts a token, because edge clusters are not supported yet.
+                description: The single-use token with which the cluster joins. Selvedge writes this field.
               cidrs:
                 type: array
                 maxItems: 1000
-                description: The pod and Service CIDRs of the cluster, which this fabric must not use.
+                description: The CIDRs in which the pods of the cluster must be. If not set, the cluster is limited to the pod CIDRs with which it joined.
                 items:
                   type: string
                   maxLength: 43
@@ -73,10 +73,16 @@ spec:
                   - rule: isCIDR(self)
                     message: must be a CIDR, such as 10.244.0.0/16
                     reason: FieldValueInvalid
+              exportNamespaces:
+                type: array
+                minItems: 1
+                maxItems: 90
+                description: The namespaces from which the cluster may export Services. If not set, all namespaces that do not start with kube-.
+                items: { type: string, maxLength: 63, pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?$" }
               endpoints:
                 type: array
                 maxItems: 5000
-                description: Ignored. In FabEdge, the connectors of the cluster and the edges that it exposes to other clusters.
+                description: The connectors and edges that FabEdge recorded for the cluster. Selvedge does not read this field, because each cluster signs its own connectors and edges.
                 items:
                   type: object
                   properties:

@@ -66,7 +66,8 @@ spec:
                 maxItems: 5000
                 description: >-
                   The members, each as CLUSTER.NODE, or as CLUSTER.connector for all connectors.
-                  Members of other clusters are ignored, because edge clusters are not supported yet.
+                  On the host of a cluster set, a member may be an edge of another cluster. In such a Community,
+                  CLUSTER.connector means all cloud pods of the cluster.
                 items:
                   type: string
                   maxLength: 317

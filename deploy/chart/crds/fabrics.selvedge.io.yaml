@@ -144,6 +144,16 @@ spec:
               connectorWorkers:
                 type: boolean
                 description: Whether each connector distributes its tunnels over eight additional IKE daemons, on UDP ports 4511 to 4518. Enable this for more than a few hundred edges.
+              zone:
+                type: string
+                maxLength: 63
+                pattern: "^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$"
+                description: The zone of this cluster. Global services prefer endpoints in the same zone, and then in the same region.
+              region:
+                type: string
+                maxLength: 63
+                pattern: "^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$"
+                description: The region of this cluster. Global services prefer endpoints in the same zone, and then in the same region.
               cloudCNI:
                 type: string
                 enum: [flannel, calico]

@@ -34,6 +34,12 @@ public record ClusterSetIntent(
     public static final ClusterSetIntent NONE =
             new ClusterSetIntent("", "", new TreeSet<>(), new TreeMap<>(), new TreeMap<>(), new TreeSet<>(), new TreeMap<>());
 
+    /**
+     * The longest name of a shared Community. A member prefixes the name with the host's name, and
+     * the result must fit in a persistence ID of 255 characters.
+     */
+    public static final int MAX_COMMUNITY_NAME = 180;
+
     public ClusterSetIntent {
         nodeCidrs = Collections.unmodifiableSortedSet(new TreeSet<>(nodeCidrs));
         clusters = Collections.unmodifiableSortedMap(new TreeMap<>(clusters));

@@ -6,10 +6,18 @@ import io.selvedge.actors.authority.InMemoryAuthority.Faults;
 import io.selvedge.actors.authority.ReferenceAuthority.DesiredState;
 import io.selvedge.actors.command.NodeCommand;
 import io.selvedge.actors.entity.CommandEnvelope;
+import io.selvedge.actors.publication.RecordOwnership;
+import io.selvedge.actors.resource.ResourceCommand;
+import io.selvedge.model.Bytes;
+import io.selvedge.model.Cidr;
+import io.selvedge.model.ClusterAdmission;
+import io.selvedge.model.ClusterMembership;
+import io.selvedge.model.ClusterProfile;
 import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Intent.ServiceIntent;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.Payload;
 import io.selvedge.model.Report;
 import io.selvedge.model.Report.Stage;
 import io.selvedge.model.Report.Way;
@@ -22,6 +30,7 @@ import io.selvedge.wire.ReportMessage.Hello;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -45,6 +54,11 @@ public final class SampleJournals {
         harness.reconcile(
                 withService(FabricFixture.of(0, 1, 3).community("line", 1, 3).desiredState()),
                 Faults.NONE);
+        for (var payload : clusterSetPayloads()) {
+            harness.authority.send(new CommandEnvelope(
+                    RecordOwnership.membershipId("beijing", payload),
+                    new ResourceCommand.Declare(harness.authority.directory().orElseThrow().mandate(), payload)));
+        }
         harness.authority.send(
                 new CommandEnvelope(
                         "beijing/uid-1", new NodeCommand.Open(new Hello(7, 0), RECEIVED)));
@@ -74,6 +88,19 @@ public final class SampleJournals {
                                     ReportCause.of("relay at once"))));
         }
         return new Batch(1, 1, first, reports);
+    }
+
+    /** Returns the admission of {@code shanghai}, a membership with host {@code wuhan}, and a profile. */
+    public static List<Payload> clusterSetPayloads() {
+        var keys = FabricFixture.keys(50, 0);
+        var pods = new TreeSet<>(List.of(Cidr.parse("10.101.0.0/16")));
+        var connector = new ClusterProfile.Connector("node0", keys.recordKey(), keys.ikeKey(), 1, List.of(IpAddress.parse("203.0.113.9")), 0);
+        return List.of(
+                new ClusterAdmission(
+                        "shanghai", keys.recordKey(), pods, new TreeSet<>(), Cidr.parse("244.1.0.0/16"), new TreeSet<>(List.of("shop")),
+                        new TreeMap<>(Map.of("all", new TreeSet<>(List.of("edge1")))), false),
+                new ClusterMembership("wuhan", keys.recordKey(), true),
+                new ClusterProfile("pudong", "east", List.of(Bytes.ofHex("0102")), List.of(connector), new TreeMap<>(Map.of("edge1", pods)), false));
     }
 
     private static DesiredState withService(DesiredState desired) {

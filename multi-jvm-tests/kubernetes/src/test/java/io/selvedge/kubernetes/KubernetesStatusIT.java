@@ -275,7 +275,6 @@ class KubernetesStatusIT {
 
         awaitEvent("Warning +PartlyAccepted +community/line-1 .*wuhan.edge1 is ignored");
         awaitEvent("Warning +PartlyAccepted +fabric/beijing .*arguments.proxy-mode: is ignored");
-        awaitEvent("Warning +PartlyAccepted +cluster/shanghai .*is not connected");
         awaitEvent("selvedge .*Warning +Unsupported +globalservice/web");
         awaitEvent("selvedge .*Warning +Unsupported +networkpolicy/deny .*is not enforced");
         awaitEvent("Warning +Unsupported +adminnetworkpolicy/deny");

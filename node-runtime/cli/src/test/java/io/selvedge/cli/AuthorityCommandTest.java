@@ -11,6 +11,8 @@ import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.actors.fabric.FabricEvent;
 import io.selvedge.actors.fabric.FabricMemberIndex;
 import io.selvedge.actors.node.NodeEvent;
+import io.selvedge.authority.clusterset.JoinedHost;
+import io.selvedge.authority.files.ClusterSetStore;
 import io.selvedge.authority.files.OfflineRootKey;
 import io.selvedge.authority.files.RegistrationStore;
 import io.selvedge.cli.support.ExitCode;
@@ -44,6 +46,7 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.SortedSet;
@@ -83,6 +86,8 @@ class AuthorityCommandTest {
         var file = directory.resolve("backup.jsonl.gz");
         rebuild("first", "connector");
         assertThat(output.toString()).contains("3 nodes", "epoch 2");
+        var joined = new JoinedHost("wuhan", root.recordKey(), Collections.nCopies(100, published.getFirst()), false);
+        ClusterSetStore.in(directory.resolve("first")).update(state -> state.with(joined));
         run(ExitCode.DONE, "export", "first", "--with-key", "--passphrase-file", passphrase, file);
 
         createCloudNode("second", root);
@@ -92,6 +97,7 @@ class AuthorityCommandTest {
             assertThat(directory.resolve("second").resolve(secret))
                     .hasSameTextualContentAs(directory.resolve("first").resolve(secret));
         }
+        assertThat(ClusterSetStore.in(directory.resolve("second")).read().state().host()).isEqualTo(joined);
         var again = directory.resolve("again.jsonl");
         run(ExitCode.DONE, "export", "second", again);
         assertThat(Files.readString(again))

@@ -7,6 +7,7 @@ import io.selvedge.intent.DeclaredObject.OfFabric;
 import io.selvedge.intent.DeclaredObject.OfNode;
 import io.selvedge.intent.DeclaredObject.OfService;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.ClusterSetIntent;
 import io.selvedge.model.IpAddress;
 import java.util.List;
 
@@ -105,6 +106,27 @@ final class ConflictErrors {
                                 .formatted(member.value(), cluster),
                         "correct the name, or add that Cluster; only the host of a cluster set can"
                                 + " list members of other clusters");
+    }
+
+    static ManifestError invalidRemoteMember(ValueWithLocation<String> member) {
+        return member.location()
+                .error(
+                        "Community member %s is ignored, because it has no valid node name".formatted(member.value()),
+                        "use at most 253 lower-case letters, digits, '-' and '.'");
+    }
+
+    static ManifestError sharedCommunityNameTooLong(ValueWithLocation<String> member) {
+        return member.location()
+                .error(
+                        "Community member %s is ignored, because the Community's name is too long for other clusters".formatted(member.value()),
+                        "use a name of at most %d characters".formatted(ClusterSetIntent.MAX_COMMUNITY_NAME));
+    }
+
+    static ManifestError edgeNamedConnector(ValueWithLocation<String> member) {
+        return member.location()
+                .error(
+                        "edge %s is not connected to other clusters, because for them its name means all cloud pods".formatted(member.value()),
+                        "rename the edge");
     }
 
     static ManifestError cloudNodeInSharedCommunity(ValueWithLocation<String> member, String own) {

@@ -32,6 +32,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,6 +49,8 @@ public final class IntentAssembler {
 
     /** The member name that FabEdge uses in a Community to refer to all connectors of a cluster. */
     public static final String ANY_CONNECTOR = "connector";
+
+    private static final Pattern NODE_NAME = Pattern.compile("[a-z0-9][-.a-z0-9]{0,252}");
 
     private final EffectiveManifestObjects objects;
     private final LastGoodObjects last;
@@ -398,7 +401,13 @@ public final class IntentAssembler {
             if (cluster.equals(own)) {
                 local.add(member);
             } else if (clusters.contains(cluster)) {
+              if (community.name().length() > ClusterSetIntent.MAX_COMMUNITY_NAME) {
+                objects.report(ConflictErrors.sharedCommunityNameTooLong(member));
+            } else if (!NODE_NAME.matcher(member.value().substring(cluster.length() + 1)).matches()) {
+                objects.report(ConflictErrors.invalidRemoteMember(member));
+            } else {
                 members.add(member.value());
+            }
             }
         }
         if (members.isEmpty()) {
@@ -412,9 +421,7 @@ public final class IntentAssembler {
             } else if (node != null) {
                 objects.report(
                         node.isEdge()
-                                ? member.location().error(
-                                        "edge connector is not connected to other clusters, because its name means all cloud pods there",
-                                        "rename the edge")
+                                ? ConflictErrors.edgeNamedConnector(member)
                                 : ConflictErrors.cloudNodeInSharedCommunity(member, own));
             }
         }

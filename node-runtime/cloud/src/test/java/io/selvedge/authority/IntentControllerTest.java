@@ -12,6 +12,7 @@ import io.selvedge.actors.persistence.Journal;
 import io.selvedge.actors.persistence.JournalModeCheck;
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.authority.OfflineAuthorityRunner.Result.Enrolled;
+import io.selvedge.authority.clusterset.ClusterProfiles;
 import io.selvedge.authority.files.AuthorityDirectories;
 import io.selvedge.authority.files.RecordKeyFile;
 import io.selvedge.authority.files.RegistrationStore;
@@ -23,11 +24,14 @@ import io.selvedge.intent.directory.ManifestDirectory;
 import io.selvedge.intent.kubernetes.ObjectListener;
 import io.selvedge.intent.manifest.EffectiveIntentBuilder;
 import io.selvedge.intent.manifest.IntentHash;
+import io.selvedge.model.ClusterAdmission;
+import io.selvedge.model.ClusterSetIntent;
 import io.selvedge.model.DerivedServiceNames;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.record.SignedRecords;
 import io.selvedge.replication.trust.View;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -241,6 +245,30 @@ class IntentControllerTest {
                 });
     }
 
+    @Test
+    void admitsAClusterFromTheStoreAndRemovesItWithItsManifest() throws Exception {
+        var directories = AuthorityFixtures.demoDirectories(temp);
+        var enrolled = (Enrolled) OfflineAuthorityRunner.run(directories, journal(directories), new TreeSet<>());
+        var manifest = directories.intent().resolve("shanghai.yaml");
+        Files.writeString(manifest, "{ apiVersion: fabedge.io/v1alpha1, kind: Cluster, metadata: { name: shanghai } }");
+        var member = new FakeClusterAuthority(temp.resolve("shanghai"), "shanghai", 1);
+        var profile = ClusterProfiles.signForJoin(member.authority, "shanghai", member.view(), member.node.values(), ClusterSetIntent.NONE);
+
+        withController(directories, enrolled, _ -> {}, reconciler -> {
+            await().atMost(Duration.ofSeconds(20)).until(() -> admissions(reconciler).size() == 1);
+            directories.clusterSet().update(state -> state.admit(member.ranges(), member.root.key(), profile));
+            await().atMost(Duration.ofSeconds(20)).until(() -> admissions(reconciler).size() == 2);
+            assertThat(admissions(reconciler)).noneMatch(ClusterAdmission::removed);
+
+            Files.delete(manifest);
+            await().atMost(Duration.ofSeconds(20)).until(() -> admissions(reconciler).stream().anyMatch(ClusterAdmission::removed));
+        });
+    }
+
+    private static List<ClusterAdmission> admissions(IntentReconciler reconciler) throws Exception {
+        return SignedRecords.payloads(reconciler.published(), ClusterAdmission.class);
+    }
+
     private static JournalSettings journal(AuthorityDirectories directories) throws Exception {
         return JournalSettings.parse("h2", "", directories.state());
     }
@@ -276,7 +304,7 @@ class IntentControllerTest {
                                 cores,
                                 entities,
                                 new ClusterSetRecords(
-                                        () -> View.of(List.of(), cores.signer().key()),
+                                        () -> View.of(SignedRecords.decoded(stored), cores.signer().key()),
                                         _ -> CompletableFuture.completedFuture(stored)),
                                 _ -> {},
                                 null,

@@ -27,6 +27,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.regex.Pattern;
 
 /**
  * Completes the desired state with the records of a cluster set and, on a member, with the local
@@ -35,6 +36,8 @@ import java.util.function.Predicate;
 public final class ClusterSetPlanner {
     /** The largest payload that fits in a record and in a message between cloud nodes, in bytes. */
     static final int MAX_PAYLOAD_BYTES = 12 * 1024;
+
+    private static final Pattern OBJECT_NAME = Pattern.compile("[-.a-z0-9]+");
 
     private final Intent intent;
     private final ClusterSetIntent declared;
@@ -293,8 +296,12 @@ public final class ClusterSetPlanner {
                     nodes.add(own.name() + "." + member);
                 }
             }
-            var name = clusterSet.localName(community);
-            communities.put(name, new Intent.CommunityIntent(name, nodes));
+            // A compromised host must not be able to stall this authority with a name that its
+            // journal cannot store.
+            if (community.length() <= ClusterSetIntent.MAX_COMMUNITY_NAME && OBJECT_NAME.matcher(community).matches()) {
+                var name = clusterSet.localName(community);
+                communities.put(name, new Intent.CommunityIntent(name, nodes));
+            }
         });
         return new Intent(intent.fabric(), intent.nodes(), communities, intent.services(), intent.clusterSet());
     }

@@ -287,17 +287,22 @@ class EffectiveIntentBuilderTest {
         assertThat(errors)
                 .singleElement()
                 .asString()
-                .contains("hangzhou.connector is ignored", "(edge clusters) are not supported yet");
+                .contains("hangzhou.connector is ignored", "no Cluster named hangzhou");
     }
 
     @Test
-    void clusterIsReportedButPassesValidation() throws IOException {
+    void clusterAndLocationSurviveARestart() throws IOException {
         write(
                 "c.yaml",
-                "{ apiVersion: fabedge.io/v1alpha1, kind: Cluster, metadata: { name: c } }");
+                "{ apiVersion: fabedge.io/v1alpha1, kind: Cluster, metadata: { name: c }, spec: { exportNamespaces: [shop] } }");
+        replace("fabric.yaml", "spec:", "spec:\n  zone: pudong\n  region: east");
 
-        assertThat(reload().strict()).isInstanceOf(IntentResult.Loaded.class);
-        assertThat(reload().errors()).singleElement().asString().contains("c is not connected");
+        assertThat(reload().errors()).isEmpty();
+        restart();
+
+        var stored = ManifestDirectoryTest.loaded(effective.stored("intent")).clusterSet();
+        assertThat(List.of(stored.zone(), stored.region())).containsExactly("pudong", "east");
+        assertThat(stored.clusters().values()).flatExtracting(cluster -> cluster.exportNamespaces()).containsExactly("shop");
     }
 
     @Test

@@ -15,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Pattern;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.snakeyaml.engine.v2.api.Load;
@@ -29,7 +30,7 @@ class CrdFieldsTest {
     private static final String SAMPLE_SPECS =
             """
             Community: { members: [beijing.edge1] }
-            Cluster: { cidrs: [10.245.0.0/16], token: secret, endpoints: [{ name: a }] }
+            Cluster: { cidrs: [10.245.0.0/16], exportNamespaces: [shop], token: secret, endpoints: [{ name: a }] }
             GlobalService: {}
             Fabric:
               clusterCIDRs: [10.244.0.0/16]
@@ -40,6 +41,8 @@ class CrdFieldsTest {
               connectorTCPPort: 443
               connectorWorkers: true
               cloudCNI: flannel
+              zone: pudong
+              region: east
               nodeCIDRs: { cloud: [10.0.0.0/24], edges: [192.168.0.0/16] }
               connectors: [{ node: cloud1, publicAddresses: [203.0.113.2] }]
               dns:
@@ -56,6 +59,9 @@ class CrdFieldsTest {
                   edge: { requests: { cpu: 1 }, limits: { cpu: 2 } }
                   cloudAgent: { requests: { cpu: 3 }, limits: { cpu: 4 } }
             """;
+
+    /** The fields in the spec of a Cluster that a controller writes, and that configure nothing. */
+    private static final Pattern CLUSTER_OUTPUT = Pattern.compile("/spec/(token|endpoints/.*)");
 
     static List<Path> crds() throws IOException {
         try (var files = Files.list(Path.of("../../deploy/chart/crds"))) {
@@ -79,6 +85,7 @@ class CrdFieldsTest {
 
             assertThat(fields)
                     .isNotEmpty()
+                    .filteredOn(field -> !kind.equals("Cluster") || !CLUSTER_OUTPUT.matcher(field).matches())
                     .filteredOn(
                             field -> !isReported(sample, field) && !isImplemented(sample, field))
                     .as("fields of %s that are ignored without a warning, or lack a sample", kind)
