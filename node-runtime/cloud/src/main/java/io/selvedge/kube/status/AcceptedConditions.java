@@ -22,7 +22,7 @@ record AcceptedConditions(ClusterIntent desired) {
     static final StatusCondition ACCEPTED =
             new StatusCondition(Status.TRUE, "Accepted", "the spec is valid and in effect");
 
-    /** The Ready condition of a foreign GlobalService, or of the Cluster object of another cluster. */
+    /** The Ready condition of a foreign GlobalService. */
     static final StatusCondition UNSUPPORTED =
             new StatusCondition(
                     Status.FALSE, "Unsupported", "the object has no effect; see the Accepted condition");
@@ -49,13 +49,13 @@ record AcceptedConditions(ClusterIntent desired) {
      * @param locations the locations of all existing objects that have a status
      */
     StatusCondition of(ObservedKubeObject object, Set<String> locations) {
-        if (object.kind() == IntentKind.COMMUNITY
+        if ((object.kind() == IntentKind.COMMUNITY || object.kind() == IntentKind.CLUSTER)
                 && object.declared().declarations().isEmpty()
                 && object.declared().rejections().isEmpty()) {
             return new StatusCondition(
                     Status.FALSE,
                     "Terminating",
-                    "the Community is being deleted and has no effect");
+                    "the %s is being deleted and has no effect".formatted(object.kind().kindName()));
         }
         boolean isFabric = object.kind() == IntentKind.FABRIC;
         var errors =

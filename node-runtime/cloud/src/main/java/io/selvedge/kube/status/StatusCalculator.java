@@ -101,10 +101,10 @@ record StatusCalculator(
                 conditions.put(
                         ConditionType.READY, poll == null ? NOT_POLLED : node(object.name(), poll));
             }
-            case CLUSTER, GLOBAL_SERVICE -> {
+            case CLUSTER -> conditions.put(ConditionType.ACCEPTED, accepted(object));
+            case GLOBAL_SERVICE -> {
                 conditions.put(ConditionType.ACCEPTED, accepted(object));
-                var intent = desired.intent();
-                if (intent != null && !intent.fabric().cluster().equals(object.name())) {
+                if (desired.intent() != null) {
                     conditions.put(ConditionType.READY, AcceptedConditions.UNSUPPORTED);
                 }
             }

@@ -362,6 +362,22 @@ class IntentCacheTest {
         assertThat(errors()).isEmpty();
     }
 
+    @Test
+    void clusterIsAbsentOnlyAfterACertainDeletion() {
+        var shanghai = object(IntentKind.CLUSTER, "shanghai", Map.of());
+        cache = restartedCache(100, fabric(10, ""), shanghai);
+        listCluster(5, 1);
+        assertThat(whole().lacks("Cluster", "shanghai")).as("after a restore").isFalse();
+
+        cache = restartedCache(100, fabric(10, ""), shanghai);
+        EnumSet.allOf(IntentKind.class).forEach(kind -> cache.apply(kind, list(200), now));
+        assertThat(whole().lacks("Cluster", "shanghai")).as("on an emptied server").isFalse();
+
+        cache = restartedCache(100, fabric(10, ""), shanghai);
+        listCluster(200, 1);
+        assertThat(whole().lacks("Cluster", "shanghai")).isTrue();
+    }
+
     private void listOthersWith(IntentKind kind, WatchUpdate.FullList list) {
         EnumSet.complementOf(EnumSet.of(IntentKind.FABRIC, IntentKind.NODE))
                 .forEach(
