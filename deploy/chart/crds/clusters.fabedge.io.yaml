@@ -35,6 +35,10 @@ spec:
       type: string
       jsonPath: .status.conditions[?(@.type=="Accepted")].reason
       description: The reason for the status of the Accepted condition
+    - name: Membership
+      type: string
+      jsonPath: .status.conditions[?(@.type=="Joined")].reason
+      description: The reason for the status of the Joined condition
     - name: Ready
       type: string
       jsonPath: .status.ready

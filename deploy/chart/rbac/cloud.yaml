@@ -42,10 +42,6 @@ rules:
 - apiGroups: [policy.networking.k8s.io]
   resources: [adminnetworkpolicies, baselineadminnetworkpolicies, clusternetworkpolicies]
   verbs: [list, watch]
-# The host cluster writes spec.token. An admission policy rejects changes to the rest of the spec.
-- apiGroups: [fabedge.io]
-  resources: [clusters]
-  verbs: [patch]
 # Health is reported in the status of these objects.
 - apiGroups: [""]
   resources: [nodes/status]

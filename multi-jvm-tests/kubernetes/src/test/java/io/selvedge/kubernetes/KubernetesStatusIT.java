@@ -11,6 +11,7 @@ import io.selvedge.intent.kubernetes.ClusterVersionFile;
 import io.selvedge.intent.kubernetes.KubernetesIntentSource;
 import io.selvedge.intent.manifest.EffectiveIntentBuilder;
 import io.selvedge.intent.manifest.SampleManifests;
+import io.selvedge.kube.status.ClusterSetStatus;
 import io.selvedge.kube.status.KubeStatusWriter;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -157,6 +158,8 @@ class KubernetesStatusIT {
                                 },
                                 Map::of));
         status.leader(true);
+        var invited = Map.of("shanghai", new ClusterSetStatus.Condition(false, "AwaitingJoin", "the cluster has not joined"));
+        status.updateClusterSet(new ClusterSetStatus(invited, invited));
         var version = new ClusterVersionFile(state.resolve("version"));
         source =
                 new KubernetesIntentSource(
@@ -199,7 +202,7 @@ class KubernetesStatusIT {
                         "1",
                         "1");
         kubectl("wait", "--for=condition=Ready", "fabric/beijing", "--timeout=60s");
-        kubectl("wait", "--for=condition=Accepted=False", "cluster/shanghai", "--timeout=60s");
+        kubectl("wait", "--for=condition=Accepted", "cluster/shanghai", "--timeout=60s");
         kubectl("wait", "--for=condition=SelvedgeReady", "node", "--all", "--timeout=60s");
         assertThat(
                         kubectl(

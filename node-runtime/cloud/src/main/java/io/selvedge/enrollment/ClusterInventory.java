@@ -4,12 +4,12 @@ package io.selvedge.enrollment;
 
 import io.selvedge.authority.clusterset.ClusterSetState;
 import io.selvedge.enrollment.ClusterInventoryEntry.Stage;
-import io.selvedge.model.ClusterAdmission;
 import io.selvedge.model.ClusterProfile;
 import io.selvedge.model.ClusterRoutes;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Scope;
 import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.trust.ClusterSetView;
 import io.selvedge.replication.trust.View;
 import java.io.IOException;
 import java.time.Instant;
@@ -81,7 +81,7 @@ public final class ClusterInventory {
             if (problem == null) {
                 return entry(self, view.clusterSet().own() == null ? Stage.PENDING : Stage.JOINED, null, failure);
             }
-            return wasRemoved()
+            return problem.equals(ClusterSetView.REMOVED)
                     ? entry(self, Stage.REMOVED, null, failure.isEmpty() ? "host %s has removed this cluster; join again with a new token, or run 'selvedge cluster leave'".formatted(host.name()) : failure)
                     : entry(self, Stage.PENDING, null, problem);
         }
@@ -129,11 +129,6 @@ public final class ClusterInventory {
     private boolean hasLeft(String name) {
         return view.stored(new Scope.OfCluster(name)).stream()
                 .anyMatch(record -> record.payload() instanceof ClusterProfile profile && profile.left());
-    }
-
-    private boolean wasRemoved() {
-        return view.stored(new Scope.ClusterSet()).stream()
-                .anyMatch(record -> record.payload() instanceof ClusterAdmission admission && admission.name().equals(self) && admission.removed());
     }
 
     private ClusterInventoryEntry entry(String name, Stage stage, @Nullable Instant expiry, String problem) {
