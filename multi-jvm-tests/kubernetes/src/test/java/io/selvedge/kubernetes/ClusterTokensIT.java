@@ -6,10 +6,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.fabric8.kubernetes.client.dsl.base.PatchContext;
+import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.selvedge.enrollment.ClusterInvitations;
 import io.selvedge.enrollment.LoopbackCluster;
+import io.selvedge.intent.IntentKind;
 import io.selvedge.intent.manifest.SampleManifests;
 import io.selvedge.join.ClusterToken;
+import io.selvedge.kube.client.KubeApiClient;
+import io.selvedge.kube.client.KubeApiConnectionConfig;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -39,9 +44,11 @@ class ClusterTokensIT {
             awaitJoined("cluster/shanghai", "Joined");
             awaitToken(String::isEmpty);
             RbacAssertions.assertLeastPrivilege(server, "selvedge-cluster-tokens");
-            assertThatThrownBy(() ->
-                            server.kubectl("patch", "cluster/shanghai", "--type=merge", "--as=system:serviceaccount:selvedge:cloud", "--patch={\"spec\":{\"cidrs\":[\"10.9.0.0/16\"]}}"))
-                    .hasMessageContaining("may change only spec.token");
+            try (var api = new KubeApiClient(new KubeApiConnectionConfig(server.kubeconfigOf("selvedge", "cloud")))) {
+                var object = api.resource(IntentKind.CLUSTER, api.list(IntentKind.CLUSTER, "").getFirst());
+                assertThatThrownBy(() -> object.patch(PatchContext.of(PatchType.JSON_MERGE), "{\"spec\":{\"cidrs\":[\"10.9.0.0/16\"]}}"))
+                        .hasMessageContaining("may change only spec.token");
+            }
 
             new ClusterInvitations(beijing.invitationIssuer().enrollment().authority()).remove("shanghai");
             shanghai.join().leave();

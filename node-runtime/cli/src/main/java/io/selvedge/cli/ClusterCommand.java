@@ -42,6 +42,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -132,7 +133,7 @@ final class ClusterCommand extends CommandGroup {
             footer = {"  selvedge cluster invite shanghai", "  selvedge cluster invite shanghai --valid 2d --address cloud.example.org"})
     static final class Invite extends Subcommand {
         private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
-        private static final int MAX_POLLS = 20;
+        private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
         @Parameters(paramLabel = "NAME", description = "Name of the other cluster's Fabric.")
         private String name = "";
@@ -159,8 +160,8 @@ final class ClusterCommand extends CommandGroup {
             var invitations = new ClusterInvitations(enrollment.authority());
             var validity = valid == null ? null : DurationArgument.parse(valid);
             invitations.requireInvitable(name, validity);
-            var known = inventory(location, enrollment).get(name);
-            if (known != null && known.isConnected()) {
+            // A member that has just left remains connected for a few seconds.
+            if (!await(() -> Stream.ofNullable(inventory(location, enrollment).get(name)).noneMatch(ClusterInventoryEntry::isConnected))) {
                 throw new CommandException(
                         ExitCode.REFUSED,
                         "cluster %s is already a member; to let it join again, first run 'selvedge cluster remove %s'".formatted(name, name));
@@ -171,7 +172,8 @@ final class ClusterCommand extends CommandGroup {
             if (!await(invitations::isServed)) {
                 warn("the cloud node is not serving the join port yet; start the node, or run 'selvedge doctor'");
             }
-            if (known != null && known.stage() == Stage.JOINED) {
+            var member = enrollment.authority().clusterSet().read().state().members().get(name);
+            if (member != null && !member.removed()) {
                 warn("%s is a member that is not connected; the cluster that uses this token replaces it".formatted(name));
             }
             var until = token.invitation().expiresAt();
@@ -224,13 +226,14 @@ final class ClusterCommand extends CommandGroup {
         }
 
         private static boolean await(Condition condition) throws IOException, InterruptedException {
-            for (int poll = 0; poll < MAX_POLLS; poll++) {
-                if (condition.isTrue()) {
-                    return true;
+            long deadline = System.nanoTime() + TIMEOUT.toNanos();
+            while (!condition.isTrue()) {
+                if (System.nanoTime() - deadline > 0) {
+                    return false;
                 }
                 Thread.sleep(POLL_INTERVAL);
             }
-            return false;
+            return true;
         }
 
         private void warn(String message) {
