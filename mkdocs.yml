@@ -46,6 +46,7 @@ nav:
       - getting-started/
   - How-to guides:
       - how-to/install-with-helm.md
+      - how-to/connect-clusters.md
       - how-to/operate.md
       - how-to/troubleshooting.md
       - how-to/
@@ -53,6 +54,7 @@ nav:
   - Concepts:
       - concepts/overview.md
       - concepts/glossary.md
+      - concepts/multi-cluster.md
       - repository/ARCHITECTURE.md
       - concepts/
       - Design decisions: [adr/README.md, adr/]
