@@ -34,6 +34,12 @@ import java.util.stream.Stream;
 final class ClusterSetResources {
     private static final List<Cidr> ANY_SOURCE = List.of(Cidr.parse("0.0.0.0/0"), Cidr.parse("::/0"));
 
+    /**
+     * The number of prefixes in one Community above which the host relays between the members' whole
+     * pod CIDRs. The number of pairs is its square, and a member chooses its own prefixes.
+     */
+    private static final int MAX_RELAYED_PREFIXES = 128;
+
     private final ClusterSetPlanner.Inputs in;
     private final ClusterSetView set;
     private final HostNetworkSettings config;
@@ -225,6 +231,11 @@ final class ClusterSetResources {
                 // Adjacent prefixes merge, even those of different clusters. A packet that returns
                 // to its own cluster fails that cluster's source check.
                 var prefixes = podCidrs(community, clusters);
+                if (prefixes.size() > MAX_RELAYED_PREFIXES) {
+                    // The connectors of both members still check the exact pairs.
+                    var admitted = Cidr.merged(clusters.stream().flatMap(each -> each.admission().podCidrs().stream()).toList());
+                    prefixes = admitted.size() < prefixes.size() ? admitted : prefixes;
+                }
                 allow(prefixes, prefixes, new PlanReason("relays shared Community " + community, List.of()));
             }
         });

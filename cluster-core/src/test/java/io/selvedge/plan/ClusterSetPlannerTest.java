@@ -15,6 +15,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork.Cni;
 import io.selvedge.model.ClusterAdmission;
+import io.selvedge.model.ClusterProfile;
 import io.selvedge.model.ClusterRoutes.State;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.FilterResource.AllowedPair;
@@ -133,6 +134,26 @@ class ClusterSetPlannerTest {
         assertThat(allows(host, MEMBER.pods(EDGE, false), FLANNEL.pods(AGENT, false))).isTrue();
         assertThat(allows(host, MEMBER.pods(OTHER_EDGE, false), FLANNEL.pods(AGENT, false))).isFalse();
         assertThat(allows(member, HOST.pods(EDGE, false), FLANNEL.pods(EDGE, false))).isFalse();
+    }
+
+    @Test
+    void scatteredPrefixesOfAMemberDoNotMultiplyOnTheHost() {
+        var keys = FLANNEL.keys();
+        var scattered = new TreeSet<Cidr>();
+        for (int i = 0; i < 300; i++) {
+            scattered.add(FLANNEL.range(false).address(2L * i).asCidr());
+        }
+        var old = keys.profile();
+        var members = new TreeMap<>(old.members());
+        members.put(ClusterAdmission.CLOUD_MEMBER, scattered);
+        var profile = new ClusterProfile("", "", old.trust(), old.connectors(), members, false);
+
+        var plan = HOST.plan(CONNECTOR, HOST.joined().with(keys.sign(keys.authority(), profile, 9)));
+
+        assertThat(allows(plan, MEMBER.pods(EDGE, false), scattered.last())).isTrue();
+        assertThat(allows(plan, HOST.pods(EDGE, false), scattered.last())).isTrue();
+        assertThat(allows(plan, HOST.pods(EDGE, false), FLANNEL.range(false))).isFalse();
+        assertThat(all(plan, AllowedPair.class).size()).isLessThan(10 * scattered.size());
     }
 
     @Test

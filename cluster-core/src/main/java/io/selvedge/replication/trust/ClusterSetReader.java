@@ -19,6 +19,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -26,8 +27,18 @@ import org.jspecify.annotations.Nullable;
 final class ClusterSetReader {
     private static final Scope FABRIC = new Scope.Fabric();
 
+    /** The unspecified, loopback, link-local and multicast ranges, which never contain pods. */
+    private static final List<Cidr> SPECIAL_RANGES =
+            Stream.of("0.0.0.0/8", "127.0.0.0/8", "169.254.0.0/16", "224.0.0.0/4", "::/127", "fe80::/10", "ff00::/8")
+                    .map(Cidr::parse)
+                    .toList();
+
+    /** The form of a zone or region, which appears in Kubernetes objects and on terminals. */
+    private static final Pattern TOPOLOGY = Pattern.compile("[-A-Za-z0-9_.]{0,63}");
+
     private final Map<Scope, List<DecodedRecord>> stored;
     private final Payload.FabricSettings settings;
+    private final SortedSet<Cidr> localRanges;
     private final SortedMap<String, TrustedCluster> clusters = new TreeMap<>();
     private final SortedSet<Cidr> remoteCidrs = new TreeSet<>();
     private final SortedMap<String, String> problems = new TreeMap<>();
@@ -37,6 +48,7 @@ final class ClusterSetReader {
     private ClusterSetReader(Map<Scope, List<DecodedRecord>> stored, Payload.FabricSettings settings) {
         this.stored = stored;
         this.settings = settings;
+        this.localRanges = localRanges(settings);
     }
 
     static ClusterSetRules read(
@@ -112,8 +124,9 @@ final class ClusterSetReader {
         authorities.putIfAbsent(name, trust);
         boolean remote = !name.equals(settings.cluster());
         var conflict = remote ? conflictWithThisCluster(admission) : null;
-        if (remote && conflict == null) {
-            remoteCidrs.addAll(admission.podCidrs());
+        if (remote) {
+            // A conflict in one CIDR must not let packets for the other CIDRs leave unencrypted.
+            admission.podCidrs().stream().filter(cidr -> localRanges.stream().noneMatch(cidr::overlaps)).forEach(remoteCidrs::add);
         }
         var problem = admission.removed()
                 ? ClusterSetView.REMOVED
@@ -138,12 +151,22 @@ final class ClusterSetReader {
                         records.toList()));
     }
 
-    private @Nullable String conflictWithThisCluster(ClusterAdmission admission) {
+    /**
+     * Returns the ranges that no other cluster may have. They include the connectors' addresses,
+     * because an edge that cannot reach a connector could not receive a corrected admission.
+     */
+    private static SortedSet<Cidr> localRanges(Payload.FabricSettings settings) {
         var ranges = new TreeSet<>(settings.clusterCidrs());
         ranges.addAll(settings.serviceCidrs());
         ranges.add(settings.fabricCidr());
         ranges.add(ClusterAdmission.CONTROL_RANGE);
-        var common = Cidr.intersection(admission.podCidrs(), ranges);
+        ranges.addAll(SPECIAL_RANGES);
+        settings.connectors().values().forEach(addresses -> addresses.forEach(address -> ranges.add(address.asCidr())));
+        return ranges;
+    }
+
+    private @Nullable String conflictWithThisCluster(ClusterAdmission admission) {
+        var common = Cidr.intersection(admission.podCidrs(), localRanges);
         return common.isEmpty() ? null : overlap(common, settings.cluster());
     }
 
@@ -165,14 +188,19 @@ final class ClusterSetReader {
         return "the cluster's CIDRs overlap those of cluster %s in %s".formatted(other, common.first());
     }
 
-    /** Returns a profile without the prefixes that are outside the cluster's pod CIDRs. */
+    /** Returns a profile without the prefixes that are outside the cluster's pod CIDRs, and without an invalid zone or region. */
     private static ClusterProfile permitted(ClusterProfile profile, ClusterAdmission admission) {
         var members = new TreeMap<String, SortedSet<Cidr>>();
+        var limits = Cidr.merged(admission.podCidrs());
         profile.members().forEach((member, cidrs) -> {
             var permitted = new TreeSet<>(cidrs);
-            permitted.removeIf(cidr -> !admission.permits(cidr));
+            permitted.removeIf(cidr -> limits.stream().noneMatch(limit -> limit.contains(cidr)));
             members.put(member, permitted);
         });
-        return new ClusterProfile(profile.zone(), profile.region(), List.of(), profile.connectors(), members, false);
+        return new ClusterProfile(topology(profile.zone()), topology(profile.region()), List.of(), profile.connectors(), members, false);
+    }
+
+    private static String topology(String value) {
+        return TOPOLOGY.matcher(value).matches() ? value : "";
     }
 }

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.Cidr;
 import io.selvedge.model.ClusterAdmission;
+import io.selvedge.model.ClusterProfile;
 import io.selvedge.model.RecordSlot;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.RecordVersion;
@@ -122,6 +123,29 @@ class ClusterSetViewTest {
         assertThat(view().clusters()).containsOnlyKeys("beijing", "shanghai");
         assertThat(view().remoteCidrs()).containsExactly(BEIJING.podCidr());
         assertThat(view().problems().get("suzhou")).contains("shanghai", "10.96.4.0/24");
+    }
+
+    @Test
+    void hostCannotCutOffConnectorsOrSpecialAddresses() {
+        var old = SUZHOU.admission("all");
+        long version = 2;
+        for (var cidr : List.of(Cidr.of(SHANGHAI.publicAddress(), 24), Cidr.parse("169.254.169.0/24"), Cidr.parse("fe80::/64"))) {
+            var pods = new TreeSet<>(List.of(SUZHOU.podCidr(), cidr));
+            store(BEIJING.admit(
+                    new ClusterAdmission(old.name(), old.root(), pods, old.reservedCidrs(), old.controlCidr(), old.exportNamespaces(), old.communities(), false),
+                    version++));
+
+            assertThat(view().clusters()).containsOnlyKeys("beijing", "shanghai");
+            assertThat(view().remoteCidrs()).containsExactly(BEIJING.podCidr(), SUZHOU.podCidr());
+        }
+    }
+
+    @Test
+    void ignoresZoneWithControlCharacters() {
+        var old = SUZHOU.profile();
+        store(SUZHOU.sign(SUZHOU.authority(), new ClusterProfile("a\nb", "china", old.trust(), old.connectors(), old.members(), false), 2));
+
+        assertThat(cluster("suzhou").profile()).extracting(ClusterProfile::zone, ClusterProfile::region).containsExactly("", "china");
     }
 
     @Test
