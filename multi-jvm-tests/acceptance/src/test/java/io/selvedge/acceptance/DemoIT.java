@@ -51,7 +51,19 @@ class DemoIT {
                         "edge1,cloud1",
                         "--report",
                         report.toString());
-        assertThat(forked.process().waitFor(240, TimeUnit.SECONDS)).isTrue();
+        assertPasses(forked, report, 240);
+    }
+
+    @Test
+    void passesAllChecksWithThreeClusters() throws IOException, InterruptedException {
+        var report = directory.resolve("report.json");
+        var forked = demo("--clusters", "--cut-seconds", "15", "--report", report.toString());
+        assertPasses(forked, report, 300);
+    }
+
+    private static void assertPasses(ForkedSelvedge forked, Path report, int timeoutSeconds)
+            throws IOException, InterruptedException {
+        assertThat(forked.process().waitFor(timeoutSeconds, TimeUnit.SECONDS)).isTrue();
         System.out.print(forked.readOutput());
         assertThat(forked.process().exitValue()).isZero();
         var text = Files.readString(report);

@@ -17,7 +17,7 @@ record ClearTextStep() implements DemoStep {
 
     @Override
     public String run(DemoContext context) {
-        var counters = context.lab().counters().read();
+        var counters = context.counters().read();
         if (ClearTextCounters.total(counters) != 0) {
             counters.values().removeIf(count -> count == 0);
             throw new LabException("unencrypted packets (outside ESP) were counted: " + counters);

@@ -3,12 +3,14 @@
 package io.selvedge.lab.demo;
 
 import io.selvedge.lab.ClearTextCounters;
+import io.selvedge.lab.Lab;
 import io.selvedge.lab.LabException;
 import io.selvedge.lab.LabSession;
 import io.selvedge.lab.ProgressPrinter;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 
 /**
@@ -21,15 +23,16 @@ final class Demo {
     private final DemoContext context;
     private final List<DemoStep> steps;
 
-    Demo(
-            LabSession session,
-            Path manifests,
-            Duration outageDuration,
-            List<String> restarts,
-            ProgressPrinter progress) {
+    Demo(List<DemoStep> steps, ProgressPrinter progress) {
         this.progress = progress;
         this.context = new DemoContext(progress);
-        this.steps =
+        this.steps = List.copyOf(steps);
+    }
+
+    /** Returns the steps of the demo with one cluster. */
+    static List<DemoStep> fabricSteps(
+            LabSession session, Path manifests, Duration outageDuration, List<String> restarts) {
+        List<DemoStep> steps =
                 new ArrayList<>(
                         List.of(
                                 new StartLabStep(session, manifests),
@@ -47,10 +50,11 @@ final class Demo {
         }
         restarts.forEach(node -> steps.add(new NodeRestartStep(node)));
         steps.add(new ClearTextStep());
+        return steps;
     }
 
     DemoReport run() {
-        var diagnostics = new FailureDiagnostics(progress);
+        var diagnostics = new LinkedHashMap<Lab, FailureDiagnostics>();
         var results = new ArrayList<DemoReport.Result>();
         for (var step : steps) {
             var result = run(step);
@@ -59,10 +63,14 @@ final class Demo {
                 return new DemoReport(results, -1, 0, 0);
             }
             if (!result.ok()) {
-                diagnostics.recordFailure(context.lab(), results.size());
+                for (var lab : context.labs()) {
+                    diagnostics
+                            .computeIfAbsent(lab, _ -> new FailureDiagnostics(progress))
+                            .recordFailure(lab, results.size());
+                }
             }
         }
-        diagnostics.close(context.lab());
+        diagnostics.forEach((lab, saved) -> saved.close(lab));
         return new DemoReport(results, clearTextPackets(), context.sent(), context.lost());
     }
 
@@ -89,7 +97,7 @@ final class Demo {
 
     private long clearTextPackets() {
         try {
-            return ClearTextCounters.total(context.lab().counters().read());
+            return ClearTextCounters.total(context.counters().read());
         } catch (LabException unreadable) {
             return -1;
         }

@@ -23,15 +23,22 @@ import picocli.CommandLine.Option;
 @Command(
         name = "demo",
         description = "Start a demo fabric on this host and verify its guarantees. Requires root.",
-        footer = {"  selvedge demo", "  selvedge demo --kubernetes --keep"})
+        footer = {"  selvedge demo", "  selvedge demo --clusters", "  selvedge demo --kubernetes --keep"})
 public final class DemoCommand implements Callable<Integer> {
     @Option(
             names = "-f",
             paramLabel = "PATH",
             description =
                     "Directory that contains the manifests and the Lab document (default:"
-                            + " examples/demo).")
+                            + " examples/demo, or examples/multi-cluster with --clusters).")
     @Nullable Path manifests;
+
+    @Option(
+            names = "--clusters",
+            description =
+                    "Show three clusters instead: calls between clusters, nearest first, the loss"
+                            + " of the host, and failover to the next cluster.")
+    boolean clusters;
 
     @Option(
             names = "--report",
@@ -49,45 +56,54 @@ public final class DemoCommand implements Callable<Integer> {
             names = "--kubernetes",
             description =
                     "Store the manifests in a Kubernetes API server, and stop that server"
-                            + " during the cloud outage.")
+                            + " during the cloud outage. With --clusters, each cluster has its"
+                            + " own server, which is not stopped.")
     boolean kubernetes;
 
     @Option(
             names = "--cut-seconds",
             defaultValue = "60",
             paramLabel = "N",
-            description = "Duration of the simulated cloud outage in seconds (default: 60).")
+            description = "Duration of the outage of the cloud or the host cluster in seconds (default: 60).")
     int cutSeconds = 60;
 
     @Option(
             names = "--restart",
-            defaultValue = "edge1",
             split = ",",
             paramLabel = "NODE",
             description =
                     "Nodes whose JVM is killed and restarted, in this order (default: edge1).")
-    List<String> restarts = List.of("edge1");
+    @Nullable List<String> restarts;
 
     @Override
     public Integer call() {
+        if (clusters && restarts != null) {
+            throw new LabException(
+                    ExitCode.USAGE, "--restart cannot be used with --clusters; omit either option");
+        }
         var progress = new ProgressPrinter(System.out);
         var session = LabSession.of("demo", progress);
         if (kubernetes) {
             session.withKubernetes();
         }
-        var directory = manifests == null ? examples() : manifests;
+        var directory =
+                manifests == null
+                        ? example(clusters ? "examples/multi-cluster" : "examples/demo")
+                        : manifests;
+        var outage = Duration.ofSeconds(cutSeconds);
+        var steps =
+                clusters
+                        ? new ClusterDemoSteps(session, directory, outage).all()
+                        : Demo.fabricSteps(
+                                session,
+                                directory,
+                                outage,
+                                restarts == null ? List.of("edge1") : restarts);
         try (var _ = new InterruptGuard()) {
             removePreviousLab(session, progress);
             boolean done = false;
             try {
-                var demo =
-                        new Demo(
-                                session,
-                                directory,
-                                Duration.ofSeconds(cutSeconds),
-                                restarts,
-                                progress);
-                var outcome = demo.run();
+                var outcome = new Demo(steps, progress).run();
                 done = true;
                 if (report != null) {
                     outcome.write(report);
@@ -130,17 +146,18 @@ public final class DemoCommand implements Callable<Integer> {
         }
     }
 
-    private static Path examples() {
+    private static Path example(String path) {
         var dist = System.getProperty("selvedge.dist");
         var from = dist == null ? Path.of("").toAbsolutePath() : Path.of(dist).toAbsolutePath();
         for (@Nullable Path at = from; at != null; at = at.getParent()) {
-            var directory = at.resolve("examples/demo");
+            var directory = at.resolve(path);
             if (Files.isDirectory(directory)) {
                 return directory;
             }
         }
         throw new LabException(
-                "examples/demo was not found in "
+                path
+                        + " was not found in "
                         + from
                         + " or its parent directories; specify the manifest directory with -f");
     }

@@ -2,8 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.lab.demo;
 
+import io.selvedge.lab.ClearTextCounters;
 import io.selvedge.lab.Lab;
 import io.selvedge.lab.LabException;
+import io.selvedge.lab.MultiClusterLab;
 import io.selvedge.lab.PingReport;
 import io.selvedge.lab.Pinger;
 import io.selvedge.lab.ProgressPrinter;
@@ -19,6 +21,7 @@ final class DemoContext {
     private final ProgressPrinter progress;
     private final List<Pinger> activePingers = new ArrayList<>();
     private @Nullable Lab lab;
+    private @Nullable MultiClusterLab clusters;
     private NearestEndpointStep.@Nullable DemoService service;
     private long sent;
     private long lost;
@@ -44,6 +47,32 @@ final class DemoContext {
             throw new LabException("the lab is not running");
         }
         return lab;
+    }
+
+    /** Sets a lab with several clusters, whose host becomes the {@link #lab}. */
+    void setClusters(MultiClusterLab started) {
+        clusters = started;
+        lab = started.host();
+    }
+
+    MultiClusterLab clusters() {
+        if (clusters == null) {
+            throw new LabException("no lab with several clusters is running");
+        }
+        return clusters;
+    }
+
+    /** Returns the lab of each cluster. */
+    List<Lab> labs() {
+        var labs = new ArrayList<>(List.of(lab()));
+        if (clusters != null) {
+            labs.addAll(clusters.members().stream().map(clusters::cluster).toList());
+        }
+        return labs;
+    }
+
+    ClearTextCounters counters() {
+        return clusters == null ? lab().counters() : clusters.counters();
     }
 
     void setService(NearestEndpointStep.DemoService demoService) {
