@@ -50,7 +50,7 @@ class MultiClusterIT {
     private static final Map<String, String> CLUSTER_BY_POD_PREFIX =
             Map.of("bj", "beijing", "sh", "shanghai", "sz", "suzhou");
     private static final ProgressPrinter PROGRESS = new ProgressPrinter(System.out);
-    private static final LabSession SESSION = LabSession.of("clusters", PROGRESS);
+    private static final LabSession SESSION = LabSession.of("mc", PROGRESS);
 
     @SuppressWarnings("NullAway.Init") // initialized by up() before any test runs
     private static MultiClusterLab lab;

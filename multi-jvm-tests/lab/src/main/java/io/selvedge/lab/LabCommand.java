@@ -417,8 +417,11 @@ public final class LabCommand extends CommandGroup {
                                             + " whole network).")
                     @Nullable String b) {
         lab().cut(NetworkPartition.of(a, b));
+        boolean isCluster =
+                paths().whole().clusters().stream().anyMatch(each -> each.cluster().equals(a));
+        var rest = isCluster ? "the other clusters" : "the whole network";
         return printSummary(
-                "disconnected %s from %s".formatted(a, b == null ? "the whole network" : b),
+                "disconnected %s from %s".formatted(a, b == null ? rest : b),
                 "to see the effect on the tunnels: selvedge lab status",
                 "to reconnect: selvedge lab heal " + (b == null ? a : a + " " + b));
     }
