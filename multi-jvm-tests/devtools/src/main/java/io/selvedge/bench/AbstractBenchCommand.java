@@ -35,9 +35,17 @@ abstract class AbstractBenchCommand implements Callable<Integer> {
             description =
                     "Number of measurements per build; the median is shown"
                             + " (default: ${DEFAULT-VALUE}).")
-    private int rounds = 3;
+    private int rounds;
 
     @Mixin private OutputOption output = new OutputOption();
+
+    AbstractBenchCommand() {
+        this(3);
+    }
+
+    AbstractBenchCommand(int defaultRounds) {
+        rounds = defaultRounds;
+    }
 
     /**
      * Creates the benchmark for one invocation of the command.

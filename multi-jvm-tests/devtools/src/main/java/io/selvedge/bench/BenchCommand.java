@@ -16,6 +16,7 @@ import picocli.CommandLine.Command;
             RebootBenchCommand.class,
             ProbeBenchCommand.class,
             FailoverBenchCommand.class,
+            ClusterSetBenchCommand.class,
             TunnelBenchCommand.class,
             ThroughputBenchCommand.class,
             LargeClusterBenchCommand.class,

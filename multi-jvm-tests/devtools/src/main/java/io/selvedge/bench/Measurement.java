@@ -21,7 +21,9 @@ public record Measurement(String name, String label, Unit unit, double value) {
         /** A lower bound in seconds, used when the benchmark timed out before the awaited event. */
         SECONDS_AT_LEAST,
         /** A count per second. */
-        RATE
+        RATE,
+        /** The quotient of two values with the same unit. */
+        RATIO
     }
 
     boolean isLowerBound() {
@@ -39,7 +41,7 @@ public record Measurement(String name, String label, Unit unit, double value) {
     Number rounded() {
         return switch (unit) {
             case BYTES, COUNT -> Math.round(value);
-            case MILLISECONDS, RATE -> Math.round(value * 1_000) / 1_000.0;
+            case MILLISECONDS, RATE, RATIO -> Math.round(value * 1_000) / 1_000.0;
             case SECONDS, SECONDS_AT_LEAST -> Math.round(value * 10_000) / 10_000.0;
         };
     }
@@ -55,6 +57,7 @@ public record Measurement(String name, String label, Unit unit, double value) {
                             : String.format(Locale.ROOT, "%.2f s", value);
             case SECONDS_AT_LEAST -> String.format(Locale.ROOT, "above %.0f s", value);
             case RATE -> String.format(Locale.ROOT, "%.1f /s", value);
+            case RATIO -> String.format(Locale.ROOT, "%.2f", value);
         };
     }
 }

@@ -38,6 +38,12 @@ public final class LabFaultInjector {
      * @param newAddress whether the pod gets a new IP address instead of its previous one
      */
     public Lab restart(String name, @Nullable String node, boolean newAddress) {
+        return restart(name, node, newAddress, () -> {});
+    }
+
+    /** Restarts a pod, and runs {@code beforeCreation} between its deletion and its creation. */
+    public Lab restart(
+            String name, @Nullable String node, boolean newAddress, Runnable beforeCreation) {
         var before =
                 lab.topology().pods().stream()
                         .filter(pod -> pod.name().equals(name))
@@ -67,6 +73,7 @@ public final class LabFaultInjector {
         } catch (IOException e) {
             throw new LabException("failed to write " + paths.labDocument(), e);
         }
+        beforeCreation.run();
         pods.add(after);
         return lab.reload();
     }

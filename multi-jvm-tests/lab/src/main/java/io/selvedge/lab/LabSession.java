@@ -157,6 +157,11 @@ public final class LabSession {
         return Lab.open(paths);
     }
 
+    /** Opens a lab with several clusters, which must already be running. */
+    public MultiClusterLab openClusters() {
+        return MultiClusterLab.open(paths);
+    }
+
     /** Selects the network cuts to apply before the first node starts. */
     @FunctionalInterface
     public interface InitialCuts {
