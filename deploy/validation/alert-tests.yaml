@@ -27,3 +27,58 @@ tests:
         summary: cloud1 cannot read the desired state
         description: The previous desired state remains in effect, so changes and deletions are not applied. Run 'selvedge doctor' to see the cause.
   - { alertname: SelvedgeIntentUnreadable, eval_time: 26m }
+- interval: 1m
+  input_series:
+  - { series: 'selvedge_cluster_reachable{instance="cloud1",remote_cluster="suzhou"}', values: 1x4 0x54 1x10 }
+  - { series: 'selvedge_cluster_reachable{instance="cloud2",remote_cluster="suzhou"}', values: 1x9 0x49 1x10 }
+  alert_rule_test:
+  - { alertname: SelvedgeClusterUnreachable, eval_time: 14m }
+  - alertname: SelvedgeClusterUnreachable
+    eval_time: 16m
+    exp_alerts:
+    - exp_labels: { severity: critical, remote_cluster: suzhou }
+      exp_annotations:
+        summary: No node reaches cluster suzhou
+        description: Its pods and Services are unreachable, and its data is not updated. Run 'selvedge doctor' in both clusters.
+  - { alertname: SelvedgeClusterUnreachable, eval_time: 68m }
+- interval: 1m
+  input_series:
+  - { series: 'selvedge_cluster_path{instance="cloud1",remote_cluster="suzhou",path="relayed"}', values: 0x9 1x49 0x10 }
+  - { series: 'selvedge_cluster_path{instance="cloud1",remote_cluster="suzhou",path="direct"}', values: 1x9 0x49 1x10 }
+  alert_rule_test:
+  - { alertname: SelvedgeClusterRelayed, eval_time: 39m }
+  - alertname: SelvedgeClusterRelayed
+    eval_time: 41m
+    exp_alerts:
+    - exp_labels: { severity: warning, remote_cluster: suzhou }
+      exp_annotations:
+        summary: Traffic to cluster suzhou depends on the host as a relay
+        description: No direct tunnel works. Check that a connector of one of the two clusters accepts IKE on its public address.
+  - { alertname: SelvedgeClusterRelayed, eval_time: 68m }
+- interval: 1m
+  input_series:
+  - { series: 'selvedge_cluster_untrusted{instance="cloud1",remote_cluster="suzhou",reason="rejected"}', values: _x10 1x49 stale }
+  - { series: 'selvedge_cluster_untrusted{instance="cloud1",remote_cluster="berlin",reason="left"}', values: 1x70 }
+  alert_rule_test:
+  - { alertname: SelvedgeClusterNotAdmitted, eval_time: 14m }
+  - alertname: SelvedgeClusterNotAdmitted
+    eval_time: 16m
+    exp_alerts:
+    - exp_labels: { severity: warning, remote_cluster: suzhou }
+      exp_annotations:
+        summary: Cluster suzhou is not admitted to the cluster set
+        description: Its CIDRs overlap those of another cluster, or the host has removed this cluster. Run 'selvedge doctor' to see the cause and how to fix it.
+  - { alertname: SelvedgeClusterNotAdmitted, eval_time: 68m }
+- interval: 1m
+  input_series:
+  - { series: 'selvedge_cluster_rejected_total{instance="cloud1",remote_cluster="suzhou",reason="deleted"}', values: 0x9 1+1x49 50x10 }
+  alert_rule_test:
+  - { alertname: SelvedgeClusterRecordsRejected, eval_time: 24m }
+  - alertname: SelvedgeClusterRecordsRejected
+    eval_time: 26m
+    exp_alerts:
+    - exp_labels: { severity: warning, remote_cluster: suzhou }
+      exp_annotations:
+        summary: The connectors are rejecting records from cluster suzhou
+        description: The cluster exceeds its admission, quota or rate limit, or sends invalid data. The metric selvedge_cluster_rejected_total shows the reason.
+  - { alertname: SelvedgeClusterRecordsRejected, eval_time: 68m }

@@ -83,3 +83,31 @@ groups:
     annotations:
       summary: "A node is flooding {{ $labels.instance }}"
       description: Run 'nft list set inet selvedge flooders4' on the flooded host to identify the sender. Use 'selvedge revoke' to disconnect it.
+  - alert: SelvedgeClusterUnreachable
+    expr: max by (remote_cluster) (selvedge_cluster_reachable) == 0
+    for: 5m
+    labels: { severity: critical }
+    annotations:
+      summary: "No node reaches cluster {{ $labels.remote_cluster }}"
+      description: Its pods and Services are unreachable, and its data is not updated. Run 'selvedge doctor' in both clusters.
+  - alert: SelvedgeClusterRelayed
+    expr: max by (remote_cluster) (selvedge_cluster_path{path="relayed"}) == 1 unless max by (remote_cluster) (selvedge_cluster_path{path="direct"}) == 1
+    for: 30m
+    labels: { severity: warning }
+    annotations:
+      summary: "Traffic to cluster {{ $labels.remote_cluster }} depends on the host as a relay"
+      description: No direct tunnel works. Check that a connector of one of the two clusters accepts IKE on its public address.
+  - alert: SelvedgeClusterNotAdmitted
+    expr: max by (remote_cluster) (selvedge_cluster_untrusted{reason="rejected"}) == 1
+    for: 5m
+    labels: { severity: warning }
+    annotations:
+      summary: "Cluster {{ $labels.remote_cluster }} is not admitted to the cluster set"
+      description: Its CIDRs overlap those of another cluster, or the host has removed this cluster. Run 'selvedge doctor' to see the cause and how to fix it.
+  - alert: SelvedgeClusterRecordsRejected
+    expr: sum by (remote_cluster) (rate(selvedge_cluster_rejected_total{reason!~"not-a-neighbour|not-subscribed"}[5m])) > 0
+    for: 15m
+    labels: { severity: warning }
+    annotations:
+      summary: "The connectors are rejecting records from cluster {{ $labels.remote_cluster }}"
+      description: The cluster exceeds its admission, quota or rate limit, or sends invalid data. The metric selvedge_cluster_rejected_total shows the reason.

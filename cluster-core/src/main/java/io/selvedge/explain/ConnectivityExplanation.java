@@ -35,8 +35,12 @@ public record ConnectivityExplanation(String from, String to, List<CheckResult> 
     public enum Check {
         /** Both nodes have a grant, so they belong to the fabric. */
         GRANT,
+        /** Between clusters: the host has admitted both clusters. */
+        ADMISSION,
         /** Traffic between the pods of the two nodes is allowed. */
         COMMUNITY,
+        /** Between clusters: the profile of each cluster lists the pod CIDRs of its member. */
+        PROFILE,
         /** A direct or relayed path exists between the nodes. */
         PATH,
         /** An IKE SA is established on the path. */

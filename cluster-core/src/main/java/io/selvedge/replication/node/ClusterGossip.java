@@ -60,6 +60,7 @@ final class ClusterGossip {
     private final Gossip gossip;
     private final DatagramAuthenticator authenticator;
     private final KeyedLimiter<String> clusterRates = new KeyedLimiter<>(FloodLimits.CLUSTER_GOSSIP_BYTES);
+    private final Map<String, RejectionCounts> rejections = new TreeMap<>();
     private SortedMap<Subject, Peer> peers = new TreeMap<>();
     private Map<IpAddress, Peer> peersByAddress = Map.of();
     private SortedMap<Subject, Gossip.NeighbourInfo> neighbours = new TreeMap<>();
@@ -176,6 +177,7 @@ final class ClusterGossip {
             }
         }
         peers = next;
+        rejections.keySet().retainAll(clusterSet.clusters().keySet());
         peersByAddress = next.values().stream().collect(Collectors.toMap(Peer::controlAddress, peer -> peer));
     }
 
@@ -322,7 +324,17 @@ final class ClusterGossip {
         }
     }
 
+    /** Returns the number of rejections by the sender's cluster and by reason. */
+    SortedMap<String, SortedMap<RejectionReason, Long>> rejections() {
+        var all = new TreeMap<String, SortedMap<RejectionReason, Long>>();
+        rejections.forEach((cluster, counts) -> all.put(cluster, counts.all()));
+        return all;
+    }
+
     private void reject(Object from, RejectionReason cause, String detail) {
+        if (from instanceof Subject sender) {
+            rejections.computeIfAbsent(sender.cluster(), _ -> new RejectionCounts()).add(cause, 1);
+        }
         hasRejected = true;
         replica.emit(new ReplicaEffect.Rejected(from.toString(), cause, detail));
     }

@@ -32,6 +32,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -186,6 +187,11 @@ public final class RecordReplica {
      */
     public SortedMap<RejectionReason, Long> rejections() {
         return rejections.all();
+    }
+
+    /** Returns the part of {@link #rejections} that remote connectors caused, by their cluster. */
+    public SortedMap<String, SortedMap<RejectionReason, Long>> clusterRejections() {
+        return clusterGossip == null ? Collections.emptySortedMap() : clusterGossip.rejections();
     }
 
     /** Returns whether a message from the neighbour arrived within the given duration. */

@@ -88,6 +88,12 @@ public final class ImportedServices {
         return sources.values().stream().flatMap(each -> each.services().namesWithPrefix(prefix));
     }
 
+    /** Returns the number of Services that a partner exports. */
+    public long count(String cluster) {
+        var source = sources.get(cluster);
+        return source == null ? 0 : source.services().names().distinct().count();
+    }
+
     /** Returns whether a connector reports a route to a partner that exports Services. */
     public boolean reaches(String cluster) {
         var source = sources.get(cluster);

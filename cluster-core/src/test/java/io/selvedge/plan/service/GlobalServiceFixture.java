@@ -68,7 +68,7 @@ public final class GlobalServiceFixture {
     }
 
     /** Replaces the record of the same type and subject in the view. */
-    private void replace(SignedRecord record) {
+    public void replace(SignedRecord record) {
         var stored = new ArrayList<>(view.stored(record.scope()));
         stored.removeIf(each -> each.header().slot().equals(record.slot()));
         stored.add(record.decode().orElseThrow());

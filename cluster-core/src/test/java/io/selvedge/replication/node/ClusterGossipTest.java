@@ -17,6 +17,7 @@ import io.selvedge.model.Scope;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.gossip.GossipSettings;
+import io.selvedge.replication.gossip.RejectionReason;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.ClusterSetView;
 import io.selvedge.replication.trust.View;
@@ -213,6 +214,7 @@ class ClusterGossipTest {
         network.inject(SUZHOU, SHANGHAI, new GossipMessage.Push(List.of(SUZHOU.sign(next, SUZHOU.profile(trust, SUZHOU.pods(7)), 1).bytes())));
         network.run(4);
         network.inject(SUZHOU, SHANGHAI, new GossipMessage.Push(List.of(stolen.bytes())));
+        assertThat(network.connector(SHANGHAI).replica.clusterRejections().get("suzhou")).containsKey(RejectionReason.DELETED);
 
         var connector = network.connector(SHANGHAI);
         assertThat(connector.replica.records().records(new Scope.OfCluster("suzhou"))).extracting(record -> record.header().writer()).containsExactly(next.key());

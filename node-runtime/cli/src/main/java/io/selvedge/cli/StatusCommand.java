@@ -3,6 +3,7 @@
 package io.selvedge.cli;
 
 import io.selvedge.cli.node.FastCliArguments;
+import io.selvedge.cli.support.ClusterTable;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.FabricQueryClient;
@@ -189,12 +190,15 @@ final class StatusCommand extends PointInTimeQueryCommand {
                 Stream.concat(Stream.of(nodes(status, health).toCompactString()), others.stream())
                         .filter(table -> !table.isEmpty())
                         .collect(Collectors.joining("\n"));
+        var clusters = ClusterTable.of(status);
         return problems
                 + tables
                 + (all.size() > MAX_LISTED_SERVICES
                         ? "%d more services are not shown; use -o json to list all\n"
                                 .formatted(all.size() - MAX_LISTED_SERVICES)
                         : "")
+                + clusters.table()
+                + clusters.findings()
                 + warning(health.values());
     }
 

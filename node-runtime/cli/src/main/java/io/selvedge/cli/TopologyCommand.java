@@ -2,10 +2,14 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
+import io.selvedge.cli.support.ClusterTable;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.JsonFieldReader;
 import io.selvedge.cli.support.TextTable;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
@@ -37,9 +41,39 @@ final class TopologyCommand extends PointInTimeQueryCommand {
             throw new CommandException(ExitCode.USAGE, "use either --svg or --dot, not both");
         }
         if (dot) {
-            return graph(topology);
+            return graph(withClusters(topology));
         }
-        return svg ? TopologySvgRenderer.render(topology) : super.page(topology);
+        return svg ? TopologySvgRenderer.render(withClusters(topology)) : super.page(topology);
+    }
+
+    /**
+     * Adds each remote cluster to a drawing as a site with one node, {@code CLUSTER.connector}. The
+     * connectors share the state of their link to that node, because they forward for each other.
+     */
+    static JsonFieldReader withClusters(JsonFieldReader topology) {
+        var sites = new ArrayList<Map<?, ?>>();
+        var links = new ArrayList<Map<?, ?>>();
+        topology.objects("sites").forEach(site -> sites.add(site.fields()));
+        topology.objects("links").forEach(link -> links.add(link.fields()));
+        var connectors =
+                topology.objects("sites").stream()
+                        .flatMap(site -> site.objects("nodes").stream())
+                        .filter(node -> node.texts("roles").contains("connector"))
+                        .toList();
+        for (var cluster : topology.objects("clusters")) {
+            if (!cluster.text("membership").equals("joined")) {
+                continue;
+            }
+            var name = cluster.text("name") + ".connector";
+            sites.add(Map.of("name", "cluster " + cluster.text("name"), "nodes", List.of(Map.of("name", name))));
+            var state = cluster.text("state").replace("direct", "established");
+            var since = cluster.text("since");
+            var cause = since.isEmpty() ? "" : cluster.text("problem");
+            if (!state.equals("unused")) {
+                connectors.forEach(node -> links.add(Map.of("low", node.text("name"), "high", name, "state", state, "since", since, "cause", cause)));
+            }
+        }
+        return new JsonFieldReader(Map.of("sites", sites, "links", links));
     }
 
     private static String graph(JsonFieldReader topology) {
@@ -101,9 +135,12 @@ final class TopologyCommand extends PointInTimeQueryCommand {
                 topology.objects("sites").stream()
                         .flatMap(site -> site.objects("nodes").stream())
                         .toList();
+        var clusters = ClusterTable.of(topology);
         return Stream.of(sites, unhealthyNodes(nodes), links)
                 .map(TextTable::toCompactString)
                 .filter(table -> !table.isEmpty())
-                .collect(Collectors.joining("\n"));
+                .collect(Collectors.joining("\n"))
+                + clusters.table()
+                + clusters.findings();
     }
 }

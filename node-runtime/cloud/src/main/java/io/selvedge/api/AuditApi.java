@@ -2,7 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.api;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.selvedge.actors.audit.AuditTrail;
 import io.selvedge.actors.audit.AuditTrail.HistoryResult;
 import io.selvedge.actors.audit.AuditUnavailable;
@@ -13,6 +16,7 @@ import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.model.DidYouMean;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
 import io.selvedge.node.diagnostics.DiagnosticsRequest.Checks;
+import io.selvedge.node.diagnostics.DiagnosticsRequest.Clusters;
 import io.selvedge.node.diagnostics.DiagnosticsRequest.Convergence;
 import io.selvedge.node.diagnostics.DiagnosticsRequest.Explain;
 import io.selvedge.node.diagnostics.DiagnosticsRequest.Ping;
@@ -157,6 +161,12 @@ public final class AuditApi {
         }
     }
 
+    /** Adds the current state of the remote clusters, if there are any. */
+    private JsonNode withClusters(JsonNode body) {
+        var clusters = ApiJson.parse(diagnostics.apply(new Clusters()).getBytes(UTF_8)).at("/body/clusters");
+        return clusters.isEmpty() ? body : ((ObjectNode) body).set("clusters", clusters);
+    }
+
     private ApiResponse runDiagnostic(DiagnosticsRequest request) {
         return ApiResponse.parse(diagnostics.apply(request));
     }
@@ -170,7 +180,7 @@ public final class AuditApi {
         var at = request.instant("at");
         var now = clock.instant();
         if (at == null) {
-            return ApiResponse.ok(view.apply(trail.status(now)));
+            return ApiResponse.ok(withClusters(view.apply(trail.status(now))));
         }
         var status = trail.statusAt(at);
         var outside =

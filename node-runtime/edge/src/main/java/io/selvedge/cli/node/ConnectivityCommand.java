@@ -29,7 +29,7 @@ abstract class ConnectivityCommand implements Callable<Integer> {
             paramLabel = "A",
             description =
                     "Source node, given by name, by fabric address or by the address of one"
-                            + " of its pods.")
+                            + " of its pods. For another cluster, use CLUSTER.NODE, CLUSTER.connector or a pod address.")
     private String from = "";
 
     @Parameters(

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.node;
 
+import io.selvedge.cli.support.ClusterTable;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.FabricQueryClient;
 import io.selvedge.cli.support.JsonFieldReader;
@@ -43,8 +44,10 @@ public final class DoctorCommand implements Callable<Integer> {
         var answer = new JsonFieldReader(api.query("checks", new LinkedHashMap<>()));
         var nodes = answer.objects("nodes");
         var problems = answer.texts("problems");
-        output.print(spec.commandLine().getOut(), () -> text(nodes, problems), answer::fields);
+        var clusters = ClusterTable.of(answer);
+        output.print(spec.commandLine().getOut(), () -> text(nodes, clusters, problems), answer::fields);
         return (problems.isEmpty()
+                                && !clusters.hasFailure()
                                 && nodes.stream().allMatch(DoctorCommand::isHealthy)
                                 && nodes.stream().allMatch(DoctorCommand::hasOnlyHealthyTunnels)
                         ? ExitCode.DONE
@@ -60,7 +63,7 @@ public final class DoctorCommand implements Callable<Integer> {
         return node.number("healthy") == node.number("tunnels");
     }
 
-    private static String text(List<JsonFieldReader> nodes, List<String> problems) {
+    private static String text(List<JsonFieldReader> nodes, ClusterTable clusters, List<String> problems) {
         var table = new TextTable("NODE", "HEALTH", "TUNNELS", "RECORDS");
         var findings = new StringBuilder();
         for (var node : nodes) {
@@ -86,7 +89,8 @@ public final class DoctorCommand implements Callable<Integer> {
             }
             node.texts("errors")
                     .forEach(each -> findings.append("! %s: %s%n".formatted(name, each)));
-            node.texts("warnings")
+            node.texts("warnings").stream()
+                    .filter(each -> !clusters.contains(each))
                     .forEach(each -> findings.append("- %s: %s%n".formatted(name, each)));
         }
         long healthy = nodes.stream().filter(DoctorCommand::isHealthy).count();
@@ -94,10 +98,11 @@ public final class DoctorCommand implements Callable<Integer> {
                 && !nodes.stream().allMatch(DoctorCommand::hasOnlyHealthyTunnels)) {
             findings.append("! not all tunnels are healthy; run 'selvedge doctor' on the peers\n");
         }
+        findings.append(clusters.findings());
         problems.forEach(each -> findings.append("! %s%n".formatted(each)));
         return "%s%s%d of %d nodes are healthy%s%n"
                 .formatted(
-                        table,
+                        table + clusters.table(),
                         findings,
                         healthy,
                         nodes.size(),

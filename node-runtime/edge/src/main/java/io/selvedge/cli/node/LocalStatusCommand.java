@@ -3,6 +3,7 @@
 package io.selvedge.cli.node;
 
 import com.fasterxml.jackson.jr.ob.JSON;
+import io.selvedge.cli.support.ClusterTable;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.JsonFieldReader;
 import io.selvedge.cli.support.OutputOption;
@@ -60,6 +61,8 @@ final class LocalStatusCommand implements Callable<Integer> {
                     fault == null ? "" : fault.text("message"));
         }
         var text = new StringBuilder(node.toCompactString() + "\n" + tunnels.toCompactString());
+        var clusters = ClusterTable.of(status);
+        text.append(clusters.table()).append(clusters.findings());
         var faults = status.object("faults");
         if (faults != null) {
             faults.fields().values().forEach(fault -> text.append("! %s\n".formatted(fault)));

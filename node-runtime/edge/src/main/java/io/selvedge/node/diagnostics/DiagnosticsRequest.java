@@ -29,6 +29,9 @@ public sealed interface DiagnosticsRequest {
      */
     record Checks(@Nullable Duration within) implements DiagnosticsRequest {}
 
+    /** Lists the remote clusters, without querying other nodes. */
+    record Clusters() implements DiagnosticsRequest {}
+
     /**
      * Reports which nodes have applied a change.
      *

@@ -10,6 +10,7 @@ import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Role;
 import io.selvedge.model.Subject;
 import io.selvedge.node.diagnostics.DiagnosticsRequest.Checks;
+import io.selvedge.node.diagnostics.DiagnosticsRequest.Clusters;
 import io.selvedge.node.diagnostics.DiagnosticsRequest.Convergence;
 import io.selvedge.node.diagnostics.DiagnosticsRequest.Explain;
 import io.selvedge.node.diagnostics.DiagnosticsRequest.Ping;
@@ -139,6 +140,7 @@ public final class DiagnosticsService {
                         case Explain(var from, var to, var within) ->
                                 pairs.explain(state, from, to, new QueryDeadline(within));
                         case Checks(var within) -> checks(state, new QueryDeadline(within));
+                        case Clusters() -> Map.of("clusters", RemoteClusterReport.ofFabric(statusRegistry));
                         case Convergence(var change) -> convergence(state, change);
                         case Service(var name, var from) -> queryRouter.service(state, name, from);
                         case Resolve(var name, var type, var from) ->
@@ -246,6 +248,7 @@ public final class DiagnosticsService {
                     view.members(community).stream().map(node -> name(state, node)).toList());
         }
         body.put("communities", communities);
+        body.put("clusters", RemoteClusterReport.ofFabric(statusRegistry));
         body.put("problems", problems.get());
         body.put("pending", deadline.pending());
         return body;

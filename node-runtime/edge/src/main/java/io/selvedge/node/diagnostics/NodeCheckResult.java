@@ -156,6 +156,7 @@ record NodeCheckResult(
                                 .formatted(peer, fault.message()));
             }
         });
+        warnings.addAll(RemoteClusterReport.warnings(statusRegistry, state));
         // This includes peers that have not been probed yet.
         var peers = state.plan().peers().values();
         var unresponsive =

@@ -3,12 +3,16 @@
 package io.selvedge.node.diagnostics;
 
 import io.selvedge.explain.ConnectivityExplainer;
+import io.selvedge.explain.RemoteTarget;
+import io.selvedge.model.ClusterAdmission;
 import io.selvedge.model.DidYouMean;
 import io.selvedge.model.Subject;
 import io.selvedge.node.diagnostics.DiagnosticsService.QueryException;
 import io.selvedge.node.status.StatusRegistry.ViewAndPlan;
+import java.util.Comparator;
 import java.util.Optional;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the node that a user refers to by name, fabric address or pod address.
@@ -27,6 +31,9 @@ record NodeNameResolver(Function<String, Optional<String>> absenceReason) {
      */
     Subject node(ViewAndPlan state, String text) {
         var node = ConnectivityExplainer.find(state.view(), text);
+        if (node == null) {
+            node = findMember(state, text);
+        }
         if (node != null) {
             return node;
         }
@@ -52,5 +59,32 @@ record NodeNameResolver(Function<String, Optional<String>> absenceReason) {
                                         + " Community with this node; run the command on a cloud"
                                         + " node, which knows all nodes%s")
                                 .formatted(text, hint));
+    }
+
+    /** Returns the pods of another cluster that the text refers to, or null for any other text. */
+    @Nullable RemoteTarget remote(ViewAndPlan state, String text) {
+        var target = RemoteTarget.parse(state.view(), text);
+        if (target == null || target.address() != null || state.view().clusterSet().clusters().containsKey(target.cluster())) {
+            return target;
+        }
+        // The name of a local node may contain dots too, and may be misspelled.
+        var dotted = state.view().grants().values().stream().map(grant -> grant.payload().name()).filter(name -> name.contains(".")).toList();
+        return DidYouMean.suggestions(text, dotted).isEmpty() && absenceReason.apply(text).isEmpty() ? target : null;
+    }
+
+    /** Finds a node of this cluster by the name that it has in a Community, {@code CLUSTER.NODE}. */
+    private static @Nullable Subject findMember(ViewAndPlan state, String text) {
+        var settings = state.view().settings();
+        if (settings == null || !text.startsWith(settings.payload().cluster() + ".")) {
+            return null;
+        }
+        var name = text.substring(text.indexOf('.') + 1);
+        if (!name.equals(ClusterAdmission.CLOUD_MEMBER)) {
+            return ConnectivityExplainer.find(state.view(), name);
+        }
+        return settings.payload().connectors().keySet().stream()
+                .filter(each -> state.view().grant(each) != null)
+                .min(Comparator.comparing(each -> !each.equals(state.plan().self())))
+                .orElse(null);
     }
 }

@@ -7,9 +7,13 @@ import static io.selvedge.node.diagnostics.DiagnosticsService.isCloud;
 import static io.selvedge.node.diagnostics.DiagnosticsService.name;
 
 import io.selvedge.explain.ConnectivityExplainer;
+import io.selvedge.explain.ConnectivityExplanation.Check;
 import io.selvedge.explain.ConnectivityExplanation.CheckResult;
+import io.selvedge.explain.ConnectivityExplanation.State;
 import io.selvedge.explain.ConnectivitySnapshot;
 import io.selvedge.explain.DeniedTrafficExplainer;
+import io.selvedge.explain.RemoteConnectivityExplainer;
+import io.selvedge.explain.RemoteTarget;
 import io.selvedge.model.Subject;
 import io.selvedge.node.diagnostics.DiagnosticsService.QueryException;
 import io.selvedge.node.status.MonotonicClock;
@@ -17,6 +21,7 @@ import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.status.StatusRegistry.ViewAndPlan;
 import io.selvedge.plan.ConnectorRanker;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -48,6 +53,19 @@ record NodePairDiagnostics(
      */
     Map<String, @Nullable Object> explain(
             ViewAndPlan state, String from, String to, QueryDeadline deadline) {
+        var source = nodeResolver.remote(state, from);
+        var destination = nodeResolver.remote(state, to);
+        if (source != null && destination != null) {
+            throw new QueryException(
+                    400,
+                    "neither %s nor %s is in this cluster: run the command in the cluster of one of them".formatted(from, to));
+        }
+        if (source != null) {
+            return explainRemote(state, nodeResolver.node(state, to), source, true, deadline);
+        }
+        if (destination != null) {
+            return explainRemote(state, nodeResolver.node(state, from), destination, false, deadline);
+        }
         var one = nodeResolver.node(state, from);
         var other = nodeResolver.node(state, to);
         if (one.equals(other)) {
@@ -92,10 +110,86 @@ record NodePairDiagnostics(
                             checkPod(state, directions.getFirst(), one, to, deadline),
                             checkPod(state, directions.getLast(), other, from, deadline));
         }
+        return body(List.of(name(state, one), name(state, other)), List.of(one.toString(), other.toString()), directions, deadline);
+    }
+
+    /**
+     * Explains the path between a node and pods in another cluster. The nodes of that cluster
+     * cannot be queried, so only an echo reply verifies their part of the path.
+     *
+     * @param inbound whether the user named the remote pods first
+     */
+    private Map<String, @Nullable Object> explainRemote(
+            ViewAndPlan state, Subject node, RemoteTarget target, boolean inbound, QueryDeadline deadline) {
+        var name = name(state, node);
+        var outbound = queryRemotePath(state, node, target, deadline);
+        var links = new ArrayList<>(outbound.links());
+        var returning = new ArrayList<CheckResult>();
+        if (outbound.problem() == null && links.stream().noneMatch(link -> link.state() == State.FAILED)) {
+            var echo = checkRemoteEcho(state, node, target, deadline);
+            links.add(echo);
+            if (echo.state() == State.OK) {
+                returning.add(new CheckResult(Check.PROBES, State.OK, "the echo reply arrived", List.of(), ""));
+            }
+        }
+        var directions =
+                List.of(
+                        new PathExplanation(name, target.name(), links, outbound.problem()),
+                        new PathExplanation(target.name(), name, returning, null));
+        var names = List.of(name, target.name());
+        var subjects = List.of(node.toString(), target.name());
+        return inbound
+                ? body(names.reversed(), subjects.reversed(), directions.reversed(), deadline)
+                : body(names, subjects, directions, deadline);
+    }
+
+    /** Returns the node's own explanation, unless the records already show a failure. */
+    private PathExplanation queryRemotePath(ViewAndPlan state, Subject node, RemoteTarget target, QueryDeadline deadline) {
+        var self = state.plan().self();
+        if (node.equals(self)) {
+            return explainLocally(state, target.text());
+        }
+        var name = name(state, node);
+        if (!isCloud(state, self)) {
+            return new PathExplanation(name, target.name(), List.of(), name + " only accepts this query from cloud nodes: run the command on a cloud node");
+        }
+        var records = RemoteConnectivityExplainer.checkRecords(state.view(), node, target);
+        if (records.getLast().state() == State.FAILED) {
+            return new PathExplanation(name, target.name(), records, null);
+        }
+        Function<String, PathExplanation> noResponse = reason -> new PathExplanation(name, target.name(), records, name + " " + reason);
+        var reply =
+                remoteNodes.query(
+                        state, node, new PeerRequest.Path(target.text()), reported -> PathExplanation.of(name, target.name(), reported), noResponse);
+        return deadline.await(name, reply).orElseGet(() -> noResponse.apply("has not responded yet"));
+    }
+
+    private CheckResult checkRemoteEcho(ViewAndPlan state, Subject node, RemoteTarget target, QueryDeadline deadline) {
+        var address = target.echoAddress(state.view().clusterSet(), grant(state, node).podCidrs());
+        if (address == null) {
+            return new CheckResult(
+                    Check.PROBES, State.UNKNOWN, "no ping was sent between the pods", List.of(), "to test the whole path, name a node with pods and the address of a remote pod");
+        }
+        var answered = deadline.await("the echo reply", pings.check(state, node, address)).flatMap(result -> result);
+        if (answered.isEmpty()) {
+            return new CheckResult(Check.PROBES, State.UNKNOWN, "the ping to %s has no result yet".formatted(address), List.of(), "");
+        }
+        return answered.get()
+                ? new CheckResult(Check.PROBES, State.OK, address + " answers pings", List.of(), "")
+                : new CheckResult(
+                        Check.PROBES,
+                        State.FAILED,
+                        "%s does not answer pings, although there is a route to cluster %s".formatted(address, target.cluster()),
+                        List.of(),
+                        "check that the pod and its node are running, and run 'selvedge doctor' in cluster " + target.cluster());
+    }
+
+    private static Map<String, @Nullable Object> body(
+            List<String> names, List<String> subjects, List<PathExplanation> directions, QueryDeadline deadline) {
         var body = new LinkedHashMap<String, @Nullable Object>();
-        body.put("from", name(state, one));
-        body.put("to", name(state, other));
-        body.put("subjects", List.of(one.toString(), other.toString()));
+        body.put("from", names.getFirst());
+        body.put("to", names.getLast());
+        body.put("subjects", subjects);
         body.put("broken", PathExplanation.broken(directions));
         body.put("paths", directions.stream().map(PathExplanation::fields).toList());
         body.put("pending", deadline.pending());
@@ -195,6 +289,10 @@ record NodePairDiagnostics(
                         statusRegistry.tunnels().health(),
                         statusRegistry.faults().active(),
                         MonotonicClock.nowMillis());
-        return PathExplanation.of(ConnectivityExplainer.explain(now, to));
+        var remote = state.view().grant(state.plan().self()) == null ? null : RemoteTarget.parse(state.view(), to);
+        return PathExplanation.of(
+                remote == null
+                        ? ConnectivityExplainer.explain(now, to)
+                        : RemoteConnectivityExplainer.explain(now, statusRegistry.clusters().paths(), remote));
     }
 }

@@ -16,7 +16,6 @@ import io.selvedge.node.status.DriverOperationCounter;
 import io.selvedge.node.status.MonotonicClock;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.status.UplinkState;
-import io.selvedge.paths.ClusterPath;
 import io.selvedge.paths.HealthProbeHistory;
 import io.selvedge.paths.PathHealth;
 import io.selvedge.paths.PeerHealth;
@@ -126,9 +125,7 @@ public final class NodeStatusBuilder {
                 "tunnels",
                 statusRegistry.paths().peers().values().stream().map(this::tunnel).toList());
         document.put("connectors", connectors());
-        document.put(
-                "clusters",
-                statusRegistry.clusters().paths().values().stream().map(NodeStatusBuilder::remoteCluster).toList());
+        document.put("clusters", RemoteClusterReport.ofNode(statusRegistry));
         document.put("esp", esp.get().toString());
         document.put(
                 "uplinks",
@@ -173,28 +170,6 @@ public final class NodeStatusBuilder {
                                         self, settings.payload().connectors().keySet())),
                         "active",
                         names.apply(state.view().connectorsOf(self))));
-    }
-
-    private static Map<String, @Nullable Object> remoteCluster(ClusterPath path) {
-        var route = path.route();
-        var remote = new LinkedHashMap<String, @Nullable Object>();
-        remote.put("name", path.name());
-        remote.put("state", lower(route.state()));
-        remote.put("connector", route.connector().isEmpty() ? null : route.connector());
-        remote.put("via", path.via());
-        remote.put("since", route.since() == 0 ? null : Instant.ofEpochSecond(Math.min(route.since(), Instant.MAX.getEpochSecond())).toString());
-        remote.put("problem", path.problem());
-        remote.put("tunnels", path.tunnels().stream().map(NodeStatusBuilder::remoteTunnel).toList());
-        return remote;
-    }
-
-    private static Map<String, @Nullable Object> remoteTunnel(ClusterPath.Tunnel state) {
-        var endpoint = state.endpoint();
-        var tunnel = new LinkedHashMap<String, @Nullable Object>();
-        tunnel.put("connector", state.connector());
-        tunnel.put("state", state.healthy() ? "healthy" : endpoint == null ? "down" : "unresponsive");
-        tunnel.put("address", endpoint == null ? null : endpoint.address().toString());
-        return tunnel;
     }
 
     private static Map<String, @Nullable Object> uplink(UplinkState state) {

@@ -135,7 +135,8 @@ final class PingService {
         var own = DiagnosticsService.grant(state, state.plan().self());
         var address = request.to();
         if (ConnectivityExplainer.find(state.view(), address.toString()) == null
-                && cloud(state).pods().stream().noneMatch(pods -> pods.contains(address))) {
+                && cloud(state).pods().stream().noneMatch(pods -> pods.contains(address))
+                && state.view().clusterSet().remoteCidrs().stream().noneMatch(pods -> pods.contains(address))) {
             return Map.of(
                     PROBLEM,
                     ("%s does not know a node or pod with the address %s: the two"

@@ -68,6 +68,7 @@ public record NodeMetrics(
         tunnels(text);
         host(text);
         gossip(text);
+        ClusterMetrics.write(text, statusRegistry, Instant.now());
         intent(text);
         dns(text);
         queues(text);

@@ -561,6 +561,7 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
                 grant != null
                         && grant.payload().roles().contains(Role.CLOUD)
                         && replica.view().grants().size() == 1;
+        statusRegistry.publish(new StatusRegistry.ClusterRejections(replica.clusterRejections()));
         statusRegistry.publish(
                 new StatusRegistry.Replication(
                         grant == null ? null : grant.payload(),

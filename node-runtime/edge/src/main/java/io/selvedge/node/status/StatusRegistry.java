@@ -83,6 +83,9 @@ public final class StatusRegistry {
     /** The current path to each remote cluster, by cluster name. */
     public record Clusters(SortedMap<String, ClusterPath> paths) {}
 
+    /** The number of rejected messages and records, by the sender's cluster and by reason. */
+    public record ClusterRejections(SortedMap<String, SortedMap<RejectionReason, Long>> counts) {}
+
     /** The health of pod traffic through each tunnel, by peer name. */
     public record Tunnels(SortedMap<String, PeerHealth> health) {
         public Tunnels {
@@ -179,6 +182,7 @@ public final class StatusRegistry {
     private volatile HostState host = new HostState(null, false);
     private final CompletableFuture<Void> started = new CompletableFuture<>();
     private volatile Tunnels tunnels = new Tunnels(new TreeMap<>());
+    private volatile ClusterRejections clusterRejections = new ClusterRejections(new TreeMap<>());
     private volatile Clusters clusters = new Clusters(new TreeMap<>());
     private volatile Paths paths = new Paths(new TreeMap<>(), false);
 
@@ -388,6 +392,14 @@ public final class StatusRegistry {
 
     public void publish(Clusters snapshot) {
         clusters = snapshot;
+    }
+
+    public ClusterRejections clusterRejections() {
+        return clusterRejections;
+    }
+
+    public void publish(ClusterRejections snapshot) {
+        clusterRejections = snapshot;
     }
 
     public Tunnels tunnels() {

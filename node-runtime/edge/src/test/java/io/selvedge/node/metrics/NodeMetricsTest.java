@@ -108,7 +108,8 @@ class NodeMetricsTest {
             var family = scraped.family(metric);
             assertThat(family.type()).isEqualTo(metric.type().toString());
             assertThat(family.help()).isEqualTo(metric.help());
-            assertThat(family.samples()).as("%s", metric).isNotEmpty();
+            // This node is in no cluster set. ClusterMetricsTest covers the other case.
+            assertThat(family.samples().isEmpty()).as("%s", metric).isEqualTo(metric.name().startsWith("CLUSTER_"));
             if (metric.type() != Metric.Type.HISTOGRAM) {
                 assertThat(family.samples().keySet())
                         .allSatisfy(labels ->

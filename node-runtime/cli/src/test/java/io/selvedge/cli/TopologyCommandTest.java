@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.selvedge.cli.support.JsonFieldReader;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/** Tests that the topology includes the remote clusters. */
+class TopologyCommandTest {
+    private static final JsonFieldReader TOPOLOGY =
+            new JsonFieldReader(
+                    Map.of(
+                            "sites", List.of(Map.of("name", "cloud", "nodes", List.of(Map.of("name", "cloud1", "roles", List.of("connector"))))),
+                            "clusters", List.of(
+                                    Map.of("name", "shanghai", "membership", "joined", "state", "relayed", "connector", "cloud2", "via", "cloud1@beijing"),
+                                    Map.of("name", "suzhou", "membership", "joined", "state", "unused"),
+                                    Map.of("name", "berlin", "membership", "left", "state", "down"))));
+
+    @Test
+    void listsClusters() {
+        assertThat(new TopologyCommand().text(TOPOLOGY))
+                .containsPattern("shanghai +relayed +to cloud2 through cloud1@beijing +current")
+                .containsPattern("suzhou +unused")
+                .containsPattern("berlin +left");
+    }
+
+    @Test
+    void drawsJoinedClustersAndTheirLinks() {
+        assertThat(TopologySvgRenderer.render(TopologyCommand.withClusters(TOPOLOGY)))
+                .contains("cloud1, shanghai.connector: relayed", "suzhou.connector")
+                .doesNotContain("cloud1, suzhou", "berlin");
+    }
+}

@@ -1,0 +1,162 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.diagnostics;
+
+import static io.selvedge.plan.service.GlobalServiceFixture.CONNECTOR;
+import static io.selvedge.plan.service.GlobalServiceFixture.EDGE;
+import static io.selvedge.testing.TestCluster.BEIJING;
+import static io.selvedge.testing.TestCluster.SHANGHAI;
+import static io.selvedge.testing.TestCluster.SUZHOU;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.selvedge.cli.support.ClusterTable;
+import io.selvedge.cli.support.JsonFieldReader;
+import io.selvedge.model.ClusterAdmission;
+import io.selvedge.model.ClusterRoutes;
+import io.selvedge.node.status.StatusRegistry;
+import io.selvedge.node.testing.JsonSchemas;
+import io.selvedge.paths.ClusterPath;
+import io.selvedge.plan.service.GlobalServiceFixture;
+import io.selvedge.testing.TestCluster;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+/** Tests {@code doctor} and {@code explain} for remote clusters, on the nodes of the host. */
+class RemoteClusterDiagnosticsTest {
+    private final GlobalServiceFixture set = new GlobalServiceFixture();
+    private final Map<String, ClusterPath> paths = new TreeMap<>();
+    private final List<String> pinged = new ArrayList<>();
+    private double roundTrip = 1;
+
+    RemoteClusterDiagnosticsTest() {
+        route("shanghai", ClusterRoutes.State.DIRECT);
+    }
+
+    @Test
+    void explainsWorkingPathAndPingsRemoteEnd() throws IOException {
+        var body = explain("beijing.edge1", "shanghai.edge1");
+
+        assertThat(body.object("broken")).isNull();
+        assertThat(body.objects("paths").getFirst().objects("links"))
+                .map(link -> link.text("link") + " " + link.text("state"))
+                .containsExactly("admission ok", "community ok", "profile ok", "path ok", "probes ok");
+        assertThat(explain("10.101.0.7", "edge1").text("from")).isEqualTo("shanghai.connector");
+        assertThat(explain("beijing.connector", "shanghai.cloud1").text("to")).isEqualTo("shanghai.connector");
+        assertThat(pinged).containsExactly("10.101.1.254", "10.101.0.7");
+    }
+
+    @Test
+    void reportsClusterThatIsNotAdmitted() throws IOException {
+        assertThat(broken("edge1", "paris.edge1")).contains("admission: cluster paris is not admitted", "cluster invite paris");
+
+        remove(SUZHOU);
+        assertThat(broken("edge1", "suzhou.connector")).contains("admission: ", "the host has removed the cluster");
+        assertThat(broken("edge1", "10.102.1.7")).contains("admission: ", "suzhou");
+
+        remove(BEIJING);
+        assertThat(broken("edge1", "shanghai.edge1")).contains("admission: cluster beijing is not admitted");
+    }
+
+    @Test
+    void reportsMissingCommunityAndProfileEntry() throws IOException {
+        assertThat(broken("edge1", "shanghai.edge2")).contains("community: ", "add beijing.edge1 and shanghai.edge2");
+        assertThat(broken("10.101.9.7", "cloud1")).contains("community: 10.101.9.7 belongs to cluster shanghai");
+
+        set.share(SHANGHAI, "edge2");
+        assertThat(broken("edge1", "shanghai.edge2")).contains("profile: the profile of cluster shanghai lists no pod CIDR");
+
+        set.share(BEIJING, "connector");
+        assertThat(broken("edge1", "suzhou.edge1")).contains("community: ", "beijing.edge1 is in no shared Community");
+        assertThat(pinged).isEmpty();
+    }
+
+    @Test
+    void reportsMissingRouteAndUnresponsivePod() throws IOException {
+        roundTrip = -1;
+        assertThat(broken("edge1", "10.101.1.7")).contains("probes: 10.101.1.7 does not answer");
+
+        route("shanghai", ClusterRoutes.State.DOWN);
+        assertThat(broken("edge1", "shanghai.edge1")).contains("path: no route to cluster shanghai: no tunnel");
+    }
+
+    @Test
+    void rejectsTwoRemoteEndsAndUnknownAddress() throws IOException {
+        assertThat(query("explain", "shanghai.edge1", "suzhou.edge1").text("problem")).contains("neither");
+        assertThat(query("explain", "edge1", "192.0.2.1").text("problem")).contains("not found");
+    }
+
+    @Test
+    void doctorListsClustersWithoutBlamingNode() throws IOException {
+        var before = query("checks").objects("nodes").getFirst();
+        assertThat(ClusterTable.of(query("checks")).hasFailure()).isFalse();
+        route("shanghai", ClusterRoutes.State.DOWN);
+        remove(SUZHOU);
+
+        var checks = query("checks");
+
+        assertThat(JsonSchemas.violations("checks.schema.json", checks.line())).isEmpty();
+        var clusters = ClusterTable.of(checks);
+        assertThat(clusters.hasFailure()).isTrue();
+        assertThat(clusters.table())
+                .containsPattern("berlin +direct +to cloud1 +current")
+                .containsPattern("shanghai +down +none .* 10 min old")
+                .containsPattern("suzhou +removed");
+        assertThat(clusters.findings()).contains("! cluster shanghai: no tunnel", "- cluster suzhou: the host has removed", "cluster invite suzhou");
+        var connector = checks.objects("nodes").getFirst();
+        assertThat(connector.text("health")).isEqualTo(before.text("health"));
+        assertThat(connector.texts("errors")).isEmpty();
+        assertThat(connector.texts("warnings")).singleElement().matches(clusters::contains);
+    }
+
+    private void route(String cluster, ClusterRoutes.State state) {
+        var route = new ClusterRoutes.Route(state, "cloud1", Instant.now().getEpochSecond() - 600);
+        paths.put(cluster, new ClusterPath(cluster, route, null, state == ClusterRoutes.State.DOWN ? "no tunnel" : null, List.of()));
+    }
+
+    private void remove(TestCluster cluster) {
+        var old = cluster.admission();
+        var removed = new ClusterAdmission(old.name(), old.root(), old.podCidrs(), old.reservedCidrs(), old.controlCidr(), old.exportNamespaces(), old.communities(), true);
+        set.replace(BEIJING.admit(removed, 99));
+    }
+
+    private String broken(String from, String to) throws IOException {
+        var link = Objects.requireNonNull(explain(from, to).object("broken"));
+        return "%s: %s; %s".formatted(link.text("link"), link.text("message"), link.text("fix"));
+    }
+
+    private JsonFieldReader explain(String from, String to) throws IOException {
+        var body = query("explain", from, to);
+        assertThat(JsonSchemas.violations("explain.schema.json", body.line())).isEmpty();
+        return body;
+    }
+
+    private JsonFieldReader query(String... words) throws IOException {
+        var reply = UntrustedReply.parse(Objects.requireNonNull(node(CONNECTOR).answer(List.of(words))));
+        return Objects.requireNonNull(new JsonFieldReader(reply.fields()).object("body"));
+    }
+
+    private DiagnosticsService node(int node) {
+        var status = new StatusRegistry();
+        status.publish(new StatusRegistry.ViewAndPlan(set.view, set.snapshot(node).plan()));
+        status.publish(new StatusRegistry.Clusters(new TreeMap<>(paths)));
+        var connector = Objects.requireNonNull(set.view.grant(BEIJING.subject(CONNECTOR))).payload().fabricAddress();
+        return new DiagnosticsService(
+                status,
+                new ChangeLog(System::nanoTime),
+                (_, line, _) -> CompletableFuture.completedStage(node(EDGE).answerRemote(connector, line)),
+                (_, to, _) -> {
+                    pinged.add(to.toString());
+                    return List.of(roundTrip);
+                },
+                _ -> Optional.empty(),
+                List::of);
+    }
+}
