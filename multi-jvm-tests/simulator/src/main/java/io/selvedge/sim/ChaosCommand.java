@@ -3,6 +3,8 @@
 package io.selvedge.sim;
 
 import io.selvedge.cli.support.ExitCode;
+import io.selvedge.sim.scenario.ClusterSetGenerator;
+import io.selvedge.sim.scenario.ScenarioGenerator;
 import io.selvedge.sim.world.BugInjectionHooks;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -28,6 +30,7 @@ import picocli.CommandLine.Spec;
                         + " and check the invariants.",
         footer = {
             "  selvedge simulate chaos --seeds 1..1000",
+            "  selvedge simulate chaos --cluster-set --seeds 1..100",
             "  selvedge simulate chaos --seed 17 --shrink"
         })
 public final class ChaosCommand implements Callable<Integer> {
@@ -54,6 +57,9 @@ public final class ChaosCommand implements Callable<Integer> {
             names = "--shrink",
             description = "Reduce a failing scenario to the smallest one that still fails.")
     private boolean shrink;
+
+    @Option(names = "--cluster-set", description = "Simulate a host cluster and its members instead of a single fabric.")
+    private boolean clusterSet;
 
     @Option(
             names = "--report",
@@ -86,7 +92,7 @@ public final class ChaosCommand implements Callable<Integer> {
                     spec.commandLine(),
                     "invalid --seeds value '" + seeds + "': FROM must not be greater than TO");
         }
-        var sweep = new MultiSeedSimulation(from, to, this::print);
+        var sweep = new MultiSeedSimulation(clusterSet ? ClusterSetGenerator::scenario : ScenarioGenerator::scenario, from, to, this::print, () -> false);
         var failed = sweep.run();
         if (failed == null) {
             var out = spec.commandLine().getOut();

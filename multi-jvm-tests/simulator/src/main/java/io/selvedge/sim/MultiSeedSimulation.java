@@ -3,11 +3,15 @@
 package io.selvedge.sim;
 
 import io.selvedge.sim.scale.Quantiles;
+import io.selvedge.sim.scenario.Scenario;
+import io.selvedge.sim.scenario.ScenarioGenerator;
+import io.selvedge.sim.world.BugInjectionHooks;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,6 +22,7 @@ public final class MultiSeedSimulation {
     private static final int THREADS = 2;
     private static final long PROGRESS_NANOS = 5_000_000_000L;
 
+    private final LongFunction<Scenario> scenarios;
     private final long to;
     private final long first;
     private final AtomicLong next;
@@ -41,6 +46,12 @@ public final class MultiSeedSimulation {
      */
     public MultiSeedSimulation(
             long from, long to, Consumer<String> progress, BooleanSupplier shouldStop) {
+        this(ScenarioGenerator::scenario, from, to, progress, shouldStop);
+    }
+
+    /** Creates a sweep that generates its scenarios with the given function. */
+    public MultiSeedSimulation(LongFunction<Scenario> scenarios, long from, long to, Consumer<String> progress, BooleanSupplier shouldStop) {
+        this.scenarios = scenarios;
         this.first = from;
         this.to = to;
         this.next = new AtomicLong(from);
@@ -117,7 +128,7 @@ public final class MultiSeedSimulation {
             if (seed > to) {
                 return;
             }
-            switch (Simulation.of(seed)) {
+            switch (Simulation.run(scenarios.apply(seed), BugInjectionHooks.PRODUCTION, 0)) {
                 case SimulationResult.Passed result -> recordPassed(result);
                 case SimulationResult.Failed failure -> recordFailure(failure);
             }

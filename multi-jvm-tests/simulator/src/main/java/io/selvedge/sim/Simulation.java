@@ -3,6 +3,7 @@
 package io.selvedge.sim;
 
 import io.selvedge.node.core.NodeCore;
+import io.selvedge.sim.check.ClusterSetConditions;
 import io.selvedge.sim.check.DnsChecks;
 import io.selvedge.sim.check.LivenessConditions;
 import io.selvedge.sim.check.SafetyInvariants;
@@ -182,6 +183,11 @@ public final class Simulation {
                 "DNS answers match the running pods",
                 SERVICE_TIMEOUT_MILLIS + world.workloads().catchUpMillis(),
                 dnsChecks::checkAnswers);
+        if (scenario.clusterCount() > 1) {
+            var clusterSet = new ClusterSetConditions(world);
+            await("packets between clusters follow the shared Communities", REACHABLE_TIMEOUT_MILLIS, clusterSet::checkPackets);
+            await("global names lead to the nearest working pods", SERVICE_TIMEOUT_MILLIS, clusterSet::checkGlobalNames);
+        }
         awaitSteadyState();
         return new SimulationResult.Passed(
                 scenario,
@@ -222,7 +228,8 @@ public final class Simulation {
         long from = world.timeline().now();
         long quietSince = from;
         long operations = liveness.operations();
-        long quiet = scenario.seed() % 10 == 0 ? LONG_IDLE_MILLIS : SHORT_IDLE_MILLIS;
+        // Members that cannot reach each other directly retry their tunnels every 30 s.
+        long quiet = scenario.seed() % 10 == 0 && scenario.clusterCount() == 1 ? LONG_IDLE_MILLIS : SHORT_IDLE_MILLIS;
         while (world.timeline().now() - quietSince < quiet) {
             if (quietSince - from > STEADY_TIMEOUT_MILLIS) {
                 throw new InvariantViolation(

@@ -45,7 +45,7 @@ final class BrokenCode {
                                 .orElseThrow()
                                 .header()
                                 .writer();
-                return correct.apply(View.of(distort(records, authority), node.world().root()));
+                return correct.apply(View.of(distort(records, authority), node.cluster().root()));
             };
         }
     }

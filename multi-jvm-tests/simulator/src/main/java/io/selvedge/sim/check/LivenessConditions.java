@@ -8,9 +8,11 @@ import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.Plan;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.sim.world.PacketVerdict;
+import io.selvedge.sim.world.SimCluster;
 import io.selvedge.sim.world.SimNode;
 import io.selvedge.sim.world.SimulatedFabric;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -53,8 +55,9 @@ public final class LivenessConditions {
      * null if there is none.
      */
     public @Nullable String checkRecordsConverged() {
-        var replicas = new TreeMap<Scope, SimNode>();
+        var byCluster = new HashMap<SimCluster, Map<Scope, SimNode>>();
         for (var node : world.declaredNodes()) {
+            var replicas = byCluster.computeIfAbsent(node.cluster(), _ -> new TreeMap<>());
             var replica = node.replica();
             if (replica == null) {
                 return "the record store of node %d is not open".formatted(node.number());
@@ -103,6 +106,7 @@ public final class LivenessConditions {
             for (var other : world.declaredNodes()) {
                 var replica = other.replica();
                 if (replica != null
+                        && other.cluster().equals(node.cluster())
                         && replica.view().subscriptions(other.subject()).covers(scope)
                         && !endpoint.equals(replica.view().endpoint(node.subject()))) {
                     return ("node %d disagrees with node %d about that node's endpoint, and"
@@ -207,10 +211,11 @@ public final class LivenessConditions {
 
     /**
      * Returns the number of host operations that the running node agents have performed so far.
-     * Removed nodes are excluded, because they may try to reconnect forever.
+     * Removed nodes and clusters are excluded, because they may try to reconnect forever.
      */
     public long operations() {
         return world.declaredNodes().stream()
+                .filter(node -> node.cluster().isJoined())
                 .map(SimNode::process)
                 .mapToLong(process -> process == null ? 0 : process.operations())
                 .sum();

@@ -29,31 +29,37 @@ final class PacketInvariants {
         boolean allows(int node, AllowedPair pair);
     }
 
+    /** Decides whether a node must already block unencrypted packets to another node's pods. */
+    @FunctionalInterface
+    interface Protection {
+        boolean protects(int node, int destination);
+    }
+
     PacketInvariants(SimulatedFabric world) {
         this.world = world;
         for (var node : world.nodes()) {
-            pods.add(Cidr.parse("10.244." + node.number() + ".0/24"));
+            pods.add(node.podCidr());
         }
     }
 
-    void check(SimNode node, Permission permission) {
+    void check(SimNode node, Permission permission, Protection protection) {
         checkFailsClosed(node);
         for (var other : world.nodes()) {
             if (other.number() != node.number()) {
-                check(node.number(), other.number(), permission);
-                check(other.number(), node.number(), permission);
+                check(node.number(), other.number(), permission, protection);
+                check(other.number(), node.number(), permission, protection);
             }
         }
     }
 
-    private void check(int from, int to, Permission permission) {
+    private void check(int from, int to, Permission permission, Protection protection) {
         if (world.nodes().get(from).host().tables().pods().isEmpty()) {
             return;
         }
         switch (world.packetTracer().send(from, packet(from, to))) {
             case PacketVerdict.Dropped _ -> {}
             case PacketVerdict.Leaked(var at) -> {
-                if (!world.nodes().get(at).host().cannotFailClosed()) {
+                if (!world.nodes().get(at).host().cannotFailClosed() && protection.protects(at, to)) {
                     throw new InvariantViolation(
                             "fail closed",
                             ("a packet from a pod of node %d to a pod of node %d"

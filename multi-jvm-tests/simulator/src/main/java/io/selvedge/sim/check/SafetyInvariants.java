@@ -5,6 +5,7 @@ package io.selvedge.sim.check;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordSlot;
+import io.selvedge.model.RecordType;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.node.core.NodeEffect;
 import io.selvedge.plan.FilterResource.AllowedPair;
@@ -15,6 +16,7 @@ import io.selvedge.plan.service.ServiceDnsSnapshot;
 import io.selvedge.replication.gossip.SignedDatagram;
 import io.selvedge.replication.node.ReplicaEffect;
 import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.service.TrustedExports;
 import io.selvedge.replication.trust.View;
 import io.selvedge.sim.ike.SimIkeSa;
 import io.selvedge.sim.world.InvariantObserver;
@@ -37,11 +39,12 @@ import java.util.function.Supplier;
  */
 public final class SafetyInvariants implements InvariantObserver {
     private final SimulatedFabric world;
-    private final PolicyOracle oracle;
+    private final List<PolicyOracle> oracles = new ArrayList<>();
+    private final ClusterSetInvariants clusterSet;
     private final DnsChecks dnsChecks;
     private final PacketInvariants packetChecks;
     private final ConnectivityInvariant connectivity;
-    private final AddressInvariants addresses = new AddressInvariants();
+    private final List<AddressInvariants> addresses = new ArrayList<>();
     private final List<TrackedNode> nodes = new ArrayList<>();
     private final Map<RecordPublicKey, SimNode> byKey = new HashMap<>();
 
@@ -62,12 +65,22 @@ public final class SafetyInvariants implements InvariantObserver {
          */
         private final Set<AllowedPair> allowed = new HashSet<>();
 
+        /** The other clusters whose admissions the node stores. */
+        private Set<Integer> knownClusters = Set.of();
+
+        /** The known clusters for which the node has applied a plan, and so must fail closed. */
+        private final Set<Integer> protectedClusters = new HashSet<>();
+
         private long changes;
     }
 
     public SafetyInvariants(SimulatedFabric world) {
         this.world = world;
-        this.oracle = new PolicyOracle(world.authority());
+        this.clusterSet = new ClusterSetInvariants(world);
+        for (var cluster : world.clusters()) {
+            oracles.add(new PolicyOracle(cluster.authorityKey()));
+            addresses.add(new AddressInvariants());
+        }
         this.dnsChecks = new DnsChecks(world);
         this.packetChecks = new PacketInvariants(world);
         this.connectivity = new ConnectivityInvariant(world, packetChecks);
@@ -103,7 +116,7 @@ public final class SafetyInvariants implements InvariantObserver {
 
     @Override
     public void onAuthorityUpdated() {
-        addresses.check(world.simAuthority().history());
+        world.clusters().forEach(each -> addresses.get(each.number()).check(each.authority().history()));
     }
 
     @Override
@@ -172,7 +185,14 @@ public final class SafetyInvariants implements InvariantObserver {
     @Override
     public void onViewUpdated(SimNode node, View view) {
         var tracked = trackingOf(node);
-        tracked.policy = oracle.read(node.subject(), node.records());
+        tracked.policy = oracles.get(node.cluster().number()).read(node.subject(), node.records());
+        if (world.clusters().size() > 1) {
+            var stored = clusterSet.read(node);
+            tracked.policy.pairs().addAll(stored.pairs());
+            tracked.knownClusters = stored.clusters();
+            tracked.protectedClusters.retainAll(stored.clusters());
+            clusterSet.checkLimits(node, view.clusterSet());
+        }
         tracked.allowed.addAll(tracked.policy.pairs());
         AddressInvariants.check(node.number(), view);
     }
@@ -210,7 +230,7 @@ public final class SafetyInvariants implements InvariantObserver {
         for (var record : reason.records()) {
             boolean authorized =
                     world.signatures().writersOf(record).stream()
-                            .anyMatch(writer -> maySign(writer, record));
+                            .anyMatch(writer -> maySign(writer, record, node));
             check(
                     authorized,
                     "no plan from untrusted records",
@@ -221,7 +241,7 @@ public final class SafetyInvariants implements InvariantObserver {
         }
     }
 
-    private boolean maySign(RecordPublicKey writer, String record) {
+    private boolean maySign(RecordPublicKey writer, String record, SimNode reader) {
         var type = record.substring(0, record.indexOf(' ') + 1);
         if (type.equals("Endpoint ") || type.equals("Mapping ")) {
             var node = byKey.get(writer);
@@ -231,7 +251,11 @@ public final class SafetyInvariants implements InvariantObserver {
             var node = byKey.get(writer);
             return node != null && world.scenario().isConnector(node.number());
         }
-        return writer.equals(world.authority());
+        // ClusterSetInvariants checks the content of the records of other clusters.
+        boolean fromAnyCluster = type.equals(RecordType.CLUSTER_ADMISSION + " ") || type.equals(RecordType.CLUSTER_PROFILE + " ");
+        return fromAnyCluster
+                ? world.clusters().stream().anyMatch(each -> each.authorityKey().equals(writer))
+                : writer.equals(reader.cluster().authorityKey());
     }
 
     @Override
@@ -239,6 +263,7 @@ public final class SafetyInvariants implements InvariantObserver {
         var tracked = trackingOf(node);
         if (!node.host().hasFalseSuccess() && isLatest(node, plan)) {
             tracked.allowed.retainAll(tracked.policy.pairs());
+            tracked.protectedClusters.addAll(tracked.knownClusters);
         }
         tracked.changes = -1;
     }
@@ -300,6 +325,11 @@ public final class SafetyInvariants implements InvariantObserver {
         dnsChecks.check(node, update, facts);
     }
 
+    @Override
+    public void onExportsUpdated(SimNode node, TrustedExports exports) {
+        clusterSet.checkLimits(node, exports);
+    }
+
     public DnsChecks dnsChecks() {
         return dnsChecks;
     }
@@ -337,7 +367,7 @@ public final class SafetyInvariants implements InvariantObserver {
             if (changes != tracked.changes) {
                 tracked.changes = changes;
                 changed = true;
-                packetChecks.check(node, this::allows);
+                packetChecks.check(node, this::allows, this::protects);
             }
         }
         if (changed && connectivity.applies()) {
@@ -353,6 +383,11 @@ public final class SafetyInvariants implements InvariantObserver {
     private boolean allows(int node, AllowedPair pair) {
         return nodes.get(node).allowed.contains(pair)
                 || world.nodes().get(node).host().filter().faults().hasFalseSuccess();
+    }
+
+    private boolean protects(int node, int destination) {
+        int cluster = world.scenario().clusterOf(destination);
+        return cluster == world.scenario().clusterOf(node) || nodes.get(node).protectedClusters.contains(cluster);
     }
 
     private TrackedNode trackingOf(SimNode node) {

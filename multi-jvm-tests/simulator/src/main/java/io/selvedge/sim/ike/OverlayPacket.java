@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.ike;
 
+import io.selvedge.model.ClusterAdmission;
 import io.selvedge.model.IpAddress;
 import org.jspecify.annotations.Nullable;
 
@@ -14,15 +15,21 @@ import org.jspecify.annotations.Nullable;
 public record OverlayPacket(
         IpAddress source, IpAddress destination, Kind kind, int bytes, @Nullable Object content) {
 
+    /** Returns whether both addresses are control addresses, which connect different clusters. */
+    public boolean isBetweenControlAddresses() {
+        return ClusterAdmission.CONTROL_RANGE.contains(source) && ClusterAdmission.CONTROL_RANGE.contains(destination);
+    }
+
     /** The type of an overlay packet, as far as routes and filters distinguish it. */
     public enum Kind {
         /** Traffic between two pods. */
         POD,
-        /** Gossip traffic between two fabric addresses. */
+        /** Gossip or an encapsulated packet, between two fabric or control addresses. */
         CONTROL,
         /** An ICMP echo request or reply between two fabric addresses. */
         ECHO,
-        /** An ICMP echo request or reply that may use only the direct tunnel. */
+        /** An ICMP echo request or reply that may use only the direct tunnel. Between control
+         * addresses, it uses the host's relay instead. */
         DIRECT_ECHO
     }
 }

@@ -7,6 +7,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,7 +18,8 @@ import org.jspecify.annotations.Nullable;
  *     writes
  * @param sites the sites by number; site 0 is the cloud
  * @param members the nodes by number
- * @param communities the initial member nodes of each Community
+ * @param communities the initial member nodes of each Community. A Community with nodes of several
+ *     clusters is shared, and a connector in it represents all cloud pods of its cluster.
  * @param events the scenario events, sorted by time
  * @param faultMillis the virtual time at which faults stop, links are restored and stopped nodes
  *     are started
@@ -54,9 +56,22 @@ public record Scenario(
                                         || event instanceof ScenarioEvent.NodeCidrsChanged);
     }
 
-    /** Returns whether a node is a connector. All nodes at the cloud site are connectors. */
+    /** Returns whether a node is a connector.  */
     public boolean isConnector(int node) {
-        return members.get(node).site() == 0;
+        return members.get(node).connector();
+    }
+
+    public int clusterOf(int node) {
+        return members.get(node).cluster();
+    }
+
+    public int clusterCount() {
+        return members.stream().mapToInt(ScenarioNode::cluster).max().orElse(0) + 1;
+    }
+
+    /** Returns the numbers of a cluster's nodes. The first node runs the authority. */
+    public List<Integer> nodesOf(int cluster) {
+        return IntStream.range(0, members.size()).filter(node -> clusterOf(node) == cluster).boxed().toList();
     }
 
     /**

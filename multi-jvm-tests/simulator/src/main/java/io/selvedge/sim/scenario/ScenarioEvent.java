@@ -139,6 +139,27 @@ public sealed interface ScenarioEvent {
     /** Makes a node with a valid key sign and send malicious records. */
     record KeyMisused(long at, int node, Misuse kind) implements NodeEvent {}
 
+    /** Joins a node's cluster to the host, as soon as the authorities of both clusters run. */
+    record ClusterJoined(long at, int node) implements NodeEvent {}
+
+    /** Makes the host remove a node's cluster from the cluster set. */
+    record ClusterRemoved(long at, int node) implements NodeEvent {}
+
+    /** Makes a node's cluster leave the cluster set. */
+    record ClusterLeft(long at, int node) implements NodeEvent {}
+
+    /** Stops the API server of a node's cluster for the given number of milliseconds. */
+    record ClusterApiLost(long at, int node, long millis) implements NodeEvent {}
+
+    /** Starts a node's pod of every global Service with a new address, or stops these pods. */
+    record GlobalPodsChanged(long at, int node, boolean running) implements NodeEvent {}
+
+    /**
+     * Makes a node's cluster exceed its admission. From now on, its profile claims the pod CIDR of
+     * the host. The cluster also sends a forged admission and forbidden exports to other clusters.
+     */
+    record ClusterLimitsExceeded(long at, int node) implements NodeEvent {}
+
     /** The drivers of a simulated host into which faults can be injected. */
     enum DriverKind {
         IP,

@@ -2,6 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.world;
 
+import io.selvedge.model.Cidr;
+import io.selvedge.model.ClusterAdmission;
+import io.selvedge.model.ExportedService;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.Community;
@@ -11,6 +14,7 @@ import io.selvedge.model.Payload.Observation;
 import io.selvedge.model.Payload.Revocation;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
+import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.gossip.SignedDatagram;
 import io.selvedge.replication.record.SignedRecord;
@@ -19,6 +23,7 @@ import io.selvedge.sim.scenario.ScenarioEvent.Misuse;
 import io.selvedge.wire.GossipMessage;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
@@ -153,5 +158,40 @@ final class HostileNode {
                 grant.backbone(),
                 grant.recordKey(),
                 grant.ikeKey());
+    }
+
+    /** Makes a member claim more than its admission permits, with all of its keys. */
+    void exceedAdmission(SimCluster cluster) {
+        cluster.claimHostCidr();
+        var node = cluster.authorityNode();
+        var process = node.process();
+        var plan = process == null ? null : process.appliedPlan();
+        var source = plan == null ? null : plan.clusterPaths().controlAddress();
+        if (plan == null || source == null) {
+            return;
+        }
+        var hostCidr = SimCluster.podCidr(0);
+        var admission = new ClusterAdmission(
+                cluster.name(), cluster.root(), new TreeSet<>(List.of(SimCluster.podCidr(cluster.number()), Cidr.parse("10.9.0.0/16"))),
+                new TreeSet<>(), Cidr.parse("244.9.0.0/16"), new TreeSet<>(), new TreeMap<>(), false);
+        var records = List.of(
+                cluster.authoritySigner().sign(ClusterAdmission.subject(SimCluster.name(0), cluster.name()), new Scope.ClusterSet(), version(), admission),
+                export(node, "kube-system", node.podCidr().address(5)),
+                export(node, SimGlobalServices.NAMESPACE, hostCidr.address(5)));
+        world.signatures().markDishonest(node.signer().key());
+        for (var record : records) {
+            world.signatures().register(record);
+            var datagram = SignedDatagram.sign(node.signer(), new GossipMessage.Push(List.of(record.bytes())));
+            for (var tunnel : plan.clusterPaths().tunnels()) {
+                world.forward(node.number(), new OverlayPacket(source, tunnel.address(), OverlayPacket.Kind.CONTROL, datagram.size() + 28, datagram));
+            }
+        }
+    }
+
+    private SignedRecord export(SimNode connector, String namespace, IpAddress endpoint) {
+        var cluster = connector.cluster().name();
+        var spec = SimGlobalServices.spec(namespace, "forged", List.of());
+        var export = ExportedService.of(spec, List.of(new ServiceSpec.Pod(null, "forged", endpoint, ServiceSpec.PodAttributes.DEFAULT)));
+        return sign(connector, ExportedService.subject(cluster, spec.id()), new Scope.OfExports(cluster), export);
     }
 }

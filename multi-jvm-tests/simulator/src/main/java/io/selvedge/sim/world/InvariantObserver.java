@@ -8,6 +8,7 @@ import io.selvedge.plan.Plan;
 import io.selvedge.plan.service.ServiceDnsSnapshot;
 import io.selvedge.replication.node.ReplicaEffect;
 import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.service.TrustedExports;
 import io.selvedge.replication.trust.View;
 import java.util.List;
 
@@ -77,4 +78,7 @@ public interface InvariantObserver {
 
     /** Called after every simulated event. */
     default void afterEvent() {}
+
+    /** Called when the exported Services that a node trusts have changed. */
+    default void onExportsUpdated(SimNode node, TrustedExports exports) {}
 }

@@ -45,6 +45,7 @@ public record KernelTables(
         boolean probeRules,
         boolean probeStops,
         List<Cidr> pods,
+        OverlayTables overlay,
         Map<Flow, Boolean> verdictCache) {
 
     /** A source and destination address, used as the key for cached filter verdicts. */
@@ -114,6 +115,7 @@ public record KernelTables(
                 probeRules,
                 probeStops,
                 pods,
+                OverlayTables.of(host),
                 new HashMap<>());
     }
 
@@ -122,7 +124,7 @@ public record KernelTables(
      * arrives.
      */
     boolean accepts(OverlayPacket packet) {
-        if (!filtered) {
+        if (!filtered || (overlay.filtered() && packet.kind() != OverlayPacket.Kind.POD && packet.isBetweenControlAddresses())) {
             return true;
         }
         if (packet.kind() != OverlayPacket.Kind.POD

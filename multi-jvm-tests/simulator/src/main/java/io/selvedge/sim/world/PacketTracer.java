@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.world;
 
+import io.selvedge.model.ClusterAdmission;
 import io.selvedge.model.IpAddress;
 import io.selvedge.sim.ike.OverlayPacket;
 import io.selvedge.sim.ike.SimIkeDaemon;
@@ -10,18 +11,24 @@ import io.selvedge.sim.world.PacketVerdict.Delivered;
 import io.selvedge.sim.world.PacketVerdict.Dropped;
 import io.selvedge.sim.world.PacketVerdict.Leaked;
 import java.util.List;
+import java.util.function.IntUnaryOperator;
 
 /**
  * Traces a packet through the current state of the simulated hosts and network. The packet passes
  * the sender's filter, the sender's routes (a healthy path, otherwise the relay, otherwise
- * unreachable), the SAs at both ends, the filter of any relay, and the receiver's filter.
+ * unreachable), the SAs at both ends, the filter of any relay, and the receiver's filter. A packet
+ * between clusters takes these steps on every hop of the overlay, and also passes the source check.
  */
 public final class PacketTracer {
     private static final int MAX_HOPS = 4;
 
-    private final List<SimHost> hosts;
+    private static final int MAX_OVERLAY_HOPS = 8;
 
-    PacketTracer(List<SimHost> hosts) {
+    private final List<SimHost> hosts;
+    private final IntUnaryOperator clusterOf;
+
+    PacketTracer(List<SimHost> hosts, IntUnaryOperator clusterOf) {
+        this.clusterOf = clusterOf;
         this.hosts = hosts;
     }
 
@@ -40,7 +47,55 @@ public final class PacketTracer {
         return send(from, packet, false);
     }
 
+    /**
+     * Returns what would happen to a packet that a compromised node sends through the overlay,
+     * without its own filter.
+     */
+    public PacketVerdict sendUnfiltered(int from, OverlayPacket packet) {
+        var route = hosts.get(from).tables().overlay().route(packet, false);
+        return route == null ? new Dropped(from, "no overlay route") : sendThroughOverlay(from, route, packet, false);
+    }
+
     private PacketVerdict send(int from, OverlayPacket packet, boolean updateState) {
+        var tables = hosts.get(from).tables();
+        var route = tables.overlay().route(packet, false);
+        if (route == null) {
+            return sendThroughTunnels(from, packet, updateState);
+        }
+        return tables.accepts(packet)
+                ? sendThroughOverlay(from, route, packet, updateState)
+                : new Dropped(from, "rejected by the sender's filter");
+    }
+
+    private PacketVerdict sendThroughOverlay(int from, OverlayTables.Route first, OverlayPacket packet, boolean updateState) {
+        int at = from;
+        var route = first;
+        for (int hop = 0; hop < MAX_OVERLAY_HOPS; hop++) {
+            var outer = new OverlayPacket(route.outerSource(), route.outerDestination(), OverlayPacket.Kind.CONTROL, packet.bytes() + 36, null);
+            var verdict = sendThroughTunnels(at, outer, updateState);
+            if (!(verdict instanceof Delivered)) {
+                return verdict;
+            }
+            at = ownerOf(at, outer.destination());
+            var tables = hosts.get(at).tables();
+            if (!tables.overlay().acceptsFrom(outer.source(), packet)) {
+                return new Dropped(at, "rejected by the source check of the overlay");
+            }
+            if (!tables.accepts(packet)) {
+                return new Dropped(at, "rejected by the filter after decapsulation");
+            }
+            if (tables.isLocal(packet.destination())) {
+                return new Delivered(hop == 0);
+            }
+            route = tables.overlay().route(packet, true);
+            if (route == null) {
+                return egress(hosts.get(at), packet) instanceof Unencrypted ? new Leaked(at) : new Dropped(at, "no overlay route");
+            }
+        }
+        return new Dropped(at, "routing loop in the overlay");
+    }
+
+    private PacketVerdict sendThroughTunnels(int from, OverlayPacket packet, boolean updateState) {
         int at = from;
         for (int hop = 0; hop < MAX_HOPS; hop++) {
             var host = hosts.get(at);
@@ -76,7 +131,7 @@ public final class PacketTracer {
     /** Returns whether an ICMP echo request would be answered now, without changing any state. */
     public boolean wouldAnswer(int from, IpAddress source, IpAddress to, boolean direct) {
         var kind = direct ? OverlayPacket.Kind.DIRECT_ECHO : OverlayPacket.Kind.ECHO;
-        int target = ownerOf(to);
+        int target = ownerOf(from, to);
         return target >= 0
                 && send(from, new OverlayPacket(source, to, kind, 84, null)) instanceof Delivered
                 && send(target, new OverlayPacket(to, source, kind, 84, null)) instanceof Delivered;
@@ -98,7 +153,7 @@ public final class PacketTracer {
             }
             return false;
         }
-        int target = ownerOf(to);
+        int target = ownerOf(from, to);
         return send(from, echo, true) instanceof Delivered
                 && send(target, new OverlayPacket(to, source, kind, 84, null), true)
                         instanceof Delivered;
@@ -114,9 +169,16 @@ public final class PacketTracer {
                 && sa.isReplyInFlight(now, oneWayMillis);
     }
 
-    private int ownerOf(IpAddress address) {
+    /**
+     * Returns the running host that has an address, or -1. Clusters may use the same fabric
+     * addresses, so these are searched only in the cluster of node {@code seenFrom}.
+     */
+    int ownerOf(int seenFrom, IpAddress address) {
+        boolean global = ClusterAdmission.CONTROL_RANGE.contains(address);
         for (int node = 0; node < hosts.size(); node++) {
-            if (hosts.get(node).isOn() && hosts.get(node).tables().addresses().contains(address)) {
+            if ((global || clusterOf.applyAsInt(node) == clusterOf.applyAsInt(seenFrom))
+                    && hosts.get(node).isOn()
+                    && hosts.get(node).tables().addresses().contains(address)) {
                 return node;
             }
         }
@@ -154,7 +216,7 @@ public final class PacketTracer {
         }
         var to = packet.destination();
         var direct = host.direct();
-        if (packet.kind() == OverlayPacket.Kind.DIRECT_ECHO && tables.probeRules()) {
+        if (packet.kind() == OverlayPacket.Kind.DIRECT_ECHO && tables.probeRules() && !packet.isBetweenControlAddresses()) {
             var sa = direct == null ? null : direct.outbound(packet.source(), to);
             if (sa != null && direct != null) {
                 return new Tunneled(direct, sa);

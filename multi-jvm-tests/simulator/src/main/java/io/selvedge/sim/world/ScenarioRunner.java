@@ -72,6 +72,7 @@ public final class ScenarioRunner {
             node.start();
         }
         world.simAuthority().failNext(0);
+        world.clusters().forEach(each -> each.services().restoreApi());
         world.intentChanged();
     }
 
@@ -94,11 +95,11 @@ public final class ScenarioRunner {
             case NatReset(_, var site) -> world.underlay().clearNatMappings(site);
             case AddressChanged(_, var node) -> world.underlay().changeAddress(node);
             case CommunityJoined(_, var community, var node) -> {
-                world.simAuthority().join(community, node);
+                world.clusters().forEach(each -> each.authority().join(community, node));
                 world.intentChanged();
             }
             case CommunityLeft(_, var community, var node) -> {
-                world.simAuthority().leave(community, node);
+                world.clusters().forEach(each -> each.authority().leave(community, node));
                 world.intentChanged();
             }
             case FabricCidrsChanged(_, var added) -> {
@@ -141,6 +142,12 @@ public final class ScenarioRunner {
                     withDaemon(node, direct, SimIkeDaemon::restart);
             case ScenarioEvent.ChildSasRekeyed(_, var node, var direct) ->
                     withDaemon(node, direct, SimIkeDaemon::rekeyAll);
+            case ScenarioEvent.ClusterJoined(_, var node) -> world.clusterOf(node).requestJoin();
+            case ScenarioEvent.ClusterRemoved(_, var node) -> world.clusterOf(node).removeFromHost();
+            case ScenarioEvent.ClusterLeft(_, var node) -> world.clusterOf(node).leave();
+            case ScenarioEvent.ClusterApiLost(_, var node, var millis) -> world.clusterOf(node).services().loseApi(millis);
+            case ScenarioEvent.GlobalPodsChanged(_, var node, var running) -> world.clusterOf(node).services().setRunning(node, running);
+            case ScenarioEvent.ClusterLimitsExceeded(_, var node) -> hostileNode.exceedAdmission(world.clusterOf(node));
             case KeyMisused(_, var node, var kind) ->
                     hostileNode.misuse(world.nodes().get(node), kind);
         }

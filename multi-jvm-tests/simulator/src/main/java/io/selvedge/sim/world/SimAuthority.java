@@ -27,7 +27,6 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -37,6 +36,9 @@ import java.util.stream.Stream;
 public final class SimAuthority {
     static final String CLUSTER = "sim";
 
+    private final Scenario scenario;
+    private final SimUnderlay underlay;
+    private final int cluster;
     private final InMemoryAuthority authority;
     private final InMemoryEntityClient entities;
     private final IntentReconciler reconciler;
@@ -47,7 +49,7 @@ public final class SimAuthority {
     private final TreeMap<String, NodeIntent> nodes = new TreeMap<>();
     private final TreeMap<String, NodeKeys> keys = new TreeMap<>();
     private final List<SortedSet<Integer>> communities = new ArrayList<>();
-    private final SortedMap<String, List<IpAddress>> connectors;
+    private final SortedMap<String, List<IpAddress>> connectors = new TreeMap<>();
     private FabricIntent fabric;
     private SortedMap<String, Intent.ServiceIntent> services = new TreeMap<>();
     private int eventsRead;
@@ -56,29 +58,36 @@ public final class SimAuthority {
             Scenario scenario,
             SimUnderlay underlay,
             FakeSigner signatures,
-            SimTrustRoot trustRoot) {
+            SimTrustRoot trustRoot,
+            int cluster) {
+        this.scenario = scenario;
+        this.underlay = underlay;
+        this.cluster = cluster;
         this.signatures = signatures;
         this.trustRoot = trustRoot;
         var random = new SplittableRandom(scenario.seed());
-        this.authority = new InMemoryAuthority(CLUSTER, trustRoot.authority(), random);
+        this.authority = new InMemoryAuthority(SimCluster.name(cluster), trustRoot.authority(), random);
         this.entities = new InMemoryEntityClient(authority);
-        this.reconciler = new IntentReconciler(entities, CLUSTER, random);
+        this.reconciler = new IntentReconciler(entities, SimCluster.name(cluster), random);
         scenario.communities().forEach(each -> communities.add(new TreeSet<>(each)));
-        for (int node = 0; node < scenario.members().size(); node++) {
-            add(node, scenario, underlay);
-        }
-        this.connectors = new TreeMap<>();
-        IntStream.range(0, scenario.members().size())
-                .filter(scenario::isConnector)
-                .forEach(node -> connectors.put(name(node), List.of(underlay.addressOf(node))));
-        this.fabric = fabric("10.244.0.0/16");
+        scenario.nodesOf(cluster).forEach(this::add);
+        this.fabric = fabric(SimCluster.podCidr(cluster).toString());
+    }
+
+    /** Declares the current underlay address of each connector, as an operator would. */
+    void updateConnectorAddresses() {
+        scenario.nodesOf(cluster).stream().filter(scenario::isConnector).forEach(this::add);
+        fabric = new FabricIntent(fabric.cluster(), fabric.clusterCidrs(), fabric.serviceCidrs(), connectors);
     }
 
     private FabricIntent fabric(String... pods) {
-        return new FabricIntent(CLUSTER, cidrs(pods), cidrs("10.96.0.0/16"), connectors);
+        return new FabricIntent(SimCluster.name(cluster), cidrs(pods), cidrs("10.96.0.0/16"), connectors);
     }
 
-    private void add(int node, Scenario scenario, SimUnderlay underlay) {
+    private void add(int node) {
+        if (scenario.isConnector(node)) {
+            connectors.put(name(node), List.of(underlay.addressOf(node)));
+        }
         var member = scenario.members().get(node);
         var roles =
                 scenario.isConnector(node)
@@ -95,7 +104,7 @@ public final class SimAuthority {
                         "s" + member.site(),
                         "",
                         "",
-                        cidrs("10.244." + node + ".0/24"),
+                        cidrs(SimCluster.podCidr(cluster, node).toString()),
                         member.hasPublicAddress()
                                 ? List.<IpAddress>of(underlay.addressOf(node))
                                 : List.of()));
@@ -162,23 +171,36 @@ public final class SimAuthority {
         return communities.stream().anyMatch(each -> each.contains(a) && each.contains(b));
     }
 
-    /**
-     * Passes the desired state to the authority and returns the records that it has signed since
-     * the previous call.
-     */
-    List<SignedRecord> reconcile() {
+    /** Returns the nodes of each Community, including those of other clusters. */
+    List<SortedSet<Integer>> communities() {
+        return communities;
+    }
+
+    /** Returns the desired state, without the parts that concern other clusters. */
+    Intent intent() {
         var desired = new TreeMap<String, CommunityIntent>();
         for (int i = 0; i < communities.size(); i++) {
             var members = new TreeSet<String>();
             communities.get(i).stream()
                     .filter(this::isDesired)
-                    .forEach(node -> members.add(CLUSTER + "." + name(node)));
-            desired.put("c" + i, new CommunityIntent("c" + i, members));
+                    .forEach(node -> members.add(fabric.cluster() + "." + name(node)));
+            // Only the host declares the Communities that include other clusters.
+            if (cluster == 0 || members.size() == communities.get(i).size()) {
+                desired.put("c" + i, new CommunityIntent("c" + i, members));
+            }
         }
+        return new Intent(fabric, nodes, desired, services);
+    }
+
+    /**
+     * Passes a desired state to the authority and returns the records that it has signed since the
+     * previous call.
+     */
+    List<SignedRecord> reconcile(Intent intent) {
         try {
             reconciler.reconcile(
                     new IntentReconciler.DesiredState(
-                            new Intent(fabric, nodes, desired, services), keys, new TreeSet<>()));
+                            intent, keys, new TreeSet<>()));
         } catch (IntentReconciler.NoReplyException journalFailure) {
             // Records that were signed before the journal failed are still published.
         } catch (InterruptedException unexpected) {

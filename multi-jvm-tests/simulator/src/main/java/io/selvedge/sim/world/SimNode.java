@@ -4,6 +4,8 @@ package io.selvedge.sim.world;
 
 import io.selvedge.disk.InMemoryFileStorage;
 import io.selvedge.model.Bytes;
+import io.selvedge.model.Cidr;
+import io.selvedge.model.ClusterAdmission;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Subject;
@@ -45,7 +47,7 @@ public final class SimNode {
     SimNode(SimulatedFabric world, int number, Signer signer) {
         this.world = world;
         this.number = number;
-        this.subject = new Subject(SimAuthority.CLUSTER, "u" + number);
+        this.subject = new Subject(SimCluster.name(world.scenario().clusterOf(number)), "u" + number);
         this.signer = signer;
         this.clock = new NodeClock(world.timeline());
         this.random = new SplittableRandom(world.scenario().seed() * 7_919 + number);
@@ -74,6 +76,20 @@ public final class SimNode {
 
     public Subject subject() {
         return subject;
+    }
+
+    public SimCluster cluster() {
+        return world.clusterOf(number);
+    }
+
+    /** Returns the name under which a shared Community lists this node's pods. */
+    public String memberName() {
+        return world.scenario().isConnector(number) ? ClusterAdmission.CLOUD_MEMBER : SimAuthority.name(number);
+    }
+
+    /** Returns the node's first pod CIDR. */
+    public Cidr podCidr() {
+        return SimCluster.podCidr(world.scenario().clusterOf(number), number);
     }
 
     public Signer signer() {
@@ -132,7 +148,7 @@ public final class SimNode {
         }
         var known = enrollment;
         if (known == null) {
-            known = world.simAuthority().enrollment(number);
+            known = cluster().authority().enrollment(number);
             enrollment = known;
         }
         world.trace(number, () -> "node agent started");
@@ -172,6 +188,7 @@ public final class SimNode {
         if (reboot) {
             host.powerOff();
             world.workloads().reboot(number);
+            cluster().services().reboot(number);
         }
     }
 

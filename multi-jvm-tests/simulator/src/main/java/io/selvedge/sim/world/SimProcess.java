@@ -10,6 +10,7 @@ import io.selvedge.node.core.NodeEffect;
 import io.selvedge.node.core.NodeInput;
 import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.plan.Plan;
+import io.selvedge.plan.service.ServiceDnsSnapshot;
 import io.selvedge.replication.node.RecordReplica;
 import io.selvedge.replication.node.ReplicaInput;
 import io.selvedge.replication.record.SignedRecord;
@@ -103,6 +104,11 @@ public final class SimProcess {
         replica.onLanAnnouncement(announcement);
     }
 
+    /** Returns the data from which the node answers DNS queries, or null if it has no Services. */
+    public @Nullable ServiceDnsSnapshot dnsSnapshot() {
+        return services.dnsSnapshot();
+    }
+
     void podsChanged() {
         services.podsChanged();
     }
@@ -191,24 +197,24 @@ public final class SimProcess {
     }
 
     /**
-     * Starts the authority on node 0 once that node has a fabric address, and publishes all current
+     * Starts the authority on the cluster's first node once that node has a fabric address, and publishes all current
      * records.
      */
     private void startAuthority() {
-        if (node.number() == 0 && !hasAuthority) {
+        if (node.equals(node.cluster().authorityNode()) && !hasAuthority) {
             hasAuthority = true;
             node.later(
                     0,
                     () -> {
-                        node.world().reconcileAuthority();
-                        publish(node.world().simAuthority().published());
+                        node.cluster().reconcile();
+                        publish(node.cluster().authority().published());
                         node.later(AUTHORITY_RESYNC_MILLIS, this::resyncAuthority);
                     });
         }
     }
 
     private void resyncAuthority() {
-        publish(node.world().reconcileAuthority());
+        publish(node.cluster().reconcile());
         node.later(AUTHORITY_RESYNC_MILLIS, this::resyncAuthority);
     }
 }

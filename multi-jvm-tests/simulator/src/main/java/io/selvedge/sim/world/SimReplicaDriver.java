@@ -68,7 +68,7 @@ final class SimReplicaDriver {
             var stored = node.store().open(node.random(), world.verifier()::verify);
             replica =
                     new RecordReplica(
-                            new RecordReplica.Identity(node.subject(), node.signer(), world.root()),
+                            new RecordReplica.Identity(node.subject(), node.signer(), node.cluster().root()),
                             stored,
                             node.store().reserved(),
                             world.verifier(),
@@ -184,8 +184,10 @@ final class SimReplicaDriver {
             }
             case ReplicaEffect.ServicesUpdated(var services) ->
                     core.accept(new NodeInput.ServicesUpdated(services));
-            case ReplicaEffect.ExportsUpdated(var exports) ->
-                    core.accept(new NodeInput.ExportsUpdated(exports));
+            case ReplicaEffect.ExportsUpdated(var exports) -> {
+                world.observer().onExportsUpdated(node, exports);
+                core.accept(new NodeInput.ExportsUpdated(exports));
+            }
             case ReplicaEffect.PeerLeftDirectPath(var peer) ->
                     core.accept(new NodeInput.PeerFellBackToRelay(peer));
             case ReplicaEffect.Rejected(var from, var cause, var detail) ->
@@ -216,7 +218,9 @@ final class SimReplicaDriver {
 
     private void send(@Nullable IpAddress own, IpAddress to, Bytes datagram) {
         if (own != null) {
-            world.observer().beforeSend(node, datagram);
+            if (!ClusterAdmission.CONTROL_RANGE.contains(to)) {
+                world.observer().beforeSend(node, datagram);
+            }
             var packet =
                     new OverlayPacket(
                             own, to, OverlayPacket.Kind.CONTROL, datagram.size() + 28, datagram);

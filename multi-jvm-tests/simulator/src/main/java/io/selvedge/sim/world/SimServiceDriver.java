@@ -50,6 +50,10 @@ final class SimServiceDriver {
                                 node.clock()::monotonicMillis));
     }
 
+    @Nullable ServiceDnsSnapshot dnsSnapshot() {
+        return facts;
+    }
+
     long operations() {
         return ledger.entries().values().stream()
                 .mapToLong(DriverOperationCounter.Entry::count)

@@ -233,7 +233,7 @@ public final class SimWorkloads {
     }
 
     PodSource.Snapshot podsOf(int node) {
-        var pods = new ArrayList<RunningPod>();
+        var pods = new ArrayList<>(world.clusterOf(node).services().podsOf(node));
         for (int service : services) {
             var address = address(node, service);
             if (address != null) {

@@ -3,7 +3,6 @@
 package io.selvedge.sim.world;
 
 import io.selvedge.model.Bytes;
-import io.selvedge.model.RecordPublicKey;
 import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.replication.gossip.SignedDatagram;
@@ -22,12 +21,14 @@ import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.Supplier;
 
 /**
  * A complete simulated fabric that runs on one thread: the nodes, the underlay network, the
- * authority and the shared virtual clock. All randomness derives from the scenario's seed.
+ * authority and the shared virtual clock. A scenario with several clusters has one authority
+ * for each cluster. All randomness derives from the scenario's seed.
  */
 public final class SimulatedFabric {
     static final HostNetworkSettings DEFAULTS =
@@ -61,9 +62,9 @@ public final class SimulatedFabric {
     private final VirtualTimeScheduler timeline = new VirtualTimeScheduler();
     private final SimUnderlay underlay;
     private final FakeSigner signatures = new FakeSigner();
-    private final SimTrustRoot trustRoot;
+    private final List<SimCluster> clusters = new ArrayList<>();
     private final List<SimNode> nodes = new ArrayList<>();
-    private final SimAuthority simAuthority;
+    
     private final PacketTracer packetTracer;
     private final SimWorkloads workloads = new SimWorkloads(this);
     private final EventTrace trace;
@@ -89,14 +90,15 @@ public final class SimulatedFabric {
             underlay.attach(node, scenario.members().get(node).site());
         }
         underlay.receiver(this::arrive);
-        trustRoot = SimTrustRoot.create(signatures);
-        simAuthority = new SimAuthority(scenario, underlay, signatures, trustRoot);
+        for (int cluster = 0; cluster < scenario.clusterCount(); cluster++) {
+            clusters.add(new SimCluster(this, cluster));
+        }
         for (int node = 0; node < size; node++) {
             nodes.add(new SimNode(this, node, signatures.signer(node)));
         }
-        packetTracer = new PacketTracer(nodes.stream().map(SimNode::host).toList());
+        packetTracer = new PacketTracer(nodes.stream().map(SimNode::host).toList(), scenario::clusterOf);
         links(scenario.links());
-        simAuthority.reconcile();
+        clusters.forEach(SimCluster::start);
     }
 
     /** Sets the observer that checks the invariants of this simulation. */
@@ -124,13 +126,13 @@ public final class SimulatedFabric {
         return signatures;
     }
 
-    public RecordPublicKey root() {
-        return trustRoot.root();
+    /** Returns the clusters, indexed by cluster number. A standalone fabric is one cluster. */
+    public List<SimCluster> clusters() {
+        return clusters;
     }
 
-    /** Returns the public key of the fabric's only authority. */
-    public RecordPublicKey authority() {
-        return trustRoot.authority().key();
+    public SimCluster clusterOf(int node) {
+        return clusters.get(scenario.clusterOf(node));
     }
 
     BugInjectionHooks code() {
@@ -141,8 +143,9 @@ public final class SimulatedFabric {
         return code.trustsAnySignature() ? (_, _, _) -> true : signatures;
     }
 
+    /** Returns the authority of cluster 0. */
     public SimAuthority simAuthority() {
-        return simAuthority;
+        return clusters.getFirst().authority();
     }
 
     public SimWorkloads workloads() {
@@ -160,17 +163,27 @@ public final class SimulatedFabric {
 
     /** Returns the simulated nodes that have not been removed from the desired state. */
     public List<SimNode> declaredNodes() {
-        return nodes.stream().filter(node -> simAuthority.isDesired(node.number())).toList();
+        return nodes.stream().filter(node -> node.cluster().authority().isDesired(node.number())).toList();
     }
 
     /**
-     * Returns whether the pods of two nodes are allowed to communicate, which is the case if either
-     * node is a connector or both share a Community.
+     * Returns whether the pods of two nodes are allowed to communicate, which is the case if both
+     * share a Community, or if they are in the same cluster and either node is a connector.
      */
     public boolean mayConnect(int a, int b) {
+        if (scenario.clusterOf(a) != scenario.clusterOf(b)) {
+            return clusterOf(a).isJoined()
+                    && clusterOf(b).isJoined()
+                    && simAuthority().communities().stream().anyMatch(each -> includes(each, a) && includes(each, b));
+        }
         return scenario.isConnector(a)
                 || scenario.isConnector(b)
-                || simAuthority.shareCommunity(a, b);
+                || simAuthority().shareCommunity(a, b);
+    }
+
+    private boolean includes(Set<Integer> community, int node) {
+        var member = nodes.get(node).memberName();
+        return community.stream().anyMatch(each -> scenario.clusterOf(each) == scenario.clusterOf(node) && nodes.get(each).memberName().equals(member));
     }
 
     public void links(LinkFaults newLinks) {
@@ -228,16 +241,7 @@ public final class SimulatedFabric {
      * is running.
      */
     void intentChanged() {
-        var connector = nodes.getFirst();
-        if (connector.isRunning()) {
-            connector.publish(reconcileAuthority());
-        }
-    }
-
-    List<SignedRecord> reconcileAuthority() {
-        var published = simAuthority.reconcile();
-        observer.onAuthorityUpdated();
-        return published;
+        clusters.forEach(SimCluster::intentChanged);
     }
 
     void announce(int node, Bytes announcement) {
@@ -287,7 +291,7 @@ public final class SimulatedFabric {
                 forward(node.number(), packet);
             }
         } else if (tables.accepts(packet) && packet.content() instanceof Bytes datagram) {
-            int sender = senderOf(packet);
+            int sender = packetTracer.ownerOf(node.number(), packet.source());
             trace.message(sender, node.number(), () -> describe(datagram));
             node.receive(sender, packet.source(), corrupt ? flipRandomBit(datagram) : datagram);
         }
@@ -314,15 +318,7 @@ public final class SimulatedFabric {
         return String.join(", ", names);
     }
 
-    private int senderOf(OverlayPacket packet) {
-        for (var node : nodes) {
-            var tables = node.host().isOn() ? node.host().tables() : null;
-            if (tables != null && tables.addresses().contains(packet.source())) {
-                return node.number();
-            }
-        }
-        return -1;
-    }
+    
 
     private Bytes flipRandomBit(Bytes bytes) {
         var array = bytes.toArray();

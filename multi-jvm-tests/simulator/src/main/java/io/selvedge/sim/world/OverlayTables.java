@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.sim.world;
+
+import io.selvedge.model.Cidr;
+import io.selvedge.model.IpAddress;
+import io.selvedge.plan.FilterResource;
+import io.selvedge.plan.IpResource;
+import io.selvedge.sim.ike.OverlayPacket;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A snapshot of a simulated kernel's routes and filter elements for the overlay between clusters.
+ *
+ * @param device whether the overlay device exists
+ * @param filtered whether the filter has the rules for the overlay and the control addresses
+ * @param inbound the routes for decapsulated packets; empty if no rule selects them
+ */
+public record OverlayTables(
+        boolean device,
+        boolean filtered,
+        List<Route> outbound,
+        List<Route> inbound,
+        List<FilterResource.OverlaySender> senders,
+        List<Cidr> remoteCidrs) {
+
+    /** A route that encapsulates the packets for a prefix. */
+    public record Route(Cidr to, IpAddress outerSource, IpAddress outerDestination) {}
+
+    static OverlayTables of(SimHost host) {
+        var ip = host.ip().installed();
+        var filter = host.filter().installed();
+        return new OverlayTables(
+                !select(ip, IpResource.OverlayDevice.class).isEmpty(),
+                select(filter, FilterResource.FixedRules.class).stream().anyMatch(FilterResource.FixedRules::overlay),
+                select(host.paths().installed(), IpResource.OverlayRoute.class).stream()
+                        .map(each -> new Route(each.to(), each.outerSource(), each.outerDestination()))
+                        .toList(),
+                select(ip, IpResource.InboundOverlayRule.class).isEmpty()
+                        ? List.of()
+                        : select(ip, IpResource.InboundOverlayRoute.class).stream()
+                                .map(each -> new Route(each.to(), each.outerSource(), each.outerDestination()))
+                                .toList(),
+                select(filter, FilterResource.OverlaySender.class),
+                select(filter, FilterResource.RemoteCidr.class).stream().map(FilterResource.RemoteCidr::cidr).toList());
+    }
+
+    private static <T> List<T> select(Collection<?> resources, Class<T> type) {
+        return resources.stream().filter(type::isInstance).map(type::cast).toList();
+    }
+
+    /** Returns the route that encapsulates a packet, or null if the packet is routed as usual. */
+    @Nullable Route route(OverlayPacket packet, boolean decapsulated) {
+        if (!device || (packet.isBetweenControlAddresses() && packet.kind() != OverlayPacket.Kind.DIRECT_ECHO)) {
+            return null;
+        }
+        var route = decapsulated ? longestMatch(inbound, packet.destination()) : null;
+        return route != null ? route : longestMatch(outbound, packet.destination());
+    }
+
+    private static @Nullable Route longestMatch(List<Route> routes, IpAddress to) {
+        return routes.stream().filter(route -> route.to().contains(to)).max(Comparator.comparingInt(route -> route.to().length())).orElse(null);
+    }
+
+    /** Returns whether a packet from the given outer source is decapsulated and passes the source check. */
+    boolean acceptsFrom(IpAddress outerSource, OverlayPacket inner) {
+        return device
+                && filtered
+                && senders.stream().anyMatch(each -> each.sender().equals(outerSource) && each.source().contains(inner.source()))
+                && (inner.isBetweenControlAddresses()
+                        || SimHost.anyContains(remoteCidrs, inner.source())
+                        || SimHost.anyContains(remoteCidrs, inner.destination()));
+    }
+}
