@@ -123,7 +123,8 @@ class ClusterSetSimulationTest {
         var world = start(PUBLIC, PUBLIC, false, new ClusterApiLost(READY, SECOND, 60_000), new GlobalPodsChanged(16_000, SECOND_EDGE, false),
                 new GlobalPodsChanged(20_000, SECOND, true));
         assertConvergedAt(world, 19_000);
-        assertConvergedAt(world, 23_000);
+        // Without a readiness report from its kubelet, a node waits 10 s for the API server.
+        assertConvergedAt(world, 32_000);
     }
 
     @Test
@@ -139,6 +140,16 @@ class ClusterSetSimulationTest {
         var world = start(PUBLIC, NAT, false, new ClusterLeft(READY + 1, SECOND), new ClusterJoined(25_000, SECOND));
         assertConvergedAt(world, 24_000);
         assertConvergedAt(world, 42_000);
+    }
+
+    @Test
+    void podCidrOutsideTheAdmissionDoesNotBlockLaterProfiles() {
+        var world = start(PUBLIC, PUBLIC, false, new ScenarioEvent.NodeCidrsChanged(READY + 1, SECOND_EDGE, true), new AddressChanged(17_000, SECOND));
+        while (world.step(30_000)) {
+            // Each iteration runs one event.
+        }
+        var member = Objects.requireNonNull(world.nodes().get(HOST).replica()).view().clusterSet().clusters().get(world.clusterOf(SECOND).name());
+        assertThat(Objects.requireNonNull(member).connectors().getFirst().publicAddresses()).containsExactly(world.underlay().addressOf(SECOND));
     }
 
     @Test

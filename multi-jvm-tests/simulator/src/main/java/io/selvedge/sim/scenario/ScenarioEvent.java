@@ -155,8 +155,8 @@ public sealed interface ScenarioEvent {
     record GlobalPodsChanged(long at, int node, boolean running) implements NodeEvent {}
 
     /**
-     * Makes a node's cluster exceed its admission. From now on, its profile claims the pod CIDR of
-     * the host. The cluster also sends a forged admission and forbidden exports to other clusters.
+     * Makes a node's cluster exceed its admission. Until the faults stop, its profile claims the
+     * pod CIDR of the host. The cluster also sends a forged admission and forbidden exports to other clusters.
      */
     record ClusterLimitsExceeded(long at, int node) implements NodeEvent {}
 

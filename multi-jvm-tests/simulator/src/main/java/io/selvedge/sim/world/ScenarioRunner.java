@@ -72,7 +72,7 @@ public final class ScenarioRunner {
             node.start();
         }
         world.simAuthority().failNext(0);
-        world.clusters().forEach(each -> each.services().restoreApi());
+        world.clusters().forEach(SimCluster::stopFaults);
         world.intentChanged();
     }
 
@@ -107,7 +107,7 @@ public final class ScenarioRunner {
                 world.intentChanged();
             }
             case NodeCidrsChanged(_, var node, var added) -> {
-                world.simAuthority().setExtraNodeCidr(node, added);
+                world.clusterOf(node).authority().setExtraNodeCidr(node, added);
                 world.intentChanged();
             }
             case ScenarioEvent.PodStarted(_, var node, var service) ->

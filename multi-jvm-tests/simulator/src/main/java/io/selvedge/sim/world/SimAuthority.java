@@ -36,6 +36,9 @@ import java.util.stream.Stream;
 public final class SimAuthority {
     static final String CLUSTER = "sim";
 
+    /** The prefix from which a member's nodes get a second pod CIDR. No admission includes it. */
+    private static final Cidr UNADMITTED_CIDR = Cidr.parse("10.250.0.0/16");
+
     private final Scenario scenario;
     private final SimUnderlay underlay;
     private final int cluster;
@@ -121,8 +124,12 @@ public final class SimAuthority {
      * removed.
      */
     void setExtraNodeCidr(int node, boolean added) {
-        var first = "10.244." + node + ".0/24";
-        var pods = added ? cidrs(first, "10.244." + (100 + node) + ".0/24") : cidrs(first);
+        var first = SimCluster.podCidr(cluster, node).toString();
+        var second = cluster == 0 ? SimCluster.podCidr(0, 100 + node) : UNADMITTED_CIDR.block(24, node);
+        var pods = added ? cidrs(first, second.toString()) : cidrs(first);
+        if (cluster > 0) {
+            fabric = fabric(SimCluster.podCidr(cluster).toString(), UNADMITTED_CIDR.toString());
+        }
         nodes.computeIfPresent(
                 name(node),
                 (_, now) ->

@@ -162,6 +162,12 @@ public final class SimCluster {
         claimsHostCidr = true;
     }
 
+    /** Restores the API server, and makes the authority honest again. */
+    void stopFaults() {
+        claimsHostCidr = false;
+        services.restoreApi();
+    }
+
     /** Makes the authority process the desired state, if the authority's node is running. */
     void intentChanged() {
         if (authorityNode().isRunning()) {

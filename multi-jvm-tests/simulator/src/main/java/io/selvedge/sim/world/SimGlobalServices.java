@@ -9,8 +9,10 @@ import io.selvedge.model.Intent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.plan.service.RunningPod;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -35,6 +37,8 @@ public final class SimGlobalServices {
     private final SortedMap<Integer, IpAddress> running = new TreeMap<>();
     private final ImportPlanner imports = new ImportPlanner();
     private final DerivedServiceAllocator allocator = new DerivedServiceAllocator();
+    private final Map<Integer, String> names = new HashMap<>();
+    private @Nullable String stoppedName;
     private int addressesAssigned;
     private long apiLostUntil;
 
@@ -47,14 +51,23 @@ public final class SimGlobalServices {
         return running.get(node);
     }
 
+    /** Starts or stops a node's pod. A new pod takes the name of the last stopped pod, so it has moved. */
     void setRunning(int node, boolean runs) {
         var host = world.nodes().get(node);
         if (runs) {
+            if (!names.containsKey(node)) {
+                names.put(node, stoppedName == null ? "pod-" + addressesAssigned : stoppedName);
+                stoppedName = null;
+            }
             running.put(node, host.podCidr().address(10 + addressesAssigned++ % 200));
-        } else {
-            running.remove(node);
+        } else if (running.remove(node) != null) {
+            stoppedName = names.remove(node);
         }
         host.podsChanged();
+    }
+
+    private String nameOf(int node) {
+        return Objects.requireNonNull(names.get(node));
     }
 
     /** Restarts a node's pod with a different address. */
@@ -78,7 +91,7 @@ public final class SimGlobalServices {
 
     List<RunningPod> podsOf(int node) {
         return Stream.ofNullable(running.get(node))
-                .map(address -> new RunningPod(NAMESPACE, "pod-" + node, List.of(address), selector(), RunningPod.Readiness.UNKNOWN))
+                .map(address -> new RunningPod(NAMESPACE, nameOf(node), List.of(address), selector(), RunningPod.Readiness.UNKNOWN))
                 .toList();
     }
 
@@ -87,7 +100,7 @@ public final class SimGlobalServices {
         var pods = new TreeMap<String, SortedSet<ServiceSpec.Pod>>();
         running.forEach((node, address) -> pods.put(
                 SimAuthority.name(node),
-                new TreeSet<>(List.of(new ServiceSpec.Pod(null, "pod-" + node, address, ServiceSpec.PodAttributes.DEFAULT)))));
+                new TreeSet<>(List.of(new ServiceSpec.Pod(null, nameOf(node), address, ServiceSpec.PodAttributes.DEFAULT)))));
         var services = new TreeMap<String, Intent.ServiceIntent>();
         if (addressesAssigned > 0) {
             for (var spec : List.of(spec(NAMESPACE, CLUSTER_IP_SERVICE, List.of(CLUSTER_IP)), spec(NAMESPACE, HEADLESS_SERVICE, List.of()))) {
