@@ -79,7 +79,9 @@ public final class ClusterInventory {
         if (host != null && !host.left()) {
             var problem = view.clusterSet().problems().get(self);
             if (problem == null) {
-                return entry(self, view.clusterSet().own() == null ? Stage.PENDING : Stage.JOINED, null, failure);
+                // The view may still describe an earlier cluster set.
+                boolean inEffect = view.clusterSet().own() != null && view.clusterSet().host().equals(host.name());
+                return entry(self, inEffect ? Stage.JOINED : Stage.PENDING, null, failure);
             }
             return problem.equals(ClusterSetView.REMOVED)
                     ? entry(self, Stage.REMOVED, null, failure.isEmpty() ? "host %s has removed this cluster; join again with a new token, or run 'selvedge cluster leave'".formatted(host.name()) : failure)
