@@ -19,6 +19,12 @@ public final class ExportLimits {
     /** The limit on the ports of an export, because importers need rules for each port and endpoint. */
     public static final int MAX_PORTS = 100;
 
+    /**
+     * The limit on ports times endpoints, summed over the Services that a node imports from one
+     * cluster. The byte quota alone would let a cluster exhaust the memory of its importers.
+     */
+    public static final int MAX_BACKENDS = 50_000;
+
     private static final Pattern LABEL = Pattern.compile("[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?");
     private static final Pattern POD_NAME = Pattern.compile("[-.a-z0-9]{0,253}");
     private static final Pattern PART_SUFFIX = Pattern.compile("(#[.a-z0-9]{1,80})?");

@@ -29,13 +29,18 @@ import org.jspecify.annotations.Nullable;
 /**
  * Derives the trusted exports from the stored records, skipping records that violate the {@link
  * ExportLimits}. It reads only changed records, and all exports of a cluster whose limits or
- * connectors have changed. Not thread-safe.
+ * connectors have changed. It omits the Services of a remote cluster that exceed {@link
+ * ExportLimits#MAX_BACKENDS}. Not thread-safe.
  */
 public final class ExportReader {
     private final Set<RecordSlot> changed = new HashSet<>();
     private final Map<String, Limits> limits = new HashMap<>();
     private ClusterSetView clusterSet = ClusterSetView.NONE;
+
+    /** All valid exports. Services over the budget remain encoded here, because they may fit later. */
     private TrustedExports exports = TrustedExports.NONE;
+
+    private TrustedExports withinBudget = TrustedExports.NONE;
 
     /** The inputs that determine which exports of a cluster are valid. */
     private record Limits(SortedSet<Cidr> podCidrs, SortedSet<String> namespaces, Map<String, RecordPublicKey> writers) {
@@ -73,7 +78,35 @@ public final class ExportReader {
                 .collect(Collectors.groupingBy(slot -> ((Scope.OfExports) slot.scope()).cluster()))
                 .forEach((cluster, slots) -> apply(cluster, slots, stored));
         changed.clear();
-        return exports == before ? null : exports;
+        if (exports == before) {
+            return null;
+        }
+        var clusters = new TreeSet<>(before.copies().keySet());
+        clusters.addAll(exports.copies().keySet());
+        clusters.stream().filter(cluster -> exports.of(cluster) != before.of(cluster)).forEach(this::applyBudget);
+        return withinBudget;
+    }
+
+    /**
+     * Limits a cluster's exports, regardless of the order in which their records arrived. Each
+     * connector's copy has the whole budget, because a node imports only one copy at a time.
+     */
+    private void applyBudget(String cluster) {
+        withinBudget = withinBudget.without(cluster);
+        long budget = cluster.equals(clusterSet.self()) ? Long.MAX_VALUE : ExportLimits.MAX_BACKENDS;
+        var omitted = new TreeSet<String>();
+        exports.of(cluster).forEach((connector, services) -> {
+            var excess = services.overBudget(budget);
+            omitted.addAll(excess);
+            withinBudget = withinBudget.with(cluster, connector, services.without(excess));
+        });
+        if (!omitted.isEmpty()) {
+            withinBudget = withinBudget.withProblem(
+                    cluster,
+                    ("the exports of cluster %s exceed the limit of %d backends (ports times endpoints), so this cluster"
+                                    + " omits %d of those Services, such as %s: export fewer Services, ports or endpoints from %s")
+                            .formatted(cluster, ExportLimits.MAX_BACKENDS, omitted.size(), omitted.first(), cluster));
+        }
     }
 
     private void updateLimits(RecordSet stored) {

@@ -12,12 +12,15 @@ import java.util.TreeMap;
  * cluster's exports; {@link ImportedServices} chooses among the copies.
  *
  * @param copies the Services of each connector that exports any, by cluster and connector name
+ * @param problems a warning for each cluster whose exports exceed {@link ExportLimits#MAX_BACKENDS},
+ *     by cluster name
  */
-public record TrustedExports(SortedMap<String, SortedMap<String, TrustedServices>> copies) {
-    public static final TrustedExports NONE = new TrustedExports(new TreeMap<>());
+public record TrustedExports(SortedMap<String, SortedMap<String, TrustedServices>> copies, SortedMap<String, String> problems) {
+    public static final TrustedExports NONE = new TrustedExports(new TreeMap<>(), new TreeMap<>());
 
     public TrustedExports {
         copies = Collections.unmodifiableSortedMap(new TreeMap<>(copies));
+        problems = Collections.unmodifiableSortedMap(new TreeMap<>(problems));
     }
 
     /** Returns the non-empty copies of one cluster's exports, by connector name. */
@@ -36,13 +39,21 @@ public record TrustedExports(SortedMap<String, SortedMap<String, TrustedServices
         byConnector.compute(connector, (_, _) -> services.isEmpty() ? null : services);
         var all = new TreeMap<>(copies);
         all.compute(cluster, (_, _) -> byConnector.isEmpty() ? null : Collections.unmodifiableSortedMap(byConnector));
-        return new TrustedExports(all);
+        return new TrustedExports(all, problems);
+    }
+
+    TrustedExports withProblem(String cluster, String problem) {
+        var all = new TreeMap<>(problems);
+        all.put(cluster, problem);
+        return new TrustedExports(copies, all);
     }
 
     TrustedExports without(String cluster) {
         var all = new TreeMap<>(copies);
         all.remove(cluster);
-        return new TrustedExports(all);
+        var otherProblems = new TreeMap<>(problems);
+        otherProblems.remove(cluster);
+        return new TrustedExports(all, otherProblems);
     }
 
     public boolean isEmpty() {

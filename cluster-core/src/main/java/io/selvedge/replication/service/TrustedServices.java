@@ -65,9 +65,11 @@ public final class TrustedServices {
      *
      * @param nodes one hashed bit for each node that runs one of its pods; many nodes share a bit
      * @param addresses a Bloom filter of the addresses that its DNS names resolve to
+     * @param ports the number of ports that the part contributes to its service
+     * @param pods the number of pods in the part
      */
     private record Part(
-            String name, Bytes payload, long epoch, long sequence, long nodes, long addresses) {
+            String name, Bytes payload, long epoch, long sequence, long nodes, long addresses, int ports, int pods) {
         ServiceSpec spec() {
             try {
                 return (ServiceSpec)
@@ -140,7 +142,9 @@ public final class TrustedServices {
                                 version.epoch(),
                                 version.sequence(),
                                 nodes,
-                                addressBits(spec)));
+                                addressBits(spec),
+                                part.indexOf('#') < 0 || spec.pods().isEmpty() ? spec.ports().size() : 0,
+                                spec.pods().size()));
             }
             return this;
         }
@@ -207,6 +211,54 @@ public final class TrustedServices {
                                 .takeWhile(part -> part.name().startsWith(prefix)))
                 .filter(Part::isFirst)
                 .map(Part::name);
+    }
+
+    /**
+     * Returns the services that do not fit into a budget, without decoding any service. Each service
+     * costs its ports times its pods over all its parts, with at least one of each. The services are
+     * charged in name order, and a service that does not fit is not charged.
+     */
+    SortedSet<String> overBudget(long budget) {
+        record Cost(String service, long backends) {}
+        var costs = new ArrayList<Cost>();
+        for (var shard : shards) {
+            for (int at = 0; at < shard.size(); ) {
+                var first = shard.get(at++);
+                if (first.isFirst()) {
+                    long ports = first.ports();
+                    long pods = first.pods();
+                    for (; at < shard.size() && shard.get(at).name().startsWith(first.name() + "#"); at++) {
+                        ports += shard.get(at).ports();
+                        pods += shard.get(at).pods();
+                    }
+                    costs.add(new Cost(first.name(), Math.max(1, ports) * Math.max(1, pods)));
+                }
+            }
+        }
+        var omitted = new TreeSet<String>();
+        if (costs.stream().mapToLong(Cost::backends).sum() > budget) {
+            costs.sort(Comparator.comparing(Cost::service));
+            long remaining = budget;
+            for (var cost : costs) {
+                if (cost.backends() <= remaining) {
+                    remaining -= cost.backends();
+                } else {
+                    omitted.add(cost.service());
+                }
+            }
+        }
+        return omitted;
+    }
+
+    /** Returns a snapshot without any part of the given services. */
+    TrustedServices without(Set<String> services) {
+        if (services.isEmpty()) {
+            return this;
+        }
+        return new TrustedServices(
+                shards.stream()
+                        .map(shard -> shard.stream().filter(part -> !services.contains(ServiceRecordSplitter.serviceOf(part.name()))).toList())
+                        .toList());
     }
 
     public boolean isEmpty() {
@@ -292,7 +344,7 @@ public final class TrustedServices {
         int at =
                 Collections.binarySearch(
                         shard,
-                        new Part(name, Bytes.EMPTY, 0, 0, 0, 0),
+                        new Part(name, Bytes.EMPTY, 0, 0, 0, 0, 0, 0),
                         Comparator.comparing(Part::name));
         return at < 0 ? -at - 1 : at;
     }

@@ -24,9 +24,14 @@ import io.selvedge.replication.record.RecordSigner;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.ClusterSetView;
 import io.selvedge.testing.TestCluster;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
+import java.util.Random;
 import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class ExportReaderTest {
@@ -71,6 +76,60 @@ class ExportReaderTest {
         stored.merge(export(SHANGHAI.signer(CONNECTOR), SHANGHAI, till(pod(SHANGHAI, EDGE).withNode(BEIJING.subject(EDGE)))));
 
         assertThat(Objects.requireNonNull(read().get(TILL)).spec().toString()).contains("10.101.1.7").doesNotContain("beijing", "10.96.0.5");
+    }
+
+    @Test
+    void omitsServicesOverBudgetInAnyArrivalOrder() {
+        var records = new ArrayList<>(large(SHANGHAI, "a", 300));
+        records.addAll(large(SHANGHAI, "b", 201));
+        records.addAll(large(SHANGHAI, "c", 200));
+        records.addAll(large(SHANGHAI, "d", 0));
+        records.addAll(large(SUZHOU, "b", 500));
+        records.addAll(large(BEIJING, "b", 501));
+
+        for (int seed = 0; seed < 3; seed++) {
+            Collections.shuffle(records, new Random(seed));
+            var arrived = new RecordSet();
+            var fresh = new ExportReader();
+            for (var record : records) {
+                arrived.merge(record);
+                fresh.markChanged(record);
+                exports = Objects.requireNonNullElse(fresh.read(arrived, set.view.clusterSet()), exports);
+            }
+
+            assertThat(exports.of("shanghai", "cloud1").names()).containsExactlyInAnyOrder("shop/a", "shop/c");
+            assertThat(exports.of("suzhou", "cloud1").names()).containsExactly("shop/b");
+            assertThat(exports.of("beijing", "cloud1").names()).containsExactly("shop/b");
+            assertThat(exports.problems()).containsOnlyKeys("shanghai");
+            assertThat(exports.problems().get("shanghai")).contains("cluster shanghai", "omits 2 ", "shop/b");
+        }
+    }
+
+    @Test
+    void restoresOmittedServiceWhenItFits() {
+        var first = large(SHANGHAI, "a", 300);
+        first.forEach(stored::merge);
+        large(SHANGHAI, "b", 300).forEach(stored::merge);
+        var before = read();
+        assertThat(before.names()).containsExactly("shop/a");
+
+        first.forEach(stored::remove);
+        first.forEach(reader::markChanged);
+
+        assertThat(read().changedSince(before)).containsExactlyInAnyOrder("shop/a", "shop/b");
+        assertThat(Objects.requireNonNull(read().get("shop/b")).spec().pods()).hasSize(300);
+        assertThat(exports.problems()).isEmpty();
+    }
+
+    /** Returns the parts of an export with 100 ports, whose endpoints all have the same address. */
+    private static List<SignedRecord> large(TestCluster cluster, String name, int endpoints) {
+        var ports = IntStream.rangeClosed(1, 100).mapToObj(port -> new ServiceSpec.Port("p" + port, "TCP", port, port, 0)).toList();
+        var pods = IntStream.range(0, endpoints).mapToObj(each -> new ServiceSpec.Pod(null, "pod-" + each, cluster.pods(EDGE).address(7), null)).toList();
+        var plain = service("shop", name, "10.96.0.6");
+        var signer = cluster.signer(CONNECTOR);
+        return ExportedService.of(plain.withFrontend(plain.clusterIps(), new TreeSet<>(ports)), pods).parts().entrySet().stream()
+                .map(part -> signer.sign(ExportedService.subject(cluster.name(), part.getKey()), new Scope.OfExports(cluster.name()), new RecordVersion(1, 1), part.getValue()))
+                .toList();
     }
 
     private void assertRejected(SignedRecord record, String reason) {

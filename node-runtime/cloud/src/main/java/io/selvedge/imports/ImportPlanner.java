@@ -116,6 +116,9 @@ public final class ImportPlanner {
                                     + " the limit of derived Services is reached: export fewer Services")
                             .formatted(overLimit.size(), overLimit.getFirst()));
         }
+        if (inputs != null) {
+            problems.addAll(0, inputs.facts.exports().problems().values());
+        }
         return problems;
     }
 

@@ -92,6 +92,10 @@ public final class ImportFixture {
         exports = exports.with(cluster.name(), "cloud1", copy.build());
     }
 
+    void overBudget(TestCluster cluster, String problem) {
+        exports = new TrustedExports(exports.copies(), new TreeMap<>(Map.of(cluster.name(), problem)));
+    }
+
     public void withdraw(TestCluster cluster) {
         exports = exports.with(cluster.name(), "cloud1", TrustedServices.NONE);
     }

@@ -65,6 +65,15 @@ class ImportPlannerTest {
     }
 
     @Test
+    void reportsClusterWhoseExportsExceedBudget() {
+        fixture.update();
+        fixture.overBudget(SUZHOU, "suzhou exports too much");
+        fixture.update();
+
+        assertThat(fixture.planner().problems()).containsExactly("suzhou exports too much");
+    }
+
+    @Test
     void givesCloudPodsNoEndpointsThatOnlyEdgesMayReach() {
         admitShanghai(List.of(), "edge1");
         fixture.export(BEIJING, till(BEIJING, 0, 8080));

@@ -8,6 +8,7 @@ import io.selvedge.ratelimit.FloodLimits;
 import io.selvedge.ratelimit.RecordQuota;
 import io.selvedge.ratelimit.TokenBucketRate;
 import io.selvedge.replication.gossip.GossipSettings;
+import io.selvedge.replication.service.ExportLimits;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -68,6 +69,7 @@ class LimitsPageTest {
                 .containsEntry("Cluster profile", numbers(RecordQuota.PROFILES))
                 .containsEntry("Own exports", numbers(RecordQuota.OWN_EXPORTS))
                 .containsEntry("Remote exports", numbers(RecordQuota.remoteExports(1)))
+                .containsEntry("Imported backends", List.of((long) ExportLimits.MAX_BACKENDS))
                 .containsEntry("Authority key", numbers(RecordQuota.AUTHORITY));
     }
 
