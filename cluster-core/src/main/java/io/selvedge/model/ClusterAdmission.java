@@ -43,6 +43,12 @@ public record ClusterAdmission(
 
     public static final int CONTROL_LENGTH = 16;
 
+    /**
+     * The limit on the pod CIDRs of a cluster, because nodes compare and pair the CIDRs of all
+     * clusters. An admission with more is still readable, so that its CIDRs can be blocked.
+     */
+    public static final int MAX_POD_CIDRS = 16;
+
     /** The Community member that represents all cloud pods of a cluster, as in FabEdge. */
     public static final String CLOUD_MEMBER = "connector";
 

@@ -170,8 +170,11 @@ final class ClusterSetReader {
         return common.isEmpty() ? null : overlap(common, settings.cluster());
     }
 
-    /** The host rejects overlaps, but a compromised host must not make routes ambiguous. */
+    /** The host rejects overlaps, but a compromised host must not make routes ambiguous or this check slow. */
     private @Nullable String conflictWithAdmitted(ClusterAdmission admission) {
+        if (admission.podCidrs().size() > ClusterAdmission.MAX_POD_CIDRS) {
+            return "the cluster has %d pod CIDRs, but the limit is %d".formatted(admission.podCidrs().size(), ClusterAdmission.MAX_POD_CIDRS);
+        }
         for (var other : clusters.values()) {
             var common = Cidr.intersection(admission.podCidrs(), other.admission().podCidrs());
             if (admission.controlCidr().equals(other.admission().controlCidr())) {

@@ -141,6 +141,22 @@ class ClusterSetViewTest {
     }
 
     @Test
+    void blocksClusterWithTooManyPodCidrs() {
+        var old = SUZHOU.admission("all");
+        var pods = new TreeSet<Cidr>();
+        for (int count = 1; count <= 17; count++) {
+            pods.add(Cidr.parse("172.20.%d.0/24".formatted(2 * count)));
+            store(BEIJING.admit(
+                    new ClusterAdmission(old.name(), old.root(), pods, old.reservedCidrs(), old.controlCidr(), old.exportNamespaces(), old.communities(), false),
+                    1 + count));
+
+            assertThat(view().clusters().containsKey("suzhou")).isEqualTo(count <= 16);
+        }
+        assertThat(view().remoteCidrs()).containsAll(pods);
+        assertThat(view().problems().get("suzhou")).contains("17 pod CIDRs");
+    }
+
+    @Test
     void ignoresZoneWithControlCharacters() {
         var old = SUZHOU.profile();
         store(SUZHOU.sign(SUZHOU.authority(), new ClusterProfile("a\nb", "china", old.trust(), old.connectors(), old.members(), false), 2));

@@ -8,6 +8,7 @@ import io.selvedge.join.JoinFields;
 import io.selvedge.join.JoinRejectedException;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.ClusterAdmission;
 import io.selvedge.model.ClusterProfile;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.Scope;
@@ -47,6 +48,11 @@ record ClusterJoinRequest(
         if (ranges.podCidrs().isEmpty() || ranges.podCidrs().size() + ranges.reservedCidrs().size() > MAX_CIDRS) {
             throw new IllegalArgumentException(
                     "a cluster needs a pod CIDR, and can have at most %d CIDRs".formatted(MAX_CIDRS));
+        }
+        if (ranges.podCidrs().size() > ClusterAdmission.MAX_POD_CIDRS) {
+            throw new IllegalArgumentException(
+                    "cluster %s has %d pod CIDRs, but the limit in a cluster set is %d: use fewer, larger cluster CIDRs"
+                            .formatted(ranges.name(), ranges.podCidrs().size(), ClusterAdmission.MAX_POD_CIDRS));
         }
     }
 

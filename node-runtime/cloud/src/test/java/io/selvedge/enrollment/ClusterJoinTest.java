@@ -199,6 +199,19 @@ class ClusterJoinTest {
     }
 
     @Test
+    void rejectsRequestWithTooManyPodCidrs() throws IOException {
+        var valid = request(member, host.invite("shanghai"));
+        var pods = new TreeSet<Cidr>();
+        for (int third = 0; third < 17; third++) {
+            pods.add(Cidr.parse("172.20.%d.0/24".formatted(third)));
+        }
+        var ranges = new ClusterRanges("shanghai", pods, valid.ranges().reservedCidrs());
+
+        assertThatThrownBy(() -> new ClusterJoinRequest(ranges, valid.secret(), valid.root(), valid.profile(), valid.proof()))
+                .hasMessageContaining("cluster shanghai has 17 pod CIDRs");
+    }
+
+    @Test
     void rejectsSecondRoleForHostAndMember() throws IOException {
         var suzhou = cluster("suzhou", "10.246.0.0/16");
         var issuedBeforeJoining = member.invite("suzhou");

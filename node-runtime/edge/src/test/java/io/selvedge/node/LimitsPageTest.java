@@ -4,6 +4,7 @@ package io.selvedge.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.selvedge.model.ClusterAdmission;
 import io.selvedge.ratelimit.FloodLimits;
 import io.selvedge.ratelimit.RecordQuota;
 import io.selvedge.ratelimit.TokenBucketRate;
@@ -70,6 +71,7 @@ class LimitsPageTest {
                 .containsEntry("Own exports", numbers(RecordQuota.OWN_EXPORTS))
                 .containsEntry("Remote exports", numbers(RecordQuota.remoteExports(1)))
                 .containsEntry("Imported backends", List.of((long) ExportLimits.MAX_BACKENDS))
+                .containsEntry("Admitted pod CIDRs", List.of((long) ClusterAdmission.MAX_POD_CIDRS))
                 .containsEntry("Authority key", numbers(RecordQuota.AUTHORITY));
     }
 

@@ -9,6 +9,7 @@ import io.selvedge.intent.ManifestError;
 import io.selvedge.intent.ValueWithLocation;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork.Cni;
+import io.selvedge.model.ClusterAdmission;
 import io.selvedge.model.ConnectorPorts;
 import io.selvedge.model.Intent.PodPool;
 import java.util.ArrayList;
@@ -117,10 +118,14 @@ final class CustomResourceParser {
                 namespaces.add(ManifestValueParser.dnsLabel(item, "namespace"));
             }
         }
+        List<ValueWithLocation<Cidr>> podCidrs = cidrs == null ? List.of() : widest(ManifestValueParser.cidrs(cidrs));
+        if (cidrs != null && podCidrs.size() > ClusterAdmission.MAX_POD_CIDRS) {
+            throw cidrs.fault("must list at most %d CIDRs".formatted(ClusterAdmission.MAX_POD_CIDRS), "list fewer, larger CIDRs");
+        }
         return new DeclaredObject.OfCluster(
                 ManifestValueParser.clusterName(name),
                 name.location(),
-                cidrs == null ? List.of() : widest(ManifestValueParser.cidrs(cidrs)),
+                podCidrs,
                 namespaces);
     }
 

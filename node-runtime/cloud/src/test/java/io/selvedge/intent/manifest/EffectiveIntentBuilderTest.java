@@ -291,6 +291,14 @@ class EffectiveIntentBuilderTest {
     }
 
     @Test
+    void rejectsClusterWithTooManyCidrs() throws IOException {
+        var cidrs = IntStream.range(0, 17).mapToObj("172.20.%d.0/24"::formatted).toList();
+        write("c.yaml", "{ apiVersion: fabedge.io/v1alpha1, kind: Cluster, metadata: { name: c }, spec: { cidrs: %s } }".formatted(cidrs));
+
+        assertThat(reload().errors()).singleElement().asString().contains("at most 16 CIDRs");
+    }
+
+    @Test
     void clusterAndLocationSurviveARestart() throws IOException {
         write(
                 "c.yaml",
