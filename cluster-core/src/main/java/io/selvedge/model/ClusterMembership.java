@@ -2,6 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.model;
 
+import java.util.Collections;
+import java.util.SortedSet;
+import java.util.TreeSet;
+
 /**
  * States which cluster set this cluster belongs to. The cluster's own authority publishes it in the
  * {@code fabric} scope. Without an active membership, nodes trust no record of another cluster.
@@ -9,9 +13,20 @@ package io.selvedge.model;
  * @param host the name of the host cluster, which admits the members; on the host, its own name
  * @param hostRoot the root key of the host cluster, which is the trust anchor of the cluster set
  * @param active false after this cluster has left the cluster set
+ * @param retainedCidrs the pod CIDRs of the other clusters from memberships that have ended. Nodes
+ *     keep them unreachable, because pods may still send to them. They remain listed after another
+ *     join, because a node receives this record before the admissions.
  */
-public record ClusterMembership(String host, RecordPublicKey hostRoot, boolean active)
+public record ClusterMembership(String host, RecordPublicKey hostRoot, boolean active, SortedSet<Cidr> retainedCidrs)
         implements Payload {
+    public ClusterMembership {
+        retainedCidrs = Collections.unmodifiableSortedSet(new TreeSet<>(retainedCidrs));
+    }
+
+    public ClusterMembership(String host, RecordPublicKey hostRoot, boolean active) {
+        this(host, hostRoot, active, new TreeSet<>());
+    }
+
     @Override
     public RecordType type() {
         return RecordType.CLUSTER_MEMBERSHIP;

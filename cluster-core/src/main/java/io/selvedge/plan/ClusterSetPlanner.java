@@ -15,7 +15,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Adds the {@link ClusterSetResources} to the plan of a node whose cluster is in a cluster set. The
+ * Adds the {@link ClusterSetResources} to the plan of a node whose cluster is or was in a cluster set. The
  * result depends only on the arguments, and is recomputed only if they change. Not thread-safe.
  */
 final class ClusterSetPlanner {
@@ -49,7 +49,7 @@ final class ClusterSetPlanner {
     @SuppressWarnings("ReferenceEquality") // A plan is replaced whenever it changes.
     Plan addTo(Plan plan, View view) {
         var settings = view.settings();
-        if (settings == null || !view.clusterSet().isMember()) {
+        if (settings == null || !view.clusterSet().failsClosed()) {
             inputs = null;
             resources = null;
             base = null;

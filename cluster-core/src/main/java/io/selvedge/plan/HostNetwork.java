@@ -107,7 +107,7 @@ public record HostNetwork(SortedSet<Cidr> prefixes, SortedMap<Cidr, Router> rout
             var fabric = new ArrayList<>(settings.payload().clusterCidrs());
             fabric.addAll(settings.payload().serviceCidrs());
             fabric.add(settings.payload().fabricCidr());
-            if (view.clusterSet().isMember()) {
+            if (view.clusterSet().failsClosed()) {
                 fabric.addAll(view.clusterSet().remoteCidrs());
                 fabric.add(ClusterAdmission.CONTROL_RANGE);
             }

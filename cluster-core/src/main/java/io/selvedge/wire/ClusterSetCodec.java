@@ -33,6 +33,7 @@ final class ClusterSetCodec {
                 .setHost(membership.host())
                 .setHostRoot(WireFields.string(membership.hostRoot().bytes()))
                 .setActive(membership.active())
+                .addAllRetainedCidrs(WireFields.cidrs(membership.retainedCidrs()))
                 .build();
     }
 
@@ -40,7 +41,8 @@ final class ClusterSetCodec {
         return new ClusterMembership(
                 WireFields.name("membership.host", proto.getHost()),
                 new RecordPublicKey(WireFields.bytes("membership.host_root", proto.getHostRoot(), 32)),
-                proto.getActive());
+                proto.getActive(),
+                WireFields.cidrs("membership.retained_cidrs", proto.getRetainedCidrsList()));
     }
 
     static ClusterAdmissionProto admission(ClusterAdmission admission) {

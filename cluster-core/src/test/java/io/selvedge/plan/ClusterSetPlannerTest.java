@@ -15,9 +15,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork.Cni;
 import io.selvedge.model.ClusterAdmission;
+import io.selvedge.model.ClusterMembership;
 import io.selvedge.model.ClusterProfile;
 import io.selvedge.model.ClusterRoutes.State;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.RecordVersion;
+import io.selvedge.model.Scope;
+import io.selvedge.model.Subject;
 import io.selvedge.plan.FilterResource.AllowedPair;
 import io.selvedge.plan.FilterResource.OverlaySender;
 import io.selvedge.plan.service.ServiceRulesNodeConfig;
@@ -81,6 +85,26 @@ class ClusterSetPlannerTest {
                         .map(IpResource.UnreachableRoute::to)
                         .contains(ClusterAdmission.CONTROL_RANGE)
                         .containsAll(view.clusterSet().remoteCidrs());
+            }
+        }
+    }
+
+    @Test
+    void everyNodeStillFailsClosedAfterLeavingAndWhileJoiningAgain() {
+        for (var cluster : List.of(MEMBER, FLANNEL)) {
+            var remote = cluster.joined().clusterSet().remoteCidrs();
+            var subject = new Subject(cluster.keys().name(), "membership");
+            for (boolean active : List.of(false, true)) {
+                var membership = new ClusterMembership(HOST.keys().name(), HOST.keys().root().key(), active, remote);
+                var view = cluster.standalone().with(cluster.keys().authority().sign(subject, new Scope.Fabric(), new RecordVersion(1, 2), membership));
+                for (int node : List.of(CONNECTOR, EDGE, OTHER_EDGE, AGENT, 99)) {
+                    var plan = cluster.plan(node, view);
+
+                    assertThat(all(plan, IpResource.UnreachableRoute.class)).map(IpResource.UnreachableRoute::to).containsAll(remote);
+                    assertThat(all(plan, FilterResource.ClusterCidr.class)).map(FilterResource.ClusterCidr::cidr).containsAll(remote);
+                    assertThat(all(plan, FilterResource.RemoteCidr.class)).map(FilterResource.RemoteCidr::cidr).containsAll(remote);
+                    assertThat(IpResource.OverlayDevice.isPlanned(plan)).isFalse();
+                }
             }
         }
     }

@@ -315,7 +315,7 @@ public final class Arbitraries {
     }
 
     private static Arbitrary<ClusterMembership> memberships() {
-        return Combinators.combine(names(), recordKeys(), flags()).as(ClusterMembership::new);
+        return Combinators.combine(names(), recordKeys(), flags(), sets(cidrs())).as(ClusterMembership::new);
     }
 
     private static Arbitrary<ClusterAdmission> admissions() {

@@ -61,7 +61,10 @@ final class ClusterSetReader {
             return ClusterSetRules.NONE;
         }
         var reader = new ClusterSetReader(stored, settings.payload());
-        var clusterSet = membership.payload().active() ? reader.read(membership.payload(), root) : ClusterSetView.NONE;
+        reader.failClosed(membership.payload().retainedCidrs());
+        var clusterSet = membership.payload().active()
+                ? reader.read(membership.payload(), root)
+                : new ClusterSetView("", "", new TreeMap<>(), Cidr.merged(reader.remoteCidrs), new TreeMap<>());
         var owner = new ClusterSetRules.Owner(settings.payload().cluster(), membership.payload());
         return new ClusterSetRules(clusterSet, trust, owner, reader.admitted, reader.authorities);
     }
@@ -76,6 +79,10 @@ final class ClusterSetReader {
             problems.putIfAbsent(self, "host %s has not admitted this cluster".formatted(membership.host()));
         }
         return new ClusterSetView(self, membership.host(), clusters, Cidr.merged(remoteCidrs), problems);
+    }
+
+    private void failClosed(SortedSet<Cidr> cidrs) {
+        cidrs.stream().filter(cidr -> localRanges.stream().noneMatch(cidr::overlaps)).forEach(remoteCidrs::add);
     }
 
     /** Returns the admission of each cluster, in the order of the control CIDRs. */
@@ -126,7 +133,7 @@ final class ClusterSetReader {
         var conflict = remote ? conflictWithThisCluster(admission) : null;
         if (remote) {
             // A conflict in one CIDR must not let packets for the other CIDRs leave unencrypted.
-            admission.podCidrs().stream().filter(cidr -> localRanges.stream().noneMatch(cidr::overlaps)).forEach(remoteCidrs::add);
+            failClosed(admission.podCidrs());
         }
         var problem = admission.removed()
                 ? ClusterSetView.REMOVED

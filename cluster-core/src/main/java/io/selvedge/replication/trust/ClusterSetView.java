@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
  * @param host the name of the host cluster; empty if this cluster is in no cluster set
  * @param clusters the admitted clusters by name, including this cluster; empty unless this cluster
  *     is admitted itself
- * @param remoteCidrs the pod CIDRs of all other clusters, including removed clusters. Packets for
- *     them must never leave a node unencrypted.
+ * @param remoteCidrs the pod CIDRs of all other clusters, including removed clusters and those of
+ *     a cluster set that this cluster has left. Packets for them must never leave a node unencrypted.
  * @param problems the reason why a cluster is not trusted, by cluster name
  */
 public record ClusterSetView(
@@ -53,6 +53,11 @@ public record ClusterSetView(
     /** Returns whether this cluster has an active membership, even if the host has removed it. */
     public boolean isMember() {
         return !host.isEmpty();
+    }
+
+    /** Returns whether nodes must block the {@link #remoteCidrs} and the control range outside tunnels. */
+    public boolean failsClosed() {
+        return isMember() || !remoteCidrs.isEmpty();
     }
 
     public boolean isHost() {

@@ -4,6 +4,7 @@ package io.selvedge.cli;
 
 import io.selvedge.apply.LocalAuthorityPaths;
 import io.selvedge.apply.ProposedChange;
+import io.selvedge.authority.clusterset.ClusterSetState;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.CommandGroup;
 import io.selvedge.cli.support.CommandResultPrinter;
@@ -64,7 +65,8 @@ import picocli.CommandLine.Spec;
             ClusterCommand.Join.class,
             ClusterCommand.ListClusters.class,
             ClusterCommand.Remove.class,
-            ClusterCommand.Leave.class
+            ClusterCommand.Leave.class,
+            ClusterCommand.Release.class
         })
 final class ClusterCommand extends CommandGroup {
 
@@ -118,7 +120,8 @@ final class ClusterCommand extends CommandGroup {
                     host.name(),
                     Stage.LEFT,
                     "%s left the cluster set of host %s".formatted(self, host.name()),
-                    "to release its name and CIDRs, run on the host: selvedge cluster remove " + self,
+                    "if the host was unreachable, run there: selvedge cluster remove " + self,
+                    "the pod CIDRs of the other clusters remain blocked; to unblock them, run: selvedge cluster release",
                     "to join again, run on the host: selvedge cluster invite " + self);
         }
     }
@@ -381,6 +384,54 @@ final class ClusterCommand extends CommandGroup {
         @Override
         void run(LocalAuthorityPaths location, NodeEnrollment enrollment) throws IOException {
             leave(enrollment);
+        }
+    }
+
+    @Command(
+            name = "release",
+            description = {
+                "Stop blocking the pod CIDRs that remain from a membership that has ended.",
+                "Packets that pods still send to these CIDRs then leave the nodes unencrypted."
+            },
+            footer = {"  selvedge cluster release", "  selvedge cluster release shanghai"})
+    static final class Release extends Subcommand {
+        @Parameters(
+                paramLabel = "NAME",
+                arity = "0..1",
+                description = "On a host, the name of a removed cluster (default: the clusters of the cluster sets that this cluster has left).")
+        private @Nullable String name;
+
+        @Override
+        void run(LocalAuthorityPaths location, NodeEnrollment enrollment) throws IOException {
+            var self = enrollment.authority().fabric();
+            var store = enrollment.authority().clusterSet();
+            var cluster = name;
+            if (cluster != null) {
+                store.update(state -> {
+                    var member = state.members().get(cluster);
+                    if (member == null) {
+                        throw new CommandException(
+                                ExitCode.NOT_FOUND,
+                                "cluster %s has never joined this cluster; on a cluster that has left, omit the name".formatted(cluster));
+                    }
+                    if (!member.removed()) {
+                        throw new CommandException(
+                                ExitCode.REFUSED, "cluster %s is still a member; first run 'selvedge cluster remove %s'".formatted(cluster, cluster));
+                    }
+                    return state.with(member.withCidrsReleased());
+                });
+                print(cluster, self, Stage.REMOVED, "released the pod CIDRs of cluster " + cluster);
+                return;
+            }
+            var state = store.read().state();
+            var host = state.host();
+            if (host == null || (!host.left() && state.retainedCidrs().isEmpty())) {
+                throw new CommandException(
+                        ExitCode.NOT_FOUND,
+                        "%s retains no CIDRs of a cluster set that it has left; on a host, specify the name of a removed cluster".formatted(self));
+            }
+            store.update(ClusterSetState::withCidrsReleased);
+            print(self, host.name(), host.left() ? Stage.LEFT : Stage.JOINED, "released the pod CIDRs of the cluster sets that %s has left".formatted(self));
         }
     }
 }

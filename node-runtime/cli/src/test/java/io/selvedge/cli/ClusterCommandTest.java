@@ -4,8 +4,15 @@ package io.selvedge.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.selvedge.authority.clusterset.ClusterRanges;
+import io.selvedge.authority.clusterset.ClusterSetState;
+import io.selvedge.authority.clusterset.JoinedHost;
+import io.selvedge.authority.clusterset.JoinedMember;
+import io.selvedge.authority.files.ClusterSetStore;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.disk.DirectoryLock;
+import io.selvedge.model.Cidr;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.store.FileRecordStore;
 import io.selvedge.node.testing.JsonSchemas;
@@ -17,6 +24,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.List;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -47,10 +56,31 @@ class ClusterCommandTest {
         assertThat(run(ExitCode.REFUSED, "cluster join " + token + host)).contains("use the token on the invited cluster");
         assertThat(run(ExitCode.UNREACHABLE, "cluster join " + token + member)).contains("cannot reach host cluster beijing").hasLineCount(1);
         assertThat(run(ExitCode.NOT_FOUND, "cluster leave" + member)).contains("is not a member");
+        assertThat(run(ExitCode.NOT_FOUND, "cluster release" + member)).contains("retains no CIDRs");
+        assertThat(run(ExitCode.NOT_FOUND, "cluster release shanghai" + host)).contains("has never joined");
         assertThat(run(ExitCode.DONE, "cluster list" + member)).containsPattern("shanghai .*standalone");
 
         assertThat(JsonSchemas.violations("cluster-membership.schema.json", run(ExitCode.DONE, "cluster remove shanghai -o json" + host))).isEmpty();
         assertThat(run(ExitCode.NOT_FOUND, "cluster remove shanghai" + host)).contains("neither a member nor invited");
+    }
+
+    @Test
+    void releasesOnlyTheCidrsOfMembershipsThatHaveEnded() throws IOException {
+        var config = createCluster("beijing");
+        var store = ClusterSetStore.in(temp.resolve("beijing/authority"));
+        var key = RecordPublicKey.ofHex("11".repeat(32));
+        var pods = new TreeSet<>(List.of(Cidr.parse("10.101.0.0/16")));
+        var member = new JoinedMember(new ClusterRanges("shanghai", pods, new TreeSet<>()), key, 1, new TreeSet<>(), null, false, false);
+        store.update(_ -> new ClusterSetState(new TreeMap<>(), new JoinedHost("wuhan", key, List.of(), true), pods, false).with(member));
+
+        assertThat(run(ExitCode.REFUSED, "cluster release shanghai" + config)).contains("is still a member");
+        run(ExitCode.DONE, "cluster remove shanghai" + config);
+        run(ExitCode.DONE, "cluster release shanghai" + config);
+        assertThat(store.read().state().members().values()).singleElement().matches(each -> each.ranges().podCidrs().isEmpty());
+        assertThat(store.read().state().retainedCidrs()).isEqualTo(pods);
+
+        assertThat(JsonSchemas.violations("cluster-membership.schema.json", run(ExitCode.DONE, "cluster release -o json" + config))).isEmpty();
+        assertThat(store.read().state().retainedCidrs()).isEmpty();
     }
 
     /** Enrolls a cloud node, and returns the option that selects it. */

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.authority.clusterset.ClusterRanges;
+import io.selvedge.authority.clusterset.ClusterSetState;
 import io.selvedge.authority.clusterset.JoinedMember;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.ClusterProfile;
@@ -174,6 +175,60 @@ class ClusterSetControllerTest {
     }
 
     @Test
+    void clusterThatLeftRetainsTheRemoteCidrsUntilTheyAreReleased() throws Exception {
+        connect();
+        leave();
+        dropHostRecords();
+        assertThat(member.view().clusterSet().isMember()).isFalse();
+        assertThat(member.view().clusterSet().remoteCidrs()).hasToString("[10.100.0.0/16]");
+
+        deleteFiles(member);
+        member.restart(List.of());
+        assertThat(member.view().clusterSet().remoteCidrs()).hasToString("[10.100.0.0/16]");
+
+        member.store.update(ClusterSetState::withCidrsReleased);
+        member.settle();
+        assertThat(member.view().clusterSet()).isEqualTo(ClusterSetView.NONE);
+    }
+
+    @Test
+    void releaseDuringTheGracePeriodAppliesOnlyToThatMembership() throws Exception {
+        connect();
+        leave();
+        member.store.update(ClusterSetState::withCidrsReleased);
+        member.settle();
+        member.gossip(host);
+        assertThat(member.view().clusterSet()).isEqualTo(ClusterSetView.NONE);
+
+        member.join(host);
+        member.store.update(ClusterSetState::withCidrsReleased);
+        leave();
+        dropHostRecords();
+        assertThat(member.view().clusterSet().remoteCidrs()).hasToString("[10.100.0.0/16]");
+    }
+
+    @Test
+    void joiningAnotherHostRetainsTheCidrsOfThePreviousClusterSet() throws Exception {
+        connect();
+        var other = new FakeClusterAuthority(temp.resolve("wuhan"), "wuhan", 4);
+        other.moreYaml = SHANGHAI;
+        member.join(other);
+
+        assertThat(member.view().clusterSet().remoteCidrs()).hasToString("[10.100.0.0/16, 10.104.0.0/16]");
+    }
+
+    @Test
+    void hostBlocksTheCidrsOfARemovedMemberUntilTheyAreReleased() throws Exception {
+        connect();
+        declare("");
+        assertThat(host.view().clusterSet().remoteCidrs()).hasToString("[10.101.0.0/16]");
+
+        host.store.update(state -> state.with(Objects.requireNonNull(state.members().get("shanghai")).withCidrsReleased()));
+        host.settle();
+        assertThat(host.view().clusterSet().remoteCidrs()).isEmpty();
+    }
+
+    @Test
     void joiningAgainIsNotUndoneByTheLastProfileOfThePreviousMembership() throws Exception {
         connect();
         leave();
@@ -300,6 +355,12 @@ class ClusterSetControllerTest {
 
     private void leave() throws Exception {
         member.store.update(state -> state.with(Objects.requireNonNull(state.host()).asLeft()));
+        member.settle();
+    }
+
+    /** Deletes the host's records on the member, which also ends the grace period after leaving. */
+    private void dropHostRecords() throws Exception {
+        member.node.keySet().removeIf(slot -> slot.subject().cluster().equals("beijing"));
         member.settle();
     }
 

@@ -37,6 +37,9 @@ public final class ClusterSetPlanner {
     /** The largest payload that fits in a record and in a message between cloud nodes, in bytes. */
     static final int MAX_PAYLOAD_BYTES = 12 * 1024;
 
+    /** The number of retained CIDRs that always fit in a membership, so that a host cannot prevent leaving. */
+    private static final int MAX_RETAINED_CIDRS = 400;
+
     private static final Pattern OBJECT_NAME = Pattern.compile("[-.a-z0-9]+");
 
     private final Intent intent;
@@ -70,6 +73,7 @@ public final class ClusterSetPlanner {
     /**
      * Returns the state to store before {@link #plan} is called. It includes the limits from the
      * Cluster objects, and marks the members as removed that have left or whose Cluster was deleted.
+     * When this cluster leaves a cluster set, it retains the pod CIDRs of the other clusters.
      *
      * @param isAbsent tests whether the source certainly has no Cluster with a name. An invalid
      *     object, or one that may be missing by mistake, is not absent.
@@ -92,7 +96,18 @@ public final class ClusterSetPlanner {
                         accepted ? ranges : member.ranges(), member.root(), member.controlIndex(), cluster.exportNamespaces(), member.profile(), true, false));
             }
         }
-        return next;
+        return endsMembership(intent, next, view.clusterSet()) ? next.retaining(view.clusterSet().remoteCidrs()) : next;
+    }
+
+    /** Returns whether the nodes are about to lose the admissions of the cluster set in the view. */
+    private static boolean endsMembership(Intent intent, ClusterSetState state, ClusterSetView current) {
+        var host = state.host();
+        if (host == null || !current.isMember()) {
+            return false;
+        }
+        return host.left()
+                ? !current.isHost() || (!declaresOthers(intent) && state.activeMembers().isEmpty())
+                : !host.name().equals(current.host());
     }
 
     /** Returns a member's ranges with the pod CIDRs of its Cluster, which may also list Service CIDRs. */
@@ -145,15 +160,16 @@ public final class ClusterSetPlanner {
         var host = state.host();
         var planned = intent;
         if (host != null && !host.left()) {
+            publishMembership(state, host.name(), host.root(), true);
             planMember(host, settings);
             planned = withSharedCommunities(intent, view);
         } else if (host != null && (notifyingHost || (!declaresOthers(intent) && state.activeMembers().isEmpty()))) {
-            publish(new ClusterMembership(host.name(), host.root(), notifyingHost));
+            publishMembership(state, host.name(), host.root(), notifyingHost);
             publish(ClusterProfiles.build(view, trust, declared, Set.of(), true));
         } else if (declaresOthers(intent) || !state.members().isEmpty()) {
             planHost(state, ClusterRanges.of(settings, declared));
         } else if (view.clusterSet().isHost()) {
-            publish(new ClusterMembership(self, ClusterProfiles.root(view), false));
+            publishMembership(state, self, ClusterProfiles.root(view), false);
         }
         return new Result(
                 new Intent(planned.fabric(), planned.nodes(), planned.communities(), planned.services(), declared.withRecords(records)),
@@ -172,7 +188,7 @@ public final class ClusterSetPlanner {
         });
         var ownCluster = declared.clusters().get(self);
         var ownCommunities = byCluster.getOrDefault(self, new TreeMap<>());
-        publish(new ClusterMembership(self, root, true));
+        publishMembership(state, self, root, true);
         publishAdmission(own, root, 0, ownCluster == null ? new TreeSet<>() : ownCluster.exportNamespaces(), ownCommunities, false);
         publishProfile(ownCommunities);
         for (var member : state.members().values()) {
@@ -233,7 +249,6 @@ public final class ClusterSetPlanner {
     private void planMember(JoinedHost host, Payload.FabricSettings settings) {
         var own = view.clusterSet().own();
         var communities = own == null ? new TreeMap<String, SortedSet<String>>() : own.admission().communities();
-        publish(new ClusterMembership(host.name(), host.root(), true));
         publishProfile(communities);
         declared.clusters().forEach((name, cluster) -> {
             if (!name.equals(self) || !cluster.exportNamespaces().isEmpty()) {
@@ -309,6 +324,16 @@ public final class ClusterSetPlanner {
     private static boolean isEdge(Intent intent, String name) {
         var node = intent.nodes().get(name);
         return node != null && node.roles().contains(Role.EDGE);
+    }
+
+    private void publishMembership(ClusterSetState state, String host, RecordPublicKey root, boolean active) {
+        var retained = state.retainedCidrs();
+        if (retained.size() > MAX_RETAINED_CIDRS) {
+            problems.add(ClusterSetProblem.ofFabric(
+                    "only %d of the %d pod CIDRs of previous cluster sets remain blocked".formatted(MAX_RETAINED_CIDRS, retained.size()),
+                    "stop the pods that send to them, and run 'selvedge cluster release'"));
+        }
+        publish(new ClusterMembership(host, root, active, new TreeSet<>(retained.stream().limit(MAX_RETAINED_CIDRS).toList())));
     }
 
     private void publishAdmission(

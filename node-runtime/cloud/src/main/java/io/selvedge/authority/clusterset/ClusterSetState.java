@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.authority.clusterset;
 
+import io.selvedge.model.Cidr;
 import io.selvedge.model.ClusterAdmission;
 import io.selvedge.model.ClusterMembership;
 import io.selvedge.model.Payload;
@@ -10,6 +11,7 @@ import io.selvedge.replication.record.SignedRecord;
 import java.util.Collections;
 import java.util.List;
 import java.util.SortedMap;
+import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
@@ -22,12 +24,16 @@ import org.jspecify.annotations.Nullable;
  *
  * @param members the clusters that joined this cluster, by name, including removed clusters
  * @param host the host that this cluster joined last, or null if it never joined a cluster set
+ * @param retainedCidrs see {@link ClusterMembership#retainedCidrs}
+ * @param released whether the administrator has released the CIDRs since this cluster left, so that
+ *     they are not retained again while the nodes still have the membership
  */
-public record ClusterSetState(SortedMap<String, JoinedMember> members, @Nullable JoinedHost host) {
-    public static final ClusterSetState EMPTY = new ClusterSetState(new TreeMap<>(), null);
+public record ClusterSetState(SortedMap<String, JoinedMember> members, @Nullable JoinedHost host, SortedSet<Cidr> retainedCidrs, boolean released) {
+    public static final ClusterSetState EMPTY = new ClusterSetState(new TreeMap<>(), null, new TreeSet<>(), false);
 
     public ClusterSetState {
         members = Collections.unmodifiableSortedMap(new TreeMap<>(members));
+        retainedCidrs = Collections.unmodifiableSortedSet(new TreeSet<>(retainedCidrs));
     }
 
     /** Returns whether this cluster has joined a host and has not left it. */
@@ -43,11 +49,23 @@ public record ClusterSetState(SortedMap<String, JoinedMember> members, @Nullable
     public ClusterSetState with(JoinedMember member) {
         var all = new TreeMap<>(members);
         all.put(member.name(), member);
-        return new ClusterSetState(all, host);
+        return new ClusterSetState(all, host, retainedCidrs, released && member.removed());
     }
 
     public ClusterSetState with(JoinedHost joined) {
-        return new ClusterSetState(members, joined);
+        return new ClusterSetState(members, joined, retainedCidrs, released && joined.left());
+    }
+
+    /** Returns this state with further retained CIDRs, unless they have been released. */
+    ClusterSetState retaining(SortedSet<Cidr> cidrs) {
+        var all = new TreeSet<>(retainedCidrs);
+        all.addAll(cidrs);
+        return released ? this : new ClusterSetState(members, host, Cidr.merged(all), false);
+    }
+
+    /** Returns this state without the CIDRs of the cluster sets that this cluster has left. */
+    public ClusterSetState withCidrsReleased() {
+        return new ClusterSetState(members, host, new TreeSet<>(), host != null && host.left() && activeMembers().isEmpty());
     }
 
     /**
@@ -97,12 +115,13 @@ public record ClusterSetState(SortedMap<String, JoinedMember> members, @Nullable
      *     from a backup and may be older
      */
     public ClusterSetState recovered(String self, Payload published, boolean replace) {
-        if (published instanceof ClusterMembership(var name, var root, var active)) {
+        if (published instanceof ClusterMembership(var name, var root, var active, var retained)) {
+            var base = replace || host == null ? new ClusterSetState(members, host, retained, released && retained.isEmpty()) : this;
             if (name.equals(self)) {
-                return replace && host != null ? with(host.asLeft()) : this;
+                return replace && host != null ? base.with(host.asLeft()) : base;
             }
             var records = host != null && host.root().equals(root) ? host.records() : List.<SignedRecord>of();
-            return host == null || replace ? with(new JoinedHost(name, root, records, !active)) : this;
+            return host == null || replace ? base.with(new JoinedHost(name, root, records, !active)) : this;
         }
         if (!(published instanceof ClusterAdmission admission) || admission.name().equals(self)) {
             return this;

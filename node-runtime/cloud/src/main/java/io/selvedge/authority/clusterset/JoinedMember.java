@@ -51,6 +51,12 @@ public record JoinedMember(
         return new JoinedMember(ranges, root, controlIndex, exportNamespaces, profile, declared, true);
     }
 
+    /** Returns this member as removed and without pod CIDRs, so that no node blocks them any longer. */
+    public JoinedMember withCidrsReleased() {
+        var released = new ClusterRanges(name(), new TreeSet<>(), ranges.reservedCidrs());
+        return new JoinedMember(released, root, controlIndex, exportNamespaces, profile, declared, true);
+    }
+
     public JoinedMember withProfile(SignedRecord newer) {
         return new JoinedMember(ranges, root, controlIndex, exportNamespaces, newer, declared, removed);
     }

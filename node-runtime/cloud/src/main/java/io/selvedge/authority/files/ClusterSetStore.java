@@ -67,7 +67,7 @@ public record ClusterSetStore(Path directory) {
     /** Reads the store. A directory that does not exist is an empty store. */
     public Snapshot read() throws IOException {
         var members = new TreeMap<String, JoinedMember>();
-        JoinedHost host = null;
+        var joined = ClusterSetState.EMPTY;
         var problems = new ArrayList<String>();
         for (var file : files().entrySet()) {
             try {
@@ -77,14 +77,14 @@ public record ClusterSetStore(Path directory) {
                 if (name.matches() && name.group(1) != null) {
                     members.put(name.group(1), member(name.group(1), properties));
                 } else {
-                    host = host(properties);
+                    joined = hostState(properties);
                 }
             } catch (MalformedRecord | IllegalArgumentException invalid) {
                 problems.add("%s is invalid: %s; remove the file, and join the cluster again if it is then missing"
                         .formatted(directory.resolve(file.getKey()), invalid.getMessage()));
             }
         }
-        return new Snapshot(new ClusterSetState(members, host), problems);
+        return new Snapshot(new ClusterSetState(members, joined.host(), joined.retainedCidrs(), joined.released()), problems);
     }
 
     /**
@@ -104,8 +104,8 @@ public record ClusterSetStore(Path directory) {
                 }
             }
             var host = after.host();
-            if (host != null && !host.equals(before.host())) {
-                write(HOST_FILE, text(host));
+            if (host != null && !(host.equals(before.host()) && retainedText(after).equals(retainedText(before)))) {
+                write(HOST_FILE, text(host) + retainedText(after));
             }
             return after;
         } finally {
@@ -188,6 +188,17 @@ public record ClusterSetStore(Path directory) {
     private static String text(JoinedHost host) {
         return "name=%s\nroot=%s\nleft=%b\nrecords=%s\n"
                 .formatted(host.name(), host.root().hex(), host.left(), joined(host.records().stream().map(SignedRecord::bytes).toList()));
+    }
+
+    private static String retainedText(ClusterSetState state) {
+        return "retained-cidrs=%s\nreleased=%b\n".formatted(joined(state.retainedCidrs()), state.released());
+    }
+
+    /** Returns the part of the state that the host's file contains. */
+    private static ClusterSetState hostState(Properties file) throws MalformedRecord {
+        file.putIfAbsent("retained-cidrs", "");
+        file.putIfAbsent("released", "false");
+        return new ClusterSetState(new TreeMap<>(), host(file), cidrs(file, "retained-cidrs"), flag(file, "released"));
     }
 
     private static JoinedMember member(String name, Properties file) throws MalformedRecord {
