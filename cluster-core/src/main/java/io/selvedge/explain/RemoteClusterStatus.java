@@ -69,7 +69,12 @@ public record RemoteClusterStatus(
                         name,
                         followsReports
                                 ? reported(view, name)
-                                : new RemoteClusterStatus(name, Membership.JOINED, path.route(), path.via(), path.problem()));
+                                : new RemoteClusterStatus(
+                                        name,
+                                        Membership.JOINED,
+                                        path.route(),
+                                        path.via(),
+                                        path.problem()));
             }
         });
         set.problems().forEach((name, problem) -> all.put(name, untrusted(set, name, problem)));
@@ -99,14 +104,18 @@ public record RemoteClusterStatus(
         }
         var best =
                 settings.payload().connectors().keySet().stream()
-                        .flatMap(each -> Stream.ofNullable(view.clusterRoutes(each).clusters().get(name)))
-                        .max(Comparator.comparing((Route each) -> each.state() == State.DIRECT)
-                                .thenComparing(each -> each.state() == State.RELAYED)
-                                .thenComparing(each -> !each.connector().isEmpty())
-                                .thenComparingLong(Route::since))
+                        .flatMap(each ->
+                                Stream.ofNullable(view.clusterRoutes(each).clusters().get(name)))
+                        .max(
+                                Comparator.comparing((Route each) -> each.state() == State.DIRECT)
+                                        .thenComparing(each -> each.state() == State.RELAYED)
+                                        .thenComparing(each -> !each.connector().isEmpty())
+                                        .thenComparingLong(Route::since))
                         .orElse(NEVER_REACHED);
-        var problem = "no connector of this cluster reaches the cluster; check the status of the connectors";
-        return new RemoteClusterStatus(name, Membership.JOINED, best, null, best.state() == State.DOWN ? problem : null);
+        var problem =
+                "no connector of this cluster reaches the cluster; check the status of the connectors";
+        return new RemoteClusterStatus(
+                name, Membership.JOINED, best, null, best.state() == State.DOWN ? problem : null);
     }
 
     /** Describes an entry of {@link ClusterSetView#problems}, and adds its fix. */
@@ -124,9 +133,13 @@ public record RemoteClusterStatus(
         if (own && set.isHost()) {
             fix = "check that the authority is running, and run 'selvedge cluster list'";
         } else if (own) {
-            fix = "join again with a new token from host %s, or run 'selvedge cluster leave'".formatted(set.host());
+            fix =
+                    "join again with a new token from host %s, or run 'selvedge cluster leave'"
+                            .formatted(set.host());
         } else if (membership == Membership.REJECTED) {
-            fix = "run 'selvedge cluster remove %s' on host %s, and let the cluster join with pod CIDRs that overlap no other cluster".formatted(name, set.host());
+            fix =
+                    "run 'selvedge cluster remove %s' on host %s, and let the cluster join with pod CIDRs that overlap no other cluster"
+                            .formatted(name, set.host());
         } else {
             fix = inviteFix(set.host(), name);
         }
@@ -134,7 +147,8 @@ public record RemoteClusterStatus(
     }
 
     static String inviteFix(String host, String name) {
-        return "to connect the cluster, run 'selvedge cluster invite %s' on host %s and 'selvedge cluster join' in the cluster".formatted(name, host);
+        return "to connect the cluster, run 'selvedge cluster invite %s' on host %s and 'selvedge cluster join' in the cluster"
+                .formatted(name, host);
     }
 
     /** Returns the state of the path, or null if the two clusters need no tunnel. */
@@ -147,7 +161,8 @@ public record RemoteClusterStatus(
 
     /** Returns whether the cluster should be reachable but is not. */
     public boolean isFailed() {
-        return membership == Membership.REJECTED || (membership == Membership.JOINED && state() == State.DOWN);
+        return membership == Membership.REJECTED
+                || (membership == Membership.JOINED && state() == State.DOWN);
     }
 
     /** Returns the time of the last change between down and reachable, or null if it is unknown. */

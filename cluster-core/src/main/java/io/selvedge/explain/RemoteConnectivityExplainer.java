@@ -59,7 +59,10 @@ public final class RemoteConnectivityExplainer {
         var self = context.plan().self();
         var explainer = new RemoteConnectivityExplainer(context.view(), self, target);
         if (explainer.checkRecords()) {
-            explainer.checkPath(context, RemoteClusterStatus.ofNode(context.view(), self, clusters).get(target.cluster()));
+            explainer.checkPath(
+                    context,
+                    RemoteClusterStatus.ofNode(context.view(), self, clusters)
+                            .get(target.cluster()));
             explainer.checkComponent(Check.FILTER, context.faults().get("filter"));
             explainer.checkComponent(Check.ROUTE, context.faults().get("routes"));
         }
@@ -73,7 +76,10 @@ public final class RemoteConnectivityExplainer {
             return failAdmission();
         }
         records = Stream.concat(home.records().stream(), remote.records().stream()).toList();
-        pass(Check.ADMISSION, "host %s has admitted the clusters %s and %s".formatted(set.host(), home.name(), remote.name()));
+        pass(
+                Check.ADMISSION,
+                "host %s has admitted the clusters %s and %s"
+                        .formatted(set.host(), home.name(), remote.name()));
         return checkCommunity(home, remote) && checkProfiles(home, remote);
     }
 
@@ -81,23 +87,34 @@ public final class RemoteConnectivityExplainer {
         if (!set.isMember()) {
             return fail(
                     Check.ADMISSION,
-                    "this cluster has no node %s, and is in no cluster set".formatted(target.text()),
+                    "this cluster has no node %s, and is in no cluster set"
+                            .formatted(target.text()),
                     "check the name, or connect the clusters with 'selvedge cluster invite' on the host and 'selvedge cluster join' on the member");
         }
         var name = set.own() == null ? set.self() : target.cluster();
         var problem = set.problems().get(name);
         if (problem != null) {
-            return fail(Check.ADMISSION, "cluster %s is not admitted: %s".formatted(name, RemoteClusterStatus.untrusted(set, name, problem).problem()), "");
+            return fail(
+                    Check.ADMISSION,
+                    "cluster %s is not admitted: %s"
+                            .formatted(
+                                    name,
+                                    RemoteClusterStatus.untrusted(set, name, problem).problem()),
+                    "");
         }
         return name.isEmpty()
                 ? fail(
                         Check.ADMISSION,
-                        "%s belongs to a cluster that is not admitted (one of: %s)".formatted(target.text(), String.join(", ", set.problems().keySet())),
+                        "%s belongs to a cluster that is not admitted (one of: %s)"
+                                .formatted(
+                                        target.text(), String.join(", ", set.problems().keySet())),
                         "run 'selvedge doctor' to see the reason and the fix for each cluster")
                 : fail(
                         Check.ADMISSION,
-                        "cluster %s is not admitted, and this cluster has no node %s".formatted(name, target.text()),
-                        "check the name with 'selvedge cluster list'; " + RemoteClusterStatus.inviteFix(set.host(), name));
+                        "cluster %s is not admitted, and this cluster has no node %s"
+                                .formatted(name, target.text()),
+                        "check the name with 'selvedge cluster list'; "
+                                + RemoteClusterStatus.inviteFix(set.host(), name));
     }
 
     private boolean checkCommunity(TrustedCluster home, TrustedCluster remote) {
@@ -106,28 +123,37 @@ public final class RemoteConnectivityExplainer {
         var source = home.name() + "." + member;
         if (target.member() == null) {
             // Without the profile, an address cannot be attributed to a member.
-            if (remote.profile() == null && here.stream().anyMatch(remote.admission().communities()::containsKey)) {
+            if (remote.profile() == null
+                    && here.stream().anyMatch(remote.admission().communities()::containsKey)) {
                 return failMissingProfile(remote);
             }
             return fail(
                     Check.COMMUNITY,
-                    "%s belongs to cluster %s, but to no member that shares a Community with %s".formatted(target.text(), remote.name(), source),
-                    communityFix(source, "the pod's edge (%1$s.NODE, or %1$s.connector for a cloud pod)".formatted(remote.name())));
+                    "%s belongs to cluster %s, but to no member that shares a Community with %s"
+                            .formatted(target.text(), remote.name(), source),
+                    communityFix(
+                            source,
+                            "the pod's edge (%1$s.NODE, or %1$s.connector for a cloud pod)"
+                                    .formatted(remote.name())));
         }
         var shared = new TreeSet<>(here);
         shared.retainAll(there);
         if (shared.isEmpty()) {
             return fail(
                     Check.COMMUNITY,
-                    "no shared Community contains both members: %s is in %s and %s is in %s".formatted(source, list(here), target.name(), list(there)),
+                    "no shared Community contains both members: %s is in %s and %s is in %s"
+                            .formatted(source, list(here), target.name(), list(there)),
                     communityFix(source, target.name()));
         }
-        pass(Check.COMMUNITY, "%s and %s are both in %s".formatted(source, target.name(), list(shared)));
+        pass(
+                Check.COMMUNITY,
+                "%s and %s are both in %s".formatted(source, target.name(), list(shared)));
         return true;
     }
 
     private String communityFix(String one, String other) {
-        return "on host %s, add %s and %s to the members of the same Community".formatted(set.host(), one, other);
+        return "on host %s, add %s and %s to the members of the same Community"
+                .formatted(set.host(), one, other);
     }
 
     private boolean checkProfiles(TrustedCluster home, TrustedCluster remote) {
@@ -138,11 +164,18 @@ public final class RemoteConnectivityExplainer {
         var here = own.podCidrs(set);
         var there = target.podCidrs(set);
         var address = target.address();
-        var message = "%s has pods in %s, %s has pods in %s".formatted(own.name(), here, target.name(), there);
-        if (here.stream().noneMatch(one -> address == null
-                ? there.stream().anyMatch(other -> other.isV6() == one.isV6())
-                : address.isV6() == one.isV6())) {
-            return fail(Check.PROFILE, "the pods have no IP family in common: " + message, "use pod addresses of the same IP family in both clusters");
+        var message =
+                "%s has pods in %s, %s has pods in %s"
+                        .formatted(own.name(), here, target.name(), there);
+        if (here.stream()
+                .noneMatch(one ->
+                        address == null
+                                ? there.stream().anyMatch(other -> other.isV6() == one.isV6())
+                                : address.isV6() == one.isV6())) {
+            return fail(
+                    Check.PROFILE,
+                    "the pods have no IP family in common: " + message,
+                    "use pod addresses of the same IP family in both clusters");
         }
         pass(Check.PROFILE, message);
         return true;
@@ -155,7 +188,8 @@ public final class RemoteConnectivityExplainer {
         return !pods.podCidrs(set).isEmpty()
                 || fail(
                         Check.PROFILE,
-                        "the profile of cluster %s lists no pod CIDR for the member %s".formatted(cluster.name(), pods.name()),
+                        "the profile of cluster %s lists no pod CIDR for the member %s"
+                                .formatted(cluster.name(), pods.name()),
                         ("in cluster %1$s, check that the authority is running, and that the member is an enrolled edge with pod CIDRs within %2$s;"
                                         + " for cloud pods, use the member %1$s.connector")
                                 .formatted(cluster.name(), cluster.admission().podCidrs()));
@@ -164,15 +198,21 @@ public final class RemoteConnectivityExplainer {
     private boolean failMissingProfile(TrustedCluster cluster) {
         return fail(
                 Check.PROFILE,
-                "the profile of cluster %s, which lists its connectors and pod CIDRs, has not arrived".formatted(cluster.name()),
-                "run 'selvedge doctor' in both clusters, and check that their authorities are running and that they reach host " + set.host());
+                "the profile of cluster %s, which lists its connectors and pod CIDRs, has not arrived"
+                        .formatted(cluster.name()),
+                "run 'selvedge doctor' in both clusters, and check that their authorities are running and that they reach host "
+                        + set.host());
     }
 
     private void checkPath(ConnectivitySnapshot context, @Nullable RemoteClusterStatus status) {
         records = List.of();
         var route = status == null ? null : status.route();
         if (status == null || route == null) {
-            add(Check.PATH, State.UNKNOWN, "no route to cluster %s has been selected yet".formatted(target.cluster()), "try again in a few seconds");
+            add(
+                    Check.PATH,
+                    State.UNKNOWN,
+                    "no route to cluster %s has been selected yet".formatted(target.cluster()),
+                    "try again in a few seconds");
             return;
         }
         var via = status.via();
@@ -180,7 +220,8 @@ public final class RemoteConnectivityExplainer {
         if (firstHop != null && firstHop.state() != PeerPath.State.UP) {
             fail(
                     Check.PATH,
-                    "no route to cluster %s: the tunnel to the connector %s is down".formatted(status.name(), via),
+                    "no route to cluster %s: the tunnel to the connector %s is down"
+                            .formatted(status.name(), via),
                     "run 'selvedge why-not %s %s'".formatted(node.name(), via));
         } else if (route.state() == ClusterRoutes.State.DOWN) {
             fail(
@@ -192,7 +233,12 @@ public final class RemoteConnectivityExplainer {
             add(
                     Check.PATH,
                     relayed ? State.DEGRADED : State.OK,
-                    "%s to the connector %s.%s%s".formatted(relayed ? "relayed by host " + set.host() : "direct", status.name(), route.connector(), via == null ? "" : ", through " + via),
+                    "%s to the connector %s.%s%s"
+                            .formatted(
+                                    relayed ? "relayed by host " + set.host() : "direct",
+                                    status.name(),
+                                    route.connector(),
+                                    via == null ? "" : ", through " + via),
                     "");
         }
     }
@@ -205,11 +251,13 @@ public final class RemoteConnectivityExplainer {
 
     private static SortedSet<String> communities(TrustedCluster cluster, @Nullable String member) {
         var names = new TreeSet<String>();
-        cluster.admission().communities().forEach((name, members) -> {
-            if (member != null && members.contains(member)) {
-                names.add(name);
-            }
-        });
+        cluster.admission()
+                .communities()
+                .forEach((name, members) -> {
+                    if (member != null && members.contains(member)) {
+                        names.add(name);
+                    }
+                });
         return names;
     }
 

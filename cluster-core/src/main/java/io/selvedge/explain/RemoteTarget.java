@@ -21,7 +21,8 @@ import org.jspecify.annotations.Nullable;
  * @param member the Community member; null for an address that the cluster's profile does not list
  * @param address null unless the user gave an address
  */
-public record RemoteTarget(String text, String cluster, @Nullable String member, @Nullable IpAddress address) {
+public record RemoteTarget(
+        String text, String cluster, @Nullable String member, @Nullable IpAddress address) {
 
     /** Returns the target, or null if the text refers to this cluster or to no cluster at all. */
     public static @Nullable RemoteTarget parse(View view, String text) {
@@ -32,15 +33,22 @@ public record RemoteTarget(String text, String cluster, @Nullable String member,
         var set = view.clusterSet();
         var address = ConnectivityExplainer.address(text);
         if (address != null) {
-            return set.remoteCidrs().stream().anyMatch(cidr -> cidr.contains(address)) ? at(set, text, address) : null;
+            return set.remoteCidrs().stream().anyMatch(cidr -> cidr.contains(address))
+                    ? at(set, text, address)
+                    : null;
         }
         var parts = text.split("\\.", 2);
-        if (!text.matches("(?=.*[a-z])[-a-z0-9]{1,63}\\.[-.a-z0-9]{1,253}") || parts[0].equals(settings.payload().cluster())) {
+        if (!text.matches("(?=.*[a-z])[-a-z0-9]{1,63}\\.[-.a-z0-9]{1,253}")
+                || parts[0].equals(settings.payload().cluster())) {
             return null;
         }
         var cluster = set.clusters().get(parts[0]);
-        boolean connector = cluster != null && cluster.connectors().stream().anyMatch(each -> each.name().equals(parts[1]));
-        return new RemoteTarget(text, parts[0], connector ? ClusterAdmission.CLOUD_MEMBER : parts[1], null);
+        boolean connector =
+                cluster != null
+                        && cluster.connectors().stream()
+                                .anyMatch(each -> each.name().equals(parts[1]));
+        return new RemoteTarget(
+                text, parts[0], connector ? ClusterAdmission.CLOUD_MEMBER : parts[1], null);
     }
 
     private static RemoteTarget at(ClusterSetView set, String text, IpAddress address) {
@@ -51,7 +59,9 @@ public record RemoteTarget(String text, String cluster, @Nullable String member,
                         profile == null
                                 ? null
                                 : profile.members().entrySet().stream()
-                                        .filter(each -> each.getValue().stream().anyMatch(cidr -> cidr.contains(address)))
+                                        .filter(each ->
+                                                each.getValue().stream()
+                                                        .anyMatch(cidr -> cidr.contains(address)))
                                         .map(each -> each.getKey())
                                         .findFirst()
                                         .orElse(null);
@@ -82,7 +92,8 @@ public record RemoteTarget(String text, String cluster, @Nullable String member,
     public @Nullable IpAddress echoAddress(ClusterSetView set, SortedSet<Cidr> sources) {
         return (address != null || ClusterAdmission.CLOUD_MEMBER.equals(member)
                         ? Stream.ofNullable(address)
-                        : podCidrs(set).stream().flatMap(cidr -> Stream.ofNullable(cidr.probeAddress())))
+                        : podCidrs(set).stream()
+                                .flatMap(cidr -> Stream.ofNullable(cidr.probeAddress())))
                 .filter(each -> sources.stream().anyMatch(source -> source.isV6() == each.isV6()))
                 .findFirst()
                 .orElse(null);

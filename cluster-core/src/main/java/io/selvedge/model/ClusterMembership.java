@@ -17,7 +17,8 @@ import java.util.TreeSet;
  *     keep them unreachable, because pods may still send to them. They remain listed after another
  *     join, because a node receives this record before the admissions.
  */
-public record ClusterMembership(String host, RecordPublicKey hostRoot, boolean active, SortedSet<Cidr> retainedCidrs)
+public record ClusterMembership(
+        String host, RecordPublicKey hostRoot, boolean active, SortedSet<Cidr> retainedCidrs)
         implements Payload {
     public ClusterMembership {
         retainedCidrs = Collections.unmodifiableSortedSet(new TreeSet<>(retainedCidrs));

@@ -32,7 +32,14 @@ public record ClusterSetIntent(
         SortedMap<String, Payload> records) {
 
     public static final ClusterSetIntent NONE =
-            new ClusterSetIntent("", "", new TreeSet<>(), new TreeMap<>(), new TreeMap<>(), new TreeSet<>(), new TreeMap<>());
+            new ClusterSetIntent(
+                    "",
+                    "",
+                    new TreeSet<>(),
+                    new TreeMap<>(),
+                    new TreeMap<>(),
+                    new TreeSet<>(),
+                    new TreeMap<>());
 
     /**
      * The longest name of a shared Community. A member prefixes the name with the host's name, and
@@ -63,6 +70,7 @@ public record ClusterSetIntent(
     }
 
     public ClusterSetIntent withRecords(SortedMap<String, Payload> desired) {
-        return new ClusterSetIntent(zone, region, nodeCidrs, clusters, communities, deletedNodes, desired);
+        return new ClusterSetIntent(
+                zone, region, nodeCidrs, clusters, communities, deletedNodes, desired);
     }
 }

@@ -28,7 +28,12 @@ public final class DerivedServiceNames {
     /** Returns the name of the derived Service that leads to the nearest endpoints. */
     public static String nearest(String service) {
         var shortened = service.substring(0, Math.min(service.length(), MAX_SERVICE_LENGTH));
-        return PREFIX + Digests.shortHex(service) + "-" + (shortened.endsWith("-") ? shortened.substring(0, shortened.length() - 1) + "0" : shortened);
+        return PREFIX
+                + Digests.shortHex(service)
+                + "-"
+                + (shortened.endsWith("-")
+                        ? shortened.substring(0, shortened.length() - 1) + "0"
+                        : shortened);
     }
 
     /** Returns the name of the derived Service that leads to the endpoints in one cluster. */
@@ -53,7 +58,8 @@ public final class DerivedServiceNames {
      * @param namesWithPrefix returns the names of the known Services that start with a prefix; it
      *     is called only if the name was shortened
      */
-    public static @Nullable String serviceOf(String derived, Function<String, Stream<String>> namesWithPrefix) {
+    public static @Nullable String serviceOf(
+            String derived, Function<String, Stream<String>> namesWithPrefix) {
         var matcher = DERIVED.matcher(derived);
         if (!matcher.matches()) {
             return null;
@@ -61,7 +67,8 @@ public final class DerivedServiceNames {
         var hash = matcher.group(1);
         var rest = matcher.group(2);
         for (int end = 1; end <= Math.min(rest.length(), MAX_SERVICE_LENGTH); end++) {
-            if ((end == rest.length() || rest.charAt(end) == '-') && Digests.shortHex(rest.substring(0, end)).equals(hash)) {
+            if ((end == rest.length() || rest.charAt(end) == '-')
+                    && Digests.shortHex(rest.substring(0, end)).equals(hash)) {
                 return rest.substring(0, end);
             }
         }

@@ -41,13 +41,22 @@ public record ExportedService(ServiceSpec spec) implements Payload {
     public static ExportedService of(ServiceSpec service, Collection<ServiceSpec.Pod> endpoints) {
         var ports = new TreeSet<ServiceSpec.Port>();
         for (var port : service.ports()) {
-            ports.add(new ServiceSpec.Port(port.name(), port.protocol(), port.port(), port.targetPort(), 0));
+            ports.add(
+                    new ServiceSpec.Port(
+                            port.name(), port.protocol(), port.port(), port.targetPort(), 0));
         }
         var pods = new TreeSet<ServiceSpec.Pod>();
         for (var pod : endpoints) {
             var traits = pod.traits();
             if (pod.address() != null) {
-                var exported = new ServiceSpec.PodAttributes(traits.condition(), "", traits.hostname(), List.of(), List.of(), traits.targets());
+                var exported =
+                        new ServiceSpec.PodAttributes(
+                                traits.condition(),
+                                "",
+                                traits.hostname(),
+                                List.of(),
+                                List.of(),
+                                traits.targets());
                 pods.add(new ServiceSpec.Pod(null, pod.name(), pod.address(), exported));
             }
         }
@@ -60,7 +69,14 @@ public record ExportedService(ServiceSpec spec) implements Payload {
                         Math.min(service.affinitySeconds(), MAX_AFFINITY_SECONDS),
                         ServiceSpec.Distribution.EVEN,
                         pods,
-                        new ServiceSpec.Options(new TreeMap<>(), List.of(), false, false, service.options().unreadyServe(), "", true)));
+                        new ServiceSpec.Options(
+                                new TreeMap<>(),
+                                List.of(),
+                                false,
+                                false,
+                                service.options().unreadyServe(),
+                                "",
+                                true)));
     }
 
     /** Returns the record subject for a part of an export, such as {@code shop/till#3}. */
@@ -77,7 +93,8 @@ public record ExportedService(ServiceSpec spec) implements Payload {
 
     /** Splits the export into parts that each fit into a record, and returns them by name. */
     public SortedMap<String, ExportedService> parts() {
-        var whole = new ServiceIntent(spec.withPods(List.of()), new TreeMap<>(Map.of("", spec.pods())));
+        var whole =
+                new ServiceIntent(spec.withPods(List.of()), new TreeMap<>(Map.of("", spec.pods())));
         var parts = new TreeMap<String, ExportedService>();
         ServiceRecordSplitter.split(spec.id(), whole)
                 .forEach((name, part) -> {

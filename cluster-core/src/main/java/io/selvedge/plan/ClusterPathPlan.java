@@ -38,7 +38,8 @@ public record ClusterPathPlan(
         SortedMap<String, String> problems) {
 
     public static final ClusterPathPlan NONE =
-            new ClusterPathPlan(false, false, null, new TreeMap<>(), List.of(), List.of(), new TreeMap<>());
+            new ClusterPathPlan(
+                    false, false, null, new TreeMap<>(), List.of(), List.of(), new TreeMap<>());
 
     public ClusterPathPlan {
         clusters = Collections.unmodifiableSortedMap(clusters);

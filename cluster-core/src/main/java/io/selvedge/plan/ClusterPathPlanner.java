@@ -89,15 +89,21 @@ final class ClusterPathPlanner {
         var problems = connector ? set.problems() : new TreeMap<String, String>();
         var communities = home == null ? List.<String>of() : communities(in.own(), home);
         if (home == null || (!connector && communities.isEmpty())) {
-            return new ClusterPathPlan(connector, false, null, clusters, List.of(), List.of(), problems);
+            return new ClusterPathPlan(
+                    connector, false, null, clusters, List.of(), List.of(), problems);
         }
         var reports = new TreeMap<Subject, ClusterRoutes>();
-        in.settings().connectors().keySet().forEach(each -> reports.put(each, view.clusterRoutes(each)));
+        in.settings()
+                .connectors()
+                .keySet()
+                .forEach(each -> reports.put(each, view.clusterRoutes(each)));
         boolean usesOverlay = connector || !in.settings().cloud().usesForeignCni(in.own());
         for (var remote : set.clusters().values()) {
             var name = remote.name();
             if (set.arePeers(set.self(), name)
-                    && (connector || communities.stream().anyMatch(remote.admission().communities()::containsKey))) {
+                    && (connector
+                            || communities.stream()
+                                    .anyMatch(remote.admission().communities()::containsKey))) {
                 boolean partner = !home.sharedWith(remote).isEmpty();
                 boolean routed = usesOverlay && (partner || set.isHost());
                 clusters.put(
@@ -106,7 +112,10 @@ final class ClusterPathPlanner {
                                 name,
                                 name.equals(set.host()),
                                 partner,
-                                routed ? config.supported(Cidr.merged(remote.admission().podCidrs())) : new TreeSet<>(),
+                                routed
+                                        ? config.supported(
+                                                Cidr.merged(remote.admission().podCidrs()))
+                                        : new TreeSet<>(),
                                 tunnels.getOrDefault(name, List.of()),
                                 routesTo(name, reports)));
             }
@@ -167,17 +176,20 @@ final class ClusterPathPlanner {
         for (var remote : set.clusters().values()) {
             if (set.arePeers(set.self(), remote.name())) {
                 var planned = new ArrayList<Tunnel>();
-                remote.connectors().forEach(each -> planned.add(tunnel(in, home, listed, remote, each)));
+                remote.connectors()
+                        .forEach(each -> planned.add(tunnel(in, home, listed, remote, each)));
                 // Connectors at the same position prefer each other, which spreads the load.
                 Collections.rotate(planned, -home.connectors().indexOf(listed));
                 tunnels.put(remote.name(), planned);
                 var reason =
                         new PlanReason(
                                 "connects to cluster " + remote.name(),
-                                Stream.concat(home.records().stream(), remote.records().stream()).toList());
+                                Stream.concat(home.records().stream(), remote.records().stream())
+                                        .toList());
                 planned.stream()
                         .flatMap(Tunnel::connections)
-                        .forEach(each -> connections.put(each.key(), new PlannedResource<>(each, reason)));
+                        .forEach(each ->
+                                connections.put(each.key(), new PlannedResource<>(each, reason)));
             }
         }
     }
@@ -186,7 +198,12 @@ final class ClusterPathPlanner {
      * Plans one end of a tunnel. No connection is marked as the initiator, because the IKE daemon
      * must not re-establish a tunnel that the other end may already have replaced.
      */
-    private Tunnel tunnel(Inputs in, TrustedCluster home, Connector here, TrustedCluster remote, Connector there) {
+    private Tunnel tunnel(
+            Inputs in,
+            TrustedCluster home,
+            Connector here,
+            TrustedCluster remote,
+            Connector there) {
         var address = remote.admission().controlAddress(there);
         var inbound =
                 new Connection(
@@ -221,7 +238,9 @@ final class ClusterPathPlanner {
      */
     private static String identity(TrustedCluster cluster, Connector connector) {
         var name = connector.name();
-        return (name.length() <= MAX_NAME_LENGTH ? name : name.substring(0, MAX_NAME_LENGTH) + connector.offset())
+        return (name.length() <= MAX_NAME_LENGTH
+                        ? name
+                        : name.substring(0, MAX_NAME_LENGTH) + connector.offset())
                 + "@"
                 + cluster.name();
     }

@@ -15,8 +15,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Adds the {@link ClusterSetResources} to the plan of a node whose cluster is or was in a cluster set. The
- * result depends only on the arguments, and is recomputed only if they change. Not thread-safe.
+ * Adds the {@link ClusterSetResources} to the plan of a node whose cluster is or was in a cluster
+ * set. The result depends only on the arguments, and is recomputed only if they change. Not
+ * thread-safe.
  */
 final class ClusterSetPlanner {
     private final HostNetworkSettings config;
@@ -45,7 +46,9 @@ final class ClusterSetPlanner {
         this.config = config;
     }
 
-    /** Returns the plan with the resources for other clusters, or the same plan if there are none. */
+    /**
+     * Returns the plan with the resources for other clusters, or the same plan if there are none.
+     */
     @SuppressWarnings("ReferenceEquality") // A plan is replaced whenever it changes.
     Plan addTo(Plan plan, View view) {
         var settings = view.settings();

@@ -32,11 +32,12 @@ import java.util.stream.Stream;
  * node that runs another CNI plugin instead routes the permitted prefixes to a connector.
  */
 final class ClusterSetResources {
-    private static final List<Cidr> ANY_SOURCE = List.of(Cidr.parse("0.0.0.0/0"), Cidr.parse("::/0"));
+    private static final List<Cidr> ANY_SOURCE =
+            List.of(Cidr.parse("0.0.0.0/0"), Cidr.parse("::/0"));
 
     /**
-     * The number of prefixes in one Community above which the host relays between the members' whole
-     * pod CIDRs. The number of pairs is its square, and a member chooses its own prefixes.
+     * The number of prefixes in one Community above which the host relays between the members'
+     * whole pod CIDRs. The number of pairs is its square, and a member chooses its own prefixes.
      */
     private static final int MAX_RELAYED_PREFIXES = 128;
 
@@ -100,9 +101,12 @@ final class ClusterSetResources {
         var reason = new PlanReason("fail closed: other clusters need a tunnel", List.of());
         var remote = config.supported(set.remoteCidrs());
         remote.forEach(cidr -> add(new FilterResource.RemoteCidr(cidr), reason));
-        for (var cidr : Stream.concat(remote.stream(), Stream.of(ClusterAdmission.CONTROL_RANGE)).toList()) {
+        for (var cidr :
+                Stream.concat(remote.stream(), Stream.of(ClusterAdmission.CONTROL_RANGE))
+                        .toList()) {
             add(new IpResource.UnreachableRoute(cidr), reason);
-            // A cloud agent's packets leave through the other CNI plugin. The connector filters them.
+            // A cloud agent's packets leave through the other CNI plugin. The connector filters
+            // them.
             if (connectorsByPrefix.keySet().stream().noneMatch(cidr::overlaps)) {
                 add(new FilterResource.ClusterCidr(cidr), reason);
             }
@@ -116,14 +120,16 @@ final class ClusterSetResources {
     /** Plans an edge, or a cloud node whose CNI plugin is Selvedge. */
     private void planEndpoint(NodeGrant own, TrustedCluster home) {
         for (var community : communitiesOf(own, home)) {
-            allowPartners(community, Cidr.intersection(own.podCidrs(), home.podCidrs(community)), home);
+            allowPartners(
+                    community, Cidr.intersection(own.podCidrs(), home.podCidrs(community)), home);
         }
         if (!families.isEmpty()) {
             var reason = new PlanReason("is in a shared Community", home.records());
             addOverlay(reason);
             in.grants().values().stream()
                     .filter(grant -> grant.payload().isConnector())
-                    .forEach(grant -> allowSender(grant.payload().fabricAddress(), ANY_SOURCE, reason));
+                    .forEach(grant ->
+                            allowSender(grant.payload().fabricAddress(), ANY_SOURCE, reason));
         }
     }
 
@@ -135,7 +141,8 @@ final class ClusterSetResources {
             var connectors = connectorsTo(partner.name());
             var reason =
                     new PlanReason(
-                            "cluster %s is reachable only through a connector".formatted(partner.name()),
+                            "cluster %s is reachable only through a connector"
+                                    .formatted(partner.name()),
                             partner.records());
             for (var prefix : config.supported(Cidr.merged(prefixes))) {
                 add(new IpResource.EdgeRoute(prefix, null), reason);
@@ -149,7 +156,11 @@ final class ClusterSetResources {
         var addresses = new ArrayList<IpAddress>();
         for (var state : List.of(ClusterRoutes.State.DIRECT, ClusterRoutes.State.RELAYED)) {
             for (var connector : ConnectorRanker.preferred(in.self(), in.routes().keySet())) {
-                var route = in.routes().getOrDefault(connector, ClusterRoutes.NONE).clusters().get(cluster);
+                var route =
+                        in.routes()
+                                .getOrDefault(connector, ClusterRoutes.NONE)
+                                .clusters()
+                                .get(cluster);
                 var grant = in.grants().get(connector);
                 if (route != null && route.state() == state && grant != null) {
                     addresses.addAll(in.settings().cloud().probeAddresses(grant.payload()));
@@ -160,11 +171,14 @@ final class ClusterSetResources {
     }
 
     private void planConnector(NodeGrant own, TrustedCluster home) {
-        var reason = new PlanReason("a connector links its cluster to other clusters", home.records());
+        var reason =
+                new PlanReason("a connector links its cluster to other clusters", home.records());
         home.connectors().stream()
-                .filter(each -> each.name().equals(own.name()) && each.ikeKey().equals(own.ikeKey()))
+                .filter(each ->
+                        each.name().equals(own.name()) && each.ikeKey().equals(own.ikeKey()))
                 .map(home.admission()::controlAddress)
-                .forEach(address -> add(new IpResource.Address(address, config.ownDevice()), reason));
+                .forEach(address ->
+                        add(new IpResource.Address(address, config.ownDevice()), reason));
         for (var community : home.admission().communities().keySet()) {
             allowPartners(community, home.podCidrs(community), home);
         }
@@ -173,22 +187,29 @@ final class ClusterSetResources {
         }
         addOverlay(reason);
         for (boolean v6 : families) {
-            add(new IpResource.InboundOverlayRule(v6, HostNetworkSettings.UNDERLAY_PRIORITY), reason);
+            add(
+                    new IpResource.InboundOverlayRule(v6, HostNetworkSettings.UNDERLAY_PRIORITY),
+                    reason);
         }
-        in.grants().forEach((node, grant) -> addLocalNode(node, grant.payload(), grant.record(), own, home));
+        in.grants()
+                .forEach((node, grant) ->
+                        addLocalNode(node, grant.payload(), grant.record(), own, home));
         set.clusters().values().stream()
                 .filter(remote -> set.arePeers(set.self(), remote.name()))
                 .forEach(this::allowRemoteConnectors);
     }
 
     /** Lets another node of this cluster exchange overlay packets with this connector. */
-    private void addLocalNode(Subject node, NodeGrant grant, String record, NodeGrant own, TrustedCluster home) {
+    private void addLocalNode(
+            Subject node, NodeGrant grant, String record, NodeGrant own, TrustedCluster home) {
         if (node.equals(in.self())) {
             return;
         }
-        var reason = new PlanReason("node %s uses the overlay".formatted(grant.name()), List.of(record));
+        var reason =
+                new PlanReason("node %s uses the overlay".formatted(grant.name()), List.of(record));
         boolean hasPods =
-                !in.settings().cloud().usesForeignCni(grant) && !communitiesOf(grant, home).isEmpty();
+                !in.settings().cloud().usesForeignCni(grant)
+                        && !communitiesOf(grant, home).isEmpty();
         if (grant.isConnector()) {
             allowSender(grant.fabricAddress(), ANY_SOURCE, reason);
         } else if (hasPods) {
@@ -196,7 +217,10 @@ final class ClusterSetResources {
         }
         for (var pods : grant.podCidrs()) {
             if (hasPods && families.contains(pods.isV6())) {
-                add(new IpResource.InboundOverlayRoute(pods, own.fabricAddress(), grant.fabricAddress()), reason);
+                add(
+                        new IpResource.InboundOverlayRoute(
+                                pods, own.fabricAddress(), grant.fabricAddress()),
+                        reason);
             }
         }
     }
@@ -212,7 +236,8 @@ final class ClusterSetResources {
         }
         var reason = new PlanReason("a connector of cluster " + remote.name(), remote.records());
         remote.connectors()
-                .forEach(each -> allowSender(remote.admission().controlAddress(each), sources, reason));
+                .forEach(each ->
+                        allowSender(remote.admission().controlAddress(each), sources, reason));
     }
 
     /** Allows the pairs between members, whose traffic a connector of the host may relay. */
@@ -223,7 +248,8 @@ final class ClusterSetResources {
                 cluster.admission()
                         .communities()
                         .keySet()
-                        .forEach(name -> members.computeIfAbsent(name, _ -> new ArrayList<>()).add(cluster));
+                        .forEach(name ->
+                                members.computeIfAbsent(name, _ -> new ArrayList<>()).add(cluster));
             }
         }
         members.forEach((community, clusters) -> {
@@ -233,10 +259,17 @@ final class ClusterSetResources {
                 var prefixes = podCidrs(community, clusters);
                 if (prefixes.size() > MAX_RELAYED_PREFIXES) {
                     // The connectors of both members still check the exact pairs.
-                    var admitted = Cidr.merged(clusters.stream().flatMap(each -> each.admission().podCidrs().stream()).toList());
+                    var admitted =
+                            Cidr.merged(
+                                    clusters.stream()
+                                            .flatMap(each -> each.admission().podCidrs().stream())
+                                            .toList());
                     prefixes = admitted.size() < prefixes.size() ? admitted : prefixes;
                 }
-                allow(prefixes, prefixes, new PlanReason("relays shared Community " + community, List.of()));
+                allow(
+                        prefixes,
+                        prefixes,
+                        new PlanReason("relays shared Community " + community, List.of()));
             }
         });
     }
@@ -262,7 +295,8 @@ final class ClusterSetResources {
 
     private void allowSender(IpAddress sender, Collection<Cidr> sources, PlanReason reason) {
         for (var source : Cidr.merged(sources)) {
-            if (families.contains(source.isV6()) || source.overlaps(ClusterAdmission.CONTROL_RANGE)) {
+            if (families.contains(source.isV6())
+                    || source.overlaps(ClusterAdmission.CONTROL_RANGE)) {
                 add(new OverlaySender(sender, source), reason);
             }
         }
@@ -279,7 +313,8 @@ final class ClusterSetResources {
     }
 
     private static SortedSet<Cidr> podCidrs(String community, List<TrustedCluster> clusters) {
-        return Cidr.merged(clusters.stream().flatMap(each -> each.podCidrs(community).stream()).toList());
+        return Cidr.merged(
+                clusters.stream().flatMap(each -> each.podCidrs(community).stream()).toList());
     }
 
     /** Returns the shared Communities that include the pods of a node of this cluster. */

@@ -26,8 +26,8 @@ import java.util.TreeSet;
  * @param senders the source addresses for packets to {@code remotePods} that do not come from a
  *     pod, such as NodePort traffic
  * @param apiRelay the forwarding of connections from edges to the Kubernetes API servers
- * @param otherClusters the pod prefixes of other clusters, whose traffic another CNI plugin must not
- *     masquerade
+ * @param otherClusters the pod prefixes of other clusters, whose traffic another CNI plugin must
+ *     not masquerade
  */
 public record HostNat(
         SortedSet<Cidr> pods,

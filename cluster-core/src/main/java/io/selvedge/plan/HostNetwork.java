@@ -58,23 +58,21 @@ public record HostNetwork(SortedSet<Cidr> prefixes, SortedMap<Cidr, Router> rout
         }
         var connectorsByPrefix = new TreeMap<>(cloud.connectorsByPrefix());
         connectorsByPrefix.putAll(cloud.connectorsByRemotePrefix());
-        connectorsByPrefix
-                .forEach((to, connectors) ->
-                        connectors.stream()
-                                .filter(connector ->
-                                        connector.isV6() == to.isV6()
-                                                && hops.containsKey(connector))
-                                .findFirst()
-                                .ifPresent(connector -> {
-                                    var route = new IpResource.EdgeRoute(to, hops.get(connector));
-                                    var reason =
-                                            new PlanReason(
-                                                    "follows the cloud's route to the connector address "
-                                                            + connector,
-                                                    List.of());
-                                    ip.remove(new IpResource.EdgeRoute(to, null).key());
-                                    ip.put(route.key(), new PlannedResource<>(route, reason));
-                                }));
+        connectorsByPrefix.forEach((to, connectors) ->
+                connectors.stream()
+                        .filter(connector ->
+                                connector.isV6() == to.isV6() && hops.containsKey(connector))
+                        .findFirst()
+                        .ifPresent(connector -> {
+                            var route = new IpResource.EdgeRoute(to, hops.get(connector));
+                            var reason =
+                                    new PlanReason(
+                                            "follows the cloud's route to the connector address "
+                                                    + connector,
+                                            List.of());
+                            ip.remove(new IpResource.EdgeRoute(to, null).key());
+                            ip.put(route.key(), new PlannedResource<>(route, reason));
+                        }));
 
         return plan.with(ip, plan.filter(), cloud);
     }
@@ -97,8 +95,8 @@ public record HostNetwork(SortedSet<Cidr> prefixes, SortedMap<Cidr, Router> rout
     }
 
     /**
-     * Returns each host prefix that overlaps a prefix of the fabric or of another cluster, mapped to
-     * that prefix.
+     * Returns each host prefix that overlaps a prefix of the fabric or of another cluster, mapped
+     * to that prefix.
      */
     public SortedMap<Cidr, Cidr> overlaps(View view) {
         var overlaps = new TreeMap<Cidr, Cidr>();

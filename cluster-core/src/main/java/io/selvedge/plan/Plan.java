@@ -82,7 +82,16 @@ public record Plan(
             SortedMap<String, PlannedResource<FilterResource>> otherFilter,
             CloudPlan otherCloud) {
         return new Plan(
-                self, ownAddress, otherIp, otherFilter, cni, relay, direct, peers, otherCloud, clusterPaths);
+                self,
+                ownAddress,
+                otherIp,
+                otherFilter,
+                cni,
+                relay,
+                direct,
+                peers,
+                otherCloud,
+                clusterPaths);
     }
 
     /**
@@ -101,7 +110,17 @@ public record Plan(
             otherRelay.remove(Objects.requireNonNull(previous.connection()).key());
             otherRelay.put(connection.key(), new PlannedResource<>(connection, peer.reason()));
         }
-        return new Plan(self, ownAddress, ip, filter, cni, otherRelay, direct, otherPeers, cloud, clusterPaths);
+        return new Plan(
+                self,
+                ownAddress,
+                ip,
+                filter,
+                cni,
+                otherRelay,
+                direct,
+                otherPeers,
+                cloud,
+                clusterPaths);
     }
 
     /**

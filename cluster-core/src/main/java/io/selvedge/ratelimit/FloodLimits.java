@@ -95,7 +95,8 @@ public final class FloodLimits {
      * The rate limit for gossip bytes that a connector accepts from all connectors of one remote
      * cluster together. Each datagram counts as at least 1 KiB.
      */
-    public static final TokenBucketRate CLUSTER_GOSSIP_BYTES = new TokenBucketRate(192 << 10, 1, 1 << 20);
+    public static final TokenBucketRate CLUSTER_GOSSIP_BYTES =
+            new TokenBucketRate(192 << 10, 1, 1 << 20);
 
     // Reports that a node receives.
 

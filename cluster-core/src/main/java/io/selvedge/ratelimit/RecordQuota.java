@@ -33,20 +33,27 @@ public record RecordQuota(int recordsMax, long bytesMax, TokenBucketRate rate) {
     // cluster gains nothing by adding or replacing keys.
 
     /** The quota for the admissions that a host publishes. */
-    public static final RecordQuota ADMISSIONS = new RecordQuota(4_096, 8 << 20, new TokenBucketRate(32, 1, 4_096));
+    public static final RecordQuota ADMISSIONS =
+            new RecordQuota(4_096, 8 << 20, new TokenBucketRate(32, 1, 4_096));
 
     /**
      * The quota for the profile of a cluster. The size is that of {@link #ADMISSIONS}, because a
      * host signs both with one key. The rate is low because each profile changes the nodes' plans.
      */
-    public static final RecordQuota PROFILES = new RecordQuota(ADMISSIONS.recordsMax, ADMISSIONS.bytesMax, NODE.rate);
+    public static final RecordQuota PROFILES =
+            new RecordQuota(ADMISSIONS.recordsMax, ADMISSIONS.bytesMax, NODE.rate);
 
     /** The quota for the exports of the connectors in a node's own cluster. */
-    public static final RecordQuota OWN_EXPORTS = new RecordQuota(100_000, 64 << 20, new TokenBucketRate(256, 1, 65_536));
+    public static final RecordQuota OWN_EXPORTS =
+            new RecordQuota(100_000, 64 << 20, new TokenBucketRate(256, 1, 65_536));
 
-    /** Returns the quota for the exports of one connector of a remote cluster with this many connectors. */
+    /**
+     * Returns the quota for the exports of one connector of a remote cluster with this many
+     * connectors.
+     */
     public static RecordQuota remoteExports(int connectors) {
-        return new RecordQuota(32_768 / connectors, (8 << 20) / connectors, new TokenBucketRate(64, 1, 32_768));
+        return new RecordQuota(
+                32_768 / connectors, (8 << 20) / connectors, new TokenBucketRate(64, 1, 32_768));
     }
 
     public RecordQuota {

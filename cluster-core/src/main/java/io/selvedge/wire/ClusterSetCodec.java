@@ -40,7 +40,8 @@ final class ClusterSetCodec {
     static Payload membership(ClusterMembershipProto proto) throws MalformedRecord {
         return new ClusterMembership(
                 WireFields.name("membership.host", proto.getHost()),
-                new RecordPublicKey(WireFields.bytes("membership.host_root", proto.getHostRoot(), 32)),
+                new RecordPublicKey(
+                        WireFields.bytes("membership.host_root", proto.getHostRoot(), 32)),
                 proto.getActive(),
                 WireFields.cidrs("membership.retained_cidrs", proto.getRetainedCidrsList()));
     }
@@ -55,8 +56,13 @@ final class ClusterSetCodec {
                         .setControlCidr(WireFields.cidr(admission.controlCidr()))
                         .addAllExportNamespaces(admission.exportNamespaces())
                         .setRemoved(admission.removed());
-        admission.communities().forEach((name, members) ->
-                proto.addCommunities(ClusterCommunityProto.newBuilder().setName(name).addAllMembers(members)));
+        admission
+                .communities()
+                .forEach((name, members) ->
+                        proto.addCommunities(
+                                ClusterCommunityProto.newBuilder()
+                                        .setName(name)
+                                        .addAllMembers(members)));
         return proto.build();
     }
 
@@ -65,15 +71,32 @@ final class ClusterSetCodec {
         var pods = WireFields.cidrs("admission.pod_cidrs", proto.getPodCidrsList());
         var reserved = WireFields.cidrs("admission.reserved_cidrs", proto.getReservedCidrsList());
         var control = WireFields.cidr("admission.control_cidr", proto.getControlCidr());
-        var namespaces = WireFields.set("admission.export_namespaces", proto.getExportNamespacesList(), WireFields::name);
+        var namespaces =
+                WireFields.set(
+                        "admission.export_namespaces",
+                        proto.getExportNamespacesList(),
+                        WireFields::name);
         var communities = new TreeMap<String, SortedSet<String>>();
         for (var each : proto.getCommunitiesList()) {
             communities.put(
                     WireFields.name("admission.communities.name", each.getName()),
-                    WireFields.set("admission.communities.members", each.getMembersList(), WireFields::name));
+                    WireFields.set(
+                            "admission.communities.members",
+                            each.getMembersList(),
+                            WireFields::name));
         }
-        return WireFields.checked("admission", () ->
-                new ClusterAdmission(proto.getName(), root, pods, reserved, control, namespaces, communities, proto.getRemoved()));
+        return WireFields.checked(
+                "admission",
+                () ->
+                        new ClusterAdmission(
+                                proto.getName(),
+                                root,
+                                pods,
+                                reserved,
+                                control,
+                                namespaces,
+                                communities,
+                                proto.getRemoved()));
     }
 
     static ClusterProfileProto profile(ClusterProfile profile) {
@@ -93,8 +116,12 @@ final class ClusterSetCodec {
                             .addAllPublicAddresses(WireFields.addresses(each.publicAddresses()))
                             .setPublicPort(each.publicPort()));
         }
-        profile.members().forEach((name, cidrs) ->
-                proto.addMembers(ClusterMemberProto.newBuilder().setName(name).addAllPodCidrs(WireFields.cidrs(cidrs))));
+        profile.members()
+                .forEach((name, cidrs) ->
+                        proto.addMembers(
+                                ClusterMemberProto.newBuilder()
+                                        .setName(name)
+                                        .addAllPodCidrs(WireFields.cidrs(cidrs))));
         return proto.build();
     }
 
@@ -102,28 +129,48 @@ final class ClusterSetCodec {
         var zone = WireFields.text("profile.zone", proto.getZone());
         var region = WireFields.text("profile.region", proto.getRegion());
         var trust = proto.getTrustList().stream().map(each -> WireFields.bytes(each)).toList();
-        var connectors = WireFields.list("profile.connectors", proto.getConnectorsList(), ClusterSetCodec::connector);
+        var connectors =
+                WireFields.list(
+                        "profile.connectors",
+                        proto.getConnectorsList(),
+                        ClusterSetCodec::connector);
         var members = new TreeMap<String, SortedSet<Cidr>>();
         for (var each : proto.getMembersList()) {
             members.put(
                     WireFields.name("profile.members.name", each.getName()),
                     WireFields.cidrs("profile.members.pod_cidrs", each.getPodCidrsList()));
         }
-        return WireFields.checked("profile", () ->
-                new ClusterProfile(zone, region, trust, connectors, members, proto.getLeft()));
+        return WireFields.checked(
+                "profile",
+                () ->
+                        new ClusterProfile(
+                                zone, region, trust, connectors, members, proto.getLeft()));
     }
 
     private static ClusterProfile.Connector connector(String field, ClusterConnectorProto proto)
             throws MalformedRecord {
-        var key = new RecordPublicKey(WireFields.bytes(field + ".record_key", proto.getRecordKey(), 32));
-        var addresses = WireFields.addresses(field + ".public_addresses", proto.getPublicAddressesList());
+        var key =
+                new RecordPublicKey(
+                        WireFields.bytes(field + ".record_key", proto.getRecordKey(), 32));
+        var addresses =
+                WireFields.addresses(field + ".public_addresses", proto.getPublicAddressesList());
         int port = WireFields.number(field + ".public_port", proto.getPublicPort(), 0, 0xffff);
-        return WireFields.checked(field, () ->
-                new ClusterProfile.Connector(proto.getName(), key, new IkeKey(WireFields.bytes(proto.getIkeKey())), proto.getOffset(), addresses, port));
+        return WireFields.checked(
+                field,
+                () ->
+                        new ClusterProfile.Connector(
+                                proto.getName(),
+                                key,
+                                new IkeKey(WireFields.bytes(proto.getIkeKey())),
+                                proto.getOffset(),
+                                addresses,
+                                port));
     }
 
     static ExportedServiceProto export(ExportedService export) {
-        return ExportedServiceProto.newBuilder().setSpec(ServiceCodec.service(export.spec())).build();
+        return ExportedServiceProto.newBuilder()
+                .setSpec(ServiceCodec.service(export.spec()))
+                .build();
     }
 
     static Payload export(ExportedServiceProto proto) throws MalformedRecord {
@@ -132,28 +179,31 @@ final class ClusterSetCodec {
 
     static ClusterRoutesProto routes(ClusterRoutes routes) {
         var proto = ClusterRoutesProto.newBuilder();
-        routes.clusters().forEach((cluster, route) ->
-                proto.addRoutes(
-                        ClusterRouteProto.newBuilder()
-                                .setCluster(cluster)
-                                .setState(switch (route.state()) {
-                                    case DOWN -> 0;
-                                    case DIRECT -> 1;
-                                    case RELAYED -> 2;
-                                })
-                                .setConnector(route.connector())
-                                .setSince(route.since())));
+        routes.clusters()
+                .forEach((cluster, route) ->
+                        proto.addRoutes(
+                                ClusterRouteProto.newBuilder()
+                                        .setCluster(cluster)
+                                        .setState(
+                                                switch (route.state()) {
+                                                    case DOWN -> 0;
+                                                    case DIRECT -> 1;
+                                                    case RELAYED -> 2;
+                                                })
+                                        .setConnector(route.connector())
+                                        .setSince(route.since())));
         return proto.build();
     }
 
     static Payload routes(ClusterRoutesProto proto) throws MalformedRecord {
         var routes = new TreeMap<String, ClusterRoutes.Route>();
         for (var each : proto.getRoutesList()) {
-            var state = switch (each.getState()) {
-                case 1 -> ClusterRoutes.State.DIRECT;
-                case 2 -> ClusterRoutes.State.RELAYED;
-                default -> ClusterRoutes.State.DOWN;
-            };
+            var state =
+                    switch (each.getState()) {
+                        case 1 -> ClusterRoutes.State.DIRECT;
+                        case 2 -> ClusterRoutes.State.RELAYED;
+                        default -> ClusterRoutes.State.DOWN;
+                    };
             routes.put(
                     WireFields.name("routes.cluster", each.getCluster()),
                     new ClusterRoutes.Route(

@@ -57,7 +57,14 @@ class ConnectivityExplainerTest {
         var explanation = explain("node2");
         assertThat(explanation.links())
                 .extracting(CheckResult::link)
-                .containsExactly(Check.GRANT, Check.COMMUNITY, Check.PATH, Check.IKE, Check.FILTER, Check.ROUTE, Check.PROBES);
+                .containsExactly(
+                        Check.GRANT,
+                        Check.COMMUNITY,
+                        Check.PATH,
+                        Check.IKE,
+                        Check.FILTER,
+                        Check.ROUTE,
+                        Check.PROBES);
         assertThat(explanation.links()).extracting(CheckResult::state).containsOnly(State.OK);
         assertThat(rootCause(explanation)).isEmpty();
         assertThat(check(explanation, Check.COMMUNITY).message()).isEqualTo("community line");

@@ -19,7 +19,9 @@ class ClusterPathPlannerTest {
     private final TestConnectors set = new TestConnectors(true);
 
     private Tunnel tunnel(TestCluster from, TestCluster to) {
-        return Objects.requireNonNull(set.plan(from, 0).clusterPaths().clusters().get(to.name())).tunnels().getFirst();
+        return Objects.requireNonNull(set.plan(from, 0).clusterPaths().clusters().get(to.name()))
+                .tunnels()
+                .getFirst();
     }
 
     @Test
@@ -41,7 +43,8 @@ class ClusterPathPlannerTest {
 
         assertThat(plan.clusterPaths().tunnels())
                 .extracting(Tunnel::id)
-                .containsExactly("cloud2@beijing", "cloud1@beijing", "cloud2@suzhou", "cloud1@suzhou");
+                .containsExactly(
+                        "cloud2@beijing", "cloud1@beijing", "cloud2@suzhou", "cloud1@suzhou");
         assertThat(plan.clusterPaths().tunnels().stream().flatMap(Tunnel::connections))
                 .hasSize(8)
                 .allMatch(each -> plan.relay().containsKey(each.key()));
@@ -50,8 +53,10 @@ class ClusterPathPlannerTest {
 
     @Test
     void prefersExactlyOneEnd() {
-        assertThat(List.of(tunnel(SHANGHAI, BEIJING), tunnel(SHANGHAI, SUZHOU))).allMatch(Tunnel::preferred);
-        assertThat(List.of(tunnel(BEIJING, SHANGHAI), tunnel(SUZHOU, SHANGHAI))).noneMatch(Tunnel::preferred);
+        assertThat(List.of(tunnel(SHANGHAI, BEIJING), tunnel(SHANGHAI, SUZHOU)))
+                .allMatch(Tunnel::preferred);
+        assertThat(List.of(tunnel(BEIJING, SHANGHAI), tunnel(SUZHOU, SHANGHAI)))
+                .noneMatch(Tunnel::preferred);
 
         set.setAddresses(SUZHOU);
 
@@ -62,12 +67,22 @@ class ClusterPathPlannerTest {
     @Test
     void usesPublicPortAndIgnoresAddressesInProtectedPrefixes() {
         set.setPublicPort(4600);
-        set.setAddresses(SUZHOU, "10.101.0.5", "10.102.0.5", "10.96.0.1", "100.71.0.3", "244.0.0.10", "203.0.113.7");
+        set.setAddresses(
+                SUZHOU,
+                "10.101.0.5",
+                "10.102.0.5",
+                "10.96.0.1",
+                "100.71.0.3",
+                "244.0.0.10",
+                "203.0.113.7");
 
-        assertThat(tunnel(SHANGHAI, SUZHOU).outbound()).singleElement().satisfies(connection -> {
-            assertThat(connection.remoteAddresses()).containsExactly(IpAddress.parse("203.0.113.7"));
-            assertThat(connection.remotePort()).isEqualTo(4600);
-        });
+        assertThat(tunnel(SHANGHAI, SUZHOU).outbound())
+                .singleElement()
+                .satisfies(connection -> {
+                    assertThat(connection.remoteAddresses())
+                            .containsExactly(IpAddress.parse("203.0.113.7"));
+                    assertThat(connection.remotePort()).isEqualTo(4600);
+                });
     }
 
     @Test

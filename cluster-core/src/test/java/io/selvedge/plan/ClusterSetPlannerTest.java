@@ -95,14 +95,31 @@ class ClusterSetPlannerTest {
             var remote = cluster.joined().clusterSet().remoteCidrs();
             var subject = new Subject(cluster.keys().name(), "membership");
             for (boolean active : List.of(false, true)) {
-                var membership = new ClusterMembership(HOST.keys().name(), HOST.keys().root().key(), active, remote);
-                var view = cluster.standalone().with(cluster.keys().authority().sign(subject, new Scope.Fabric(), new RecordVersion(1, 2), membership));
+                var membership =
+                        new ClusterMembership(
+                                HOST.keys().name(), HOST.keys().root().key(), active, remote);
+                var view =
+                        cluster.standalone()
+                                .with(
+                                        cluster.keys()
+                                                .authority()
+                                                .sign(
+                                                        subject,
+                                                        new Scope.Fabric(),
+                                                        new RecordVersion(1, 2),
+                                                        membership));
                 for (int node : List.of(CONNECTOR, EDGE, OTHER_EDGE, AGENT, 99)) {
                     var plan = cluster.plan(node, view);
 
-                    assertThat(all(plan, IpResource.UnreachableRoute.class)).map(IpResource.UnreachableRoute::to).containsAll(remote);
-                    assertThat(all(plan, FilterResource.ClusterCidr.class)).map(FilterResource.ClusterCidr::cidr).containsAll(remote);
-                    assertThat(all(plan, FilterResource.RemoteCidr.class)).map(FilterResource.RemoteCidr::cidr).containsAll(remote);
+                    assertThat(all(plan, IpResource.UnreachableRoute.class))
+                            .map(IpResource.UnreachableRoute::to)
+                            .containsAll(remote);
+                    assertThat(all(plan, FilterResource.ClusterCidr.class))
+                            .map(FilterResource.ClusterCidr::cidr)
+                            .containsAll(remote);
+                    assertThat(all(plan, FilterResource.RemoteCidr.class))
+                            .map(FilterResource.RemoteCidr::cidr)
+                            .containsAll(remote);
                     assertThat(IpResource.OverlayDevice.isPlanned(plan)).isFalse();
                 }
             }
@@ -139,15 +156,22 @@ class ClusterSetPlannerTest {
                 .containsExactlyInAnyOrder(MEMBER.pods(EDGE, false), MEMBER.pods(EDGE, true));
         assertThat(sources(plan, MEMBER.fabricAddress(OTHER_EDGE))).isEmpty();
         assertThat(sources(plan, FLANNEL.controlAddress(STANDBY)))
-                .containsExactlyInAnyOrder(FLANNEL.range(false), FLANNEL.range(true), Cidr.parse("244.2.0.0/16"));
+                .containsExactlyInAnyOrder(
+                        FLANNEL.range(false), FLANNEL.range(true), Cidr.parse("244.2.0.0/16"));
         assertThat(sources(plan, HOST.controlAddress(CONNECTOR)))
                 .containsExactlyInAnyOrder(
-                        HOST.range(false), HOST.range(true), FLANNEL.range(false), FLANNEL.range(true),
-                        Cidr.parse("244.0.0.0/16"), Cidr.parse("244.2.0.0/16"));
+                        HOST.range(false),
+                        HOST.range(true),
+                        FLANNEL.range(false),
+                        FLANNEL.range(true),
+                        Cidr.parse("244.0.0.0/16"),
+                        Cidr.parse("244.2.0.0/16"));
         assertThat(all(plan, IpResource.InboundOverlayRoute.class))
                 .map(IpResource.InboundOverlayRoute::outerDestination)
                 .containsOnly(
-                        MEMBER.fabricAddress(EDGE), MEMBER.fabricAddress(AGENT), MEMBER.fabricAddress(STANDBY));
+                        MEMBER.fabricAddress(EDGE),
+                        MEMBER.fabricAddress(AGENT),
+                        MEMBER.fabricAddress(STANDBY));
     }
 
     @Test
@@ -156,7 +180,8 @@ class ClusterSetPlannerTest {
         var member = MEMBER.plan(CONNECTOR, MEMBER.joined());
 
         assertThat(allows(host, MEMBER.pods(EDGE, false), FLANNEL.pods(AGENT, false))).isTrue();
-        assertThat(allows(host, MEMBER.pods(OTHER_EDGE, false), FLANNEL.pods(AGENT, false))).isFalse();
+        assertThat(allows(host, MEMBER.pods(OTHER_EDGE, false), FLANNEL.pods(AGENT, false)))
+                .isFalse();
         assertThat(allows(member, HOST.pods(EDGE, false), FLANNEL.pods(EDGE, false))).isFalse();
     }
 
@@ -172,7 +197,8 @@ class ClusterSetPlannerTest {
         members.put(ClusterAdmission.CLOUD_MEMBER, scattered);
         var profile = new ClusterProfile("", "", old.trust(), old.connectors(), members, false);
 
-        var plan = HOST.plan(CONNECTOR, HOST.joined().with(keys.sign(keys.authority(), profile, 9)));
+        var plan =
+                HOST.plan(CONNECTOR, HOST.joined().with(keys.sign(keys.authority(), profile, 9)));
 
         assertThat(allows(plan, MEMBER.pods(EDGE, false), scattered.last())).isTrue();
         assertThat(allows(plan, HOST.pods(EDGE, false), scattered.last())).isTrue();
@@ -185,8 +211,14 @@ class ClusterSetPlannerTest {
         var old = FLANNEL.admission();
         var removed =
                 new ClusterAdmission(
-                        old.name(), old.root(), old.podCidrs(), old.reservedCidrs(), old.controlCidr(),
-                        old.exportNamespaces(), old.communities(), true);
+                        old.name(),
+                        old.root(),
+                        old.podCidrs(),
+                        old.reservedCidrs(),
+                        old.controlCidr(),
+                        old.exportNamespaces(),
+                        old.communities(),
+                        true);
         var planner = new IncrementalPlanner(MEMBER.keys().subject(CONNECTOR), Fabrics.DEFAULTS);
         var view = MEMBER.joined();
         assertThat(planner.next(view)).isSameAs(planner.next(view));
@@ -195,10 +227,12 @@ class ClusterSetPlannerTest {
         var plan = planner.next(view);
 
         assertThat(plan).isEqualTo(MEMBER.plan(CONNECTOR, view));
-        assertThat(plan.ip()).containsKey(new IpResource.UnreachableRoute(FLANNEL.range(false)).key());
+        assertThat(plan.ip())
+                .containsKey(new IpResource.UnreachableRoute(FLANNEL.range(false)).key());
         assertThat(allows(plan, MEMBER.pods(EDGE, false), FLANNEL.pods(EDGE, false))).isFalse();
         assertThat(sources(plan, FLANNEL.controlAddress(CONNECTOR))).isEmpty();
-        assertThat(sources(plan, HOST.controlAddress(CONNECTOR))).doesNotContain(FLANNEL.range(false));
+        assertThat(sources(plan, HOST.controlAddress(CONNECTOR)))
+                .doesNotContain(FLANNEL.range(false));
     }
 
     @Test
@@ -214,8 +248,11 @@ class ClusterSetPlannerTest {
                                 .with(FLANNEL.route(STANDBY, HOST, State.DIRECT)));
 
         assertThat(plan.cloud().connectorsByRemotePrefix().get(prefix))
-                .containsExactly(FLANNEL.pods(STANDBY, false).gateway(), FLANNEL.pods(STANDBY, true).gateway());
-        assertThat(plan.cloud().connectorsByRemotePrefix()).doesNotContainKey(HOST.pods(OTHER_EDGE, false));
+                .containsExactly(
+                        FLANNEL.pods(STANDBY, false).gateway(),
+                        FLANNEL.pods(STANDBY, true).gateway());
+        assertThat(plan.cloud().connectorsByRemotePrefix())
+                .doesNotContainKey(HOST.pods(OTHER_EDGE, false));
         assertThat(IpResource.OverlayDevice.isPlanned(plan)).isFalse();
     }
 
@@ -226,7 +263,8 @@ class ClusterSetPlannerTest {
         assertThat(all(calico.plan(CONNECTOR, calico.joined()), IpResource.Address.class))
                 .contains(
                         new IpResource.Address(
-                                calico.controlAddress(CONNECTOR), HostNetworkSettings.OWN_DEVICE_WITH_CALICO));
+                                calico.controlAddress(CONNECTOR),
+                                HostNetworkSettings.OWN_DEVICE_WITH_CALICO));
     }
 
     @Test

@@ -47,7 +47,8 @@ public record OverlayCluster(TestCluster keys, Cni cni, Cidr fabric) {
     public static final int AGENT = 3;
     public static final int STANDBY = 4;
 
-    private static final List<String> NAMES = List.of("cloud1", "edge1", "edge2", "agent", "cloud2");
+    private static final List<String> NAMES =
+            List.of("cloud1", "edge1", "edge2", "agent", "cloud2");
     private static final RecordVersion VERSION = new RecordVersion(1, 1);
 
     public Cidr range(boolean v6) {
@@ -69,25 +70,47 @@ public record OverlayCluster(TestCluster keys, Cni cni, Cidr fabric) {
     public ClusterAdmission admission() {
         var base = keys.admission("all");
         return new ClusterAdmission(
-                base.name(), base.root(), ranges(), new TreeSet<>(), base.controlCidr(),
-                base.exportNamespaces(), base.communities(), false);
+                base.name(),
+                base.root(),
+                ranges(),
+                new TreeSet<>(),
+                base.controlCidr(),
+                base.exportNamespaces(),
+                base.communities(),
+                false);
     }
 
     /** Returns the view of this cluster's nodes before the cluster has joined. */
     public View standalone() {
         var connectors = new TreeMap<Subject, List<IpAddress>>();
         List.of(CONNECTOR, STANDBY)
-                .forEach(node -> connectors.put(keys.subject(node), List.of(IpAddress.parse("192.0.2." + (1 + node)))));
+                .forEach(node ->
+                        connectors.put(
+                                keys.subject(node),
+                                List.of(IpAddress.parse("192.0.2." + (1 + node)))));
         var settings =
                 new Payload.FabricSettings(
-                        keys.name(), ranges(), new TreeSet<>(List.of(Cidr.parse("10.96.0.0/16"))), fabric,
-                        connectors, 1400, Bytes.EMPTY,
+                        keys.name(),
+                        ranges(),
+                        new TreeSet<>(List.of(Cidr.parse("10.96.0.0/16"))),
+                        fabric,
+                        connectors,
+                        1400,
+                        Bytes.EMPTY,
                         new CloudNetwork(cni, podsOf(CONNECTOR, AGENT, STANDBY), new TreeMap<>()));
         var records = new ArrayList<SignedRecord>();
         records.add(keys.bundle(1, keys.authority()));
-        records.add(keys.authority().sign(new Subject(keys.name(), "fabric"), new Scope.Fabric(), VERSION, settings));
+        records.add(
+                keys.authority()
+                        .sign(
+                                new Subject(keys.name(), "fabric"),
+                                new Scope.Fabric(),
+                                VERSION,
+                                settings));
         IntStream.range(0, NAMES.size()).forEach(node -> records.add(grant(node)));
-        return View.of(records.stream().map(each -> each.decode().orElseThrow()).toList(), keys.root().key());
+        return View.of(
+                records.stream().map(each -> each.decode().orElseThrow()).toList(),
+                keys.root().key());
     }
 
     /** Returns the view of this cluster's nodes after all three clusters have joined. */
@@ -95,7 +118,13 @@ public record OverlayCluster(TestCluster keys, Cni cni, Cidr fabric) {
         var membership = new ClusterMembership(HOST.keys.name(), HOST.keys.root().key(), true);
         var view =
                 standalone()
-                        .with(keys.authority().sign(new Subject(keys.name(), "membership"), new Scope.Fabric(), VERSION, membership));
+                        .with(
+                                keys.authority()
+                                        .sign(
+                                                new Subject(keys.name(), "membership"),
+                                                new Scope.Fabric(),
+                                                VERSION,
+                                                membership));
         for (var each : List.of(HOST, IPV6_FABRIC, FLANNEL)) {
             view = view.with(HOST.keys.admit(each.admission(), 1)).with(each.profile());
         }
@@ -104,9 +133,11 @@ public record OverlayCluster(TestCluster keys, Cni cni, Cidr fabric) {
 
     /** Returns the record in which a connector reports its route to one cluster. */
     public SignedRecord route(int connector, OverlayCluster to, ClusterRoutes.State state) {
-        var routes = new TreeMap<>(Map.of(to.keys.name(), new ClusterRoutes.Route(state, "cloud1", 0)));
+        var routes =
+                new TreeMap<>(Map.of(to.keys.name(), new ClusterRoutes.Route(state, "cloud1", 0)));
         var subject = keys.subject(connector);
-        return signer(connector).sign(subject, new Scope.OfNode(subject), VERSION, new ClusterRoutes(routes));
+        return signer(connector)
+                .sign(subject, new Scope.OfNode(subject), VERSION, new ClusterRoutes(routes));
     }
 
     public Plan plan(int node, View view) {
@@ -116,14 +147,26 @@ public record OverlayCluster(TestCluster keys, Cni cni, Cidr fabric) {
     private SignedRecord profile() {
         var members =
                 new TreeMap<>(
-                        Map.of(ClusterAdmission.CLOUD_MEMBER, podsOf(CONNECTOR, AGENT, STANDBY), "edge1", podsOf(EDGE)));
+                        Map.of(
+                                ClusterAdmission.CLOUD_MEMBER,
+                                podsOf(CONNECTOR, AGENT, STANDBY),
+                                "edge1",
+                                podsOf(EDGE)));
         var connectors = List.of(listed(CONNECTOR), listed(STANDBY));
-        return keys.sign(keys.authority(), new ClusterProfile("", "", keys.profile().trust(), connectors, members, false), 1);
+        return keys.sign(
+                keys.authority(),
+                new ClusterProfile("", "", keys.profile().trust(), connectors, members, false),
+                1);
     }
 
     private ClusterProfile.Connector listed(int node) {
         return new ClusterProfile.Connector(
-                NAMES.get(node), signer(node).key(), Fabrics.ikeKey(keyNumber(node)), 10 + node, List.of(), 0);
+                NAMES.get(node),
+                signer(node).key(),
+                Fabrics.ikeKey(keyNumber(node)),
+                10 + node,
+                List.of(),
+                0);
     }
 
     private SignedRecord grant(int node) {
@@ -135,9 +178,20 @@ public record OverlayCluster(TestCluster keys, Cni cni, Cidr fabric) {
                 };
         var grant =
                 new Payload.NodeGrant(
-                        NAMES.get(node), new TreeSet<>(roles), NAMES.get(node), "", "", fabricAddress(node), podsOf(node),
-                        List.of(), new TreeSet<>(), new TreeSet<>(), signer(node).key(), Fabrics.ikeKey(keyNumber(node)));
-        return keys.authority().sign(keys.subject(node), new Scope.OfNode(keys.subject(node)), VERSION, grant);
+                        NAMES.get(node),
+                        new TreeSet<>(roles),
+                        NAMES.get(node),
+                        "",
+                        "",
+                        fabricAddress(node),
+                        podsOf(node),
+                        List.of(),
+                        new TreeSet<>(),
+                        new TreeSet<>(),
+                        signer(node).key(),
+                        Fabrics.ikeKey(keyNumber(node)));
+        return keys.authority()
+                .sign(keys.subject(node), new Scope.OfNode(keys.subject(node)), VERSION, grant);
     }
 
     private RecordSigner signer(int node) {

@@ -315,34 +315,65 @@ public final class Arbitraries {
     }
 
     private static Arbitrary<ClusterMembership> memberships() {
-        return Combinators.combine(names(), recordKeys(), flags(), sets(cidrs())).as(ClusterMembership::new);
+        return Combinators.combine(names(), recordKeys(), flags(), sets(cidrs()))
+                .as(ClusterMembership::new);
     }
 
     private static Arbitrary<ClusterAdmission> admissions() {
-        var control = integers().between(0, 1_023).map(index -> ClusterAdmission.CONTROL_RANGE.block(ClusterAdmission.CONTROL_LENGTH, index));
+        var control =
+                integers()
+                        .between(0, 1_023)
+                        .map(index ->
+                                ClusterAdmission.CONTROL_RANGE.block(
+                                        ClusterAdmission.CONTROL_LENGTH, index));
         var communities = maps(names(), sets(names())).ofMaxSize(3).map(TreeMap::new);
-        return Combinators.combine(labels(), recordKeys(), sets(cidrs()), sets(cidrs()), control, sets(names()), communities, flags())
+        return Combinators.combine(
+                        labels(),
+                        recordKeys(),
+                        sets(cidrs()),
+                        sets(cidrs()),
+                        control,
+                        sets(names()),
+                        communities,
+                        flags())
                 .as(ClusterAdmission::new);
     }
 
     private static Arbitrary<ClusterProfile> profiles() {
         var connectors =
-                Combinators.combine(labels(), recordKeys(), ikeKeys(), integers().between(1, 0xfffe), addresses().list().ofMaxSize(3), integers().between(0, 0xffff))
+                Combinators.combine(
+                                labels(),
+                                recordKeys(),
+                                ikeKeys(),
+                                integers().between(1, 0xfffe),
+                                addresses().list().ofMaxSize(3),
+                                integers().between(0, 0xffff))
                         .as(ClusterProfile.Connector::new)
                         .list()
                         .ofMaxSize(3)
                         .uniqueElements(ClusterProfile.Connector::name)
                         .uniqueElements(ClusterProfile.Connector::offset);
         var members = maps(names(), sets(cidrs())).ofMaxSize(3).map(TreeMap::new);
-        return Combinators.combine(texts(), texts(), bytesOf(40).list().ofMaxSize(2), connectors, members, flags())
+        return Combinators.combine(
+                        texts(),
+                        texts(),
+                        bytesOf(40).list().ofMaxSize(2),
+                        connectors,
+                        members,
+                        flags())
                 .as(ClusterProfile::new);
     }
 
     private static Arbitrary<ClusterRoutes> clusterRoutes() {
         var routes =
-                Combinators.combine(net.jqwik.api.Arbitraries.of(ClusterRoutes.State.class), texts(), longs().greaterOrEqual(0))
+                Combinators.combine(
+                                net.jqwik.api.Arbitraries.of(ClusterRoutes.State.class),
+                                texts(),
+                                longs().greaterOrEqual(0))
                         .as(ClusterRoutes.Route::new);
-        return maps(names(), routes).ofMaxSize(3).map(each -> new ClusterRoutes(new TreeMap<>(each)));
+        return maps(names(), routes)
+                .ofMaxSize(3)
+                .map(each -> new ClusterRoutes(new TreeMap<>(each)));
     }
 
     private static Arbitrary<String> labels() {

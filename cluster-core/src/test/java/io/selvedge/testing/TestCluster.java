@@ -71,11 +71,17 @@ public record TestCluster(String name, int number) {
     /** Returns this cluster's admission with {@code connector} and {@code edge1} in Communities. */
     public ClusterAdmission admission(String... communities) {
         var members = new TreeMap<String, SortedSet<String>>();
-        Stream.of(communities).forEach(each -> members.put(each, setOf(ClusterAdmission.CLOUD_MEMBER, "edge1")));
+        Stream.of(communities)
+                .forEach(each -> members.put(each, setOf(ClusterAdmission.CLOUD_MEMBER, "edge1")));
         return new ClusterAdmission(
-                name, root().key(), setOf(podCidr()), setOf(SERVICES, FABRIC),
+                name,
+                root().key(),
+                setOf(podCidr()),
+                setOf(SERVICES, FABRIC),
                 ClusterAdmission.CONTROL_RANGE.block(ClusterAdmission.CONTROL_LENGTH, number),
-                setOf(), members, false);
+                setOf(),
+                members,
+                false);
     }
 
     public ClusterProfile profile() {
@@ -83,51 +89,115 @@ public record TestCluster(String name, int number) {
     }
 
     public ClusterProfile profile(List<SignedRecord> trust, Cidr edgePods) {
-        var connector = new ClusterProfile.Connector("cloud1", signer(0).key(), ikeKey(0), 10, List.of(publicAddress()), 0);
+        var connector =
+                new ClusterProfile.Connector(
+                        "cloud1", signer(0).key(), ikeKey(0), 10, List.of(publicAddress()), 0);
         return new ClusterProfile(
-                "zone-" + number, "china", trust.stream().map(SignedRecord::bytes).toList(), List.of(connector),
-                new TreeMap<>(Map.of(ClusterAdmission.CLOUD_MEMBER, setOf(pods(0)), "edge1", setOf(edgePods))), false);
+                "zone-" + number,
+                "china",
+                trust.stream().map(SignedRecord::bytes).toList(),
+                List.of(connector),
+                new TreeMap<>(
+                        Map.of(
+                                ClusterAdmission.CLOUD_MEMBER,
+                                setOf(pods(0)),
+                                "edge1",
+                                setOf(edgePods))),
+                false);
     }
 
     /** Signs an admission as the host. */
     public SignedRecord admit(ClusterAdmission admission, long version) {
-        return authority().sign(ClusterAdmission.subject(name, admission.name()), new Scope.ClusterSet(), version(version), admission);
+        return authority()
+                .sign(
+                        ClusterAdmission.subject(name, admission.name()),
+                        new Scope.ClusterSet(),
+                        version(version),
+                        admission);
     }
 
     /** Signs a profile for this cluster's scope with any key. */
     public SignedRecord sign(RecordSigner writer, ClusterProfile profile, long version) {
-        return writer.sign(ClusterProfile.subject(name), new Scope.OfCluster(name), version(version), profile);
+        return writer.sign(
+                ClusterProfile.subject(name), new Scope.OfCluster(name), version(version), profile);
     }
 
     public SignedRecord bundle(long version, RecordSigner... authorities) {
-        var listed = Stream.of(authorities).map(each -> new Payload.TrustBundle.Authority(each.key(), new AuthorityConstraints.Unconstrained()));
-        return root().sign(new Subject(name, "trust"), new Scope.Fabric(), version(version), new Payload.TrustBundle(listed.toList()));
+        var listed =
+                Stream.of(authorities)
+                        .map(each ->
+                                new Payload.TrustBundle.Authority(
+                                        each.key(), new AuthorityConstraints.Unconstrained()));
+        return root().sign(
+                        new Subject(name, "trust"),
+                        new Scope.Fabric(),
+                        version(version),
+                        new Payload.TrustBundle(listed.toList()));
     }
 
     public SignedRecord revoke(RecordPublicKey key) {
-        return root().sign(new Subject(name, "key:" + key.hex()), new Scope.Fabric(), version(1), new Payload.Revocation(key, "test"));
+        return root().sign(
+                        new Subject(name, "key:" + key.hex()),
+                        new Scope.Fabric(),
+                        version(1),
+                        new Payload.Revocation(key, "test"));
     }
 
     /** Returns the records that stay within this cluster, including its membership. */
     public List<SignedRecord> localRecords(TestCluster host, String... edgeCommunities) {
-        var settings = new Payload.FabricSettings(name, setOf(podCidr()), setOf(SERVICES), FABRIC, new TreeMap<>(Map.of(subject(0), List.of(publicAddress()))), 1400);
+        var settings =
+                new Payload.FabricSettings(
+                        name,
+                        setOf(podCidr()),
+                        setOf(SERVICES),
+                        FABRIC,
+                        new TreeMap<>(Map.of(subject(0), List.of(publicAddress()))),
+                        1400);
         return List.of(
                 bundle(1, authority()),
-                authority().sign(new Subject(name, "fabric"), new Scope.Fabric(), version(1), settings),
-                authority().sign(new Subject(name, "membership"), new Scope.Fabric(), version(1), new ClusterMembership(host.name, host.root().key(), true)),
+                authority()
+                        .sign(
+                                new Subject(name, "fabric"),
+                                new Scope.Fabric(),
+                                version(1),
+                                settings),
+                authority()
+                        .sign(
+                                new Subject(name, "membership"),
+                                new Scope.Fabric(),
+                                version(1),
+                                new ClusterMembership(host.name, host.root().key(), true)),
                 grant(0, "cloud1", setOf(Role.CLOUD, Role.CONNECTOR), setOf()),
                 grant(1, "edge1", setOf(Role.EDGE), setOf(edgeCommunities)));
     }
 
     /** Returns the admissions and profiles of a set in which all clusters share one Community. */
-    public static List<SignedRecord> sharedRecords(String community, TestCluster host, TestCluster... members) {
+    public static List<SignedRecord> sharedRecords(
+            String community, TestCluster host, TestCluster... members) {
         return Stream.concat(Stream.of(host), Stream.of(members))
-                .flatMap(each -> Stream.of(host.admit(each.admission(community), 1), each.sign(each.authority(), each.profile(), 1)))
+                .flatMap(each ->
+                        Stream.of(
+                                host.admit(each.admission(community), 1),
+                                each.sign(each.authority(), each.profile(), 1)))
                 .toList();
     }
 
-    private SignedRecord grant(int node, String nodeName, SortedSet<Role> roles, SortedSet<String> communities) {
-        var grant = new Payload.NodeGrant(nodeName, roles, nodeName, "", "", FABRIC.address(10L + node), setOf(pods(node)), List.of(), communities, new TreeSet<>(), signer(node).key(), ikeKey(node));
+    private SignedRecord grant(
+            int node, String nodeName, SortedSet<Role> roles, SortedSet<String> communities) {
+        var grant =
+                new Payload.NodeGrant(
+                        nodeName,
+                        roles,
+                        nodeName,
+                        "",
+                        "",
+                        FABRIC.address(10L + node),
+                        setOf(pods(node)),
+                        List.of(),
+                        communities,
+                        new TreeSet<>(),
+                        signer(node).key(),
+                        ikeKey(node));
         return authority().sign(subject(node), new Scope.OfNode(subject(node)), version(1), grant);
     }
 

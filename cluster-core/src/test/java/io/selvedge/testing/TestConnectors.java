@@ -33,7 +33,8 @@ import java.util.TreeSet;
  * optionally the connector {@code cloud2} (node 2). The members share a Community.
  */
 public final class TestConnectors {
-    public static final List<TestCluster> CLUSTERS = List.of(BEIJING, TestCluster.SHANGHAI, TestCluster.SUZHOU);
+    public static final List<TestCluster> CLUSTERS =
+            List.of(BEIJING, TestCluster.SHANGHAI, TestCluster.SUZHOU);
 
     private static final Cidr FABRIC = Cidr.parse("100.71.0.0/16");
     private static final RecordVersion VERSION = new RecordVersion(1, 1);
@@ -82,22 +83,54 @@ public final class TestConnectors {
         var records = new ArrayList<>(List.of(own.bundle(1, own.authority())));
         var listed = new TreeMap<Subject, List<IpAddress>>();
         connectors.forEach(node -> listed.put(own.subject(node), List.of(own.publicAddress())));
-        var settings = new Payload.FabricSettings(own.name(), setOf(own.podCidr()), setOf(Cidr.parse("10.96.0.0/16")), FABRIC, listed, 1400);
-        records.add(own.authority().sign(new Subject(own.name(), "fabric"), new Scope.Fabric(), VERSION, settings));
-        records.add(own.authority().sign(new Subject(own.name(), "membership"), new Scope.Fabric(), VERSION, new ClusterMembership(BEIJING.name(), BEIJING.root().key(), true)));
+        var settings =
+                new Payload.FabricSettings(
+                        own.name(),
+                        setOf(own.podCidr()),
+                        setOf(Cidr.parse("10.96.0.0/16")),
+                        FABRIC,
+                        listed,
+                        1400);
+        records.add(
+                own.authority()
+                        .sign(
+                                new Subject(own.name(), "fabric"),
+                                new Scope.Fabric(),
+                                VERSION,
+                                settings));
+        records.add(
+                own.authority()
+                        .sign(
+                                new Subject(own.name(), "membership"),
+                                new Scope.Fabric(),
+                                VERSION,
+                                new ClusterMembership(BEIJING.name(), BEIJING.root().key(), true)));
         records.add(grant(own, 1));
         for (int node : connectors) {
             records.add(grant(own, node));
             var report = reports.get(own.subject(node));
             if (report != null) {
-                records.add(own.signer(node).sign(own.subject(node), new Scope.OfNode(own.subject(node)), VERSION, report));
+                records.add(
+                        own.signer(node)
+                                .sign(
+                                        own.subject(node),
+                                        new Scope.OfNode(own.subject(node)),
+                                        VERSION,
+                                        report));
             }
         }
         for (var cluster : CLUSTERS) {
-            records.add(BEIJING.admit(cluster.equals(BEIJING) ? cluster.admission() : cluster.admission("members"), 1));
+            records.add(
+                    BEIJING.admit(
+                            cluster.equals(BEIJING)
+                                    ? cluster.admission()
+                                    : cluster.admission("members"),
+                            1));
             records.add(cluster.sign(cluster.authority(), profile(cluster), 1));
         }
-        return View.of(records.stream().map(each -> each.decode().orElseThrow()).toList(), own.root().key());
+        return View.of(
+                records.stream().map(each -> each.decode().orElseThrow()).toList(),
+                own.root().key());
     }
 
     private ClusterProfile profile(TestCluster cluster) {
@@ -105,19 +138,47 @@ public final class TestConnectors {
         var publicAddresses = addresses.getOrDefault(cluster, List.of(cluster.publicAddress()));
         var listed =
                 connectors.stream()
-                        .map(node -> new ClusterProfile.Connector(name(node), cluster.signer(node).key(), key(cluster, node), 10 + node, publicAddresses, publicPort))
+                        .map(node ->
+                                new ClusterProfile.Connector(
+                                        name(node),
+                                        cluster.signer(node).key(),
+                                        key(cluster, node),
+                                        10 + node,
+                                        publicAddresses,
+                                        publicPort))
                         .toList();
-        return new ClusterProfile(base.zone(), base.region(), base.trust(), listed, base.members(), false);
+        return new ClusterProfile(
+                base.zone(), base.region(), base.trust(), listed, base.members(), false);
     }
 
     private SignedRecord grant(TestCluster cluster, int node) {
-        var roles = new TreeSet<>(node == 1 ? List.of(Role.EDGE) : List.of(Role.CLOUD, Role.CONNECTOR));
-        var grant = new Payload.NodeGrant(name(node), roles, name(node), "", "", fabricAddress(node), setOf(cluster.pods(node)), List.of(), new TreeSet<>(), new TreeSet<>(), cluster.signer(node).key(), key(cluster, node));
-        return cluster.authority().sign(cluster.subject(node), new Scope.OfNode(cluster.subject(node)), VERSION, grant);
+        var roles =
+                new TreeSet<>(node == 1 ? List.of(Role.EDGE) : List.of(Role.CLOUD, Role.CONNECTOR));
+        var grant =
+                new Payload.NodeGrant(
+                        name(node),
+                        roles,
+                        name(node),
+                        "",
+                        "",
+                        fabricAddress(node),
+                        setOf(cluster.pods(node)),
+                        List.of(),
+                        new TreeSet<>(),
+                        new TreeSet<>(),
+                        cluster.signer(node).key(),
+                        key(cluster, node));
+        return cluster.authority()
+                .sign(
+                        cluster.subject(node),
+                        new Scope.OfNode(cluster.subject(node)),
+                        VERSION,
+                        grant);
     }
 
     private IkeKey key(TestCluster cluster, int node) {
-        return keys.getOrDefault(cluster.subject(node), Fabrics.ikeKey(1_000 + 5 * cluster.number() + node));
+        return keys.getOrDefault(
+                cluster.subject(node), Fabrics.ikeKey(1_000 + 5 * cluster.number() + node));
     }
 
     private static String name(int node) {

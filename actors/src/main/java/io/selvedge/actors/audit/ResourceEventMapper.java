@@ -33,14 +33,15 @@ final class ResourceEventMapper {
             }
             case ResourceEvent.Declared(var version, ServiceSpec spec) ->
                     declared(version, "with %d pods", spec.pods().size(), fact(spec));
-            case ResourceEvent.Declared(var version, ClusterAdmission admission) -> admission(version, admission);
-            case ResourceEvent.Declared(var version, ClusterMembership membership) -> membership(entity, version, membership);
-            case ResourceEvent.Declared(var version, ClusterProfile profile) -> profile(version, profile);
+            case ResourceEvent.Declared(var version, ClusterAdmission admission) ->
+                    admission(version, admission);
+            case ResourceEvent.Declared(var version, ClusterMembership membership) ->
+                    membership(entity, version, membership);
+            case ResourceEvent.Declared(var version, ClusterProfile profile) ->
+                    profile(version, profile);
             case ResourceEvent.Declared(_, var other) ->
                     throw new IllegalArgumentException(
-                            "record type "
-                                    + other.type()
-                                    + " has no entity");
+                            "record type " + other.type() + " has no entity");
             case ResourceEvent.Removed(var version) -> removed(version);
             case ResourceEvent.Recovered(var record) -> AuditEventMapper.recovered(record);
             case ResourceEvent.Published(var record) -> AuditEventMapper.published(record);
@@ -49,41 +50,72 @@ final class ResourceEventMapper {
 
     private static AuditEventMapper admission(IntentVersion version, ClusterAdmission admission) {
         return admission.removed()
-                ? summarize("cluster %s was removed from the cluster set".formatted(admission.name()))
-                        .causedByIntent(version, "the host removed the cluster, or the cluster left")
+                ? summarize(
+                                "cluster %s was removed from the cluster set"
+                                        .formatted(admission.name()))
+                        .causedByIntent(
+                                version, "the host removed the cluster, or the cluster left")
                         .asEvent("cluster-removed")
-                : summarize("cluster %s is admitted with root key %.8s, pod CIDRs %s, Communities %s and exports from %s"
-                                .formatted(
-                                        admission.name(),
-                                        admission.root(),
-                                        admission.podCidrs(),
-                                        admission.communities().keySet(),
-                                        admission.exportNamespaces().isEmpty() ? "all namespaces except kube-*" : admission.exportNamespaces()))
-                        .causedByIntent(version, "the cluster joined, or its Cluster or a Community changed")
+                : summarize(
+                                "cluster %s is admitted with root key %.8s, pod CIDRs %s, Communities %s and exports from %s"
+                                        .formatted(
+                                                admission.name(),
+                                                admission.root(),
+                                                admission.podCidrs(),
+                                                admission.communities().keySet(),
+                                                admission.exportNamespaces().isEmpty()
+                                                        ? "all namespaces except kube-*"
+                                                        : admission.exportNamespaces()))
+                        .causedByIntent(
+                                version,
+                                "the cluster joined, or its Cluster or a Community changed")
                         .asEvent("cluster-admitted");
     }
 
     /** Maps a membership. On a member, the host's name also finds these events. */
-    private static AuditEventMapper membership(EntityId entity, IntentVersion version, ClusterMembership membership) {
+    private static AuditEventMapper membership(
+            EntityId entity, IntentVersion version, ClusterMembership membership) {
         var host = membership.host();
         if (entity.id().startsWith(host + "/")) {
-            return summarize(membership.active() ? "became the host of a cluster set" : "is no longer the host of a cluster set")
-                    .causedByIntent(version, membership.active() ? "another cluster is declared" : "no other cluster is declared")
+            return summarize(
+                            membership.active()
+                                    ? "became the host of a cluster set"
+                                    : "is no longer the host of a cluster set")
+                    .causedByIntent(
+                            version,
+                            membership.active()
+                                    ? "another cluster is declared"
+                                    : "no other cluster is declared")
                     .asEvent(membership.active() ? "cluster-set-created" : "cluster-set-ended");
         }
-        return summarize("%s the cluster set of host %s, which has root key %.8s"
-                        .formatted(membership.active() ? "joined" : "left", host, membership.hostRoot()))
-                .causedByIntent(version, membership.active() ? "joined with a cluster token" : "a user ended the membership")
+        return summarize(
+                        "%s the cluster set of host %s, which has root key %.8s"
+                                .formatted(
+                                        membership.active() ? "joined" : "left",
+                                        host,
+                                        membership.hostRoot()))
+                .causedByIntent(
+                        version,
+                        membership.active()
+                                ? "joined with a cluster token"
+                                : "a user ended the membership")
                 .asEvent(membership.active() ? "cluster-joined" : "cluster-left")
                 .withName(host);
     }
 
     private static AuditEventMapper profile(IntentVersion version, ClusterProfile profile) {
-        return summarize(profile.left()
-                        ? "announced to the other clusters that this cluster has left"
-                        : "announced connectors %s and %d members of shared Communities to the other clusters"
-                                .formatted(profile.connectors().stream().map(ClusterProfile.Connector::name).toList(), profile.members().size()))
-                .causedByIntent(version, "the connectors, keys, location or members of this cluster changed")
+        return summarize(
+                        profile.left()
+                                ? "announced to the other clusters that this cluster has left"
+                                : "announced connectors %s and %d members of shared Communities to the other clusters"
+                                        .formatted(
+                                                profile.connectors().stream()
+                                                        .map(ClusterProfile.Connector::name)
+                                                        .toList(),
+                                                profile.members().size()))
+                .causedByIntent(
+                        version,
+                        "the connectors, keys, location or members of this cluster changed")
                 .asEvent("profile-changed");
     }
 

@@ -68,7 +68,10 @@ sealed interface FabricInventoryChange {
                 .keySet()
                 .forEach(name -> name(EntityKind.COMMUNITY, name, known, changes));
         intent.services().keySet().forEach(name -> name(EntityKind.SERVICE, name, known, changes));
-        intent.clusterSet().records().keySet().forEach(name -> name(EntityKind.MEMBERSHIP, name, known, changes));
+        intent.clusterSet()
+                .records()
+                .keySet()
+                .forEach(name -> name(EntityKind.MEMBERSHIP, name, known, changes));
         return changes;
     }
 

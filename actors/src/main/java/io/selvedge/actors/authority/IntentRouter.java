@@ -203,7 +203,8 @@ public final class IntentRouter {
      * because its text form is long and there may be thousands of services.
      */
     private static int size(EntityCommand command) {
-        return command instanceof ResourceCommand.Declare(_, var payload) && !(payload instanceof Community)
+        return command instanceof ResourceCommand.Declare(_, var payload)
+                        && !(payload instanceof Community)
                 ? 2 * RecordCodec.payload(payload).size()
                 : MessageChunks.size(command.toString());
     }
@@ -286,8 +287,12 @@ public final class IntentRouter {
             routeNodes();
             intent.communities().values().forEach(this::route);
             intent.services().forEach(this::route);
-            intent.clusterSet().records().forEach((name, payload) ->
-                    send(new EntityId(EntityKind.MEMBERSHIP, name), new ResourceCommand.Declare(directory.mandate(), payload)));
+            intent.clusterSet()
+                    .records()
+                    .forEach((name, payload) ->
+                            send(
+                                    new EntityId(EntityKind.MEMBERSHIP, name),
+                                    new ResourceCommand.Declare(directory.mandate(), payload)));
             for (var entity : directory.named().values()) {
                 var declared =
                         entity.kind() == EntityKind.COMMUNITY

@@ -33,7 +33,12 @@ public record BackupHeader(
     }
 
     /** Creates the header for a fabric that is in no cluster set. */
-    public BackupHeader(String fabric, RecordPublicKey root, RecordPublicKey authority, Instant takenAt, @Nullable EncryptedKey key) {
+    public BackupHeader(
+            String fabric,
+            RecordPublicKey root,
+            RecordPublicKey authority,
+            Instant takenAt,
+            @Nullable EncryptedKey key) {
         this(fabric, root, authority, takenAt, key, new TreeMap<>());
     }
 }

@@ -120,7 +120,9 @@ public final class BackupReader implements BackupRowSource {
     private static BackupHeader header(JsonNode first) {
         var key = first.path("key");
         var clusterSet = new TreeMap<String, String>();
-        first.path("clusterSet").properties().forEach(file -> clusterSet.put(file.getKey(), file.getValue().asText()));
+        first.path("clusterSet")
+                .properties()
+                .forEach(file -> clusterSet.put(file.getKey(), file.getValue().asText()));
         return new BackupHeader(
                 first.required("fabric").asText(),
                 RecordPublicKey.ofHex(first.required("root").asText()),

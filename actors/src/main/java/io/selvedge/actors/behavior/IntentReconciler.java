@@ -160,13 +160,17 @@ public final class IntentReconciler {
     }
 
     /** Returns the published records of the membership entities whose IDs match the filter. */
-    public List<SignedRecord> publishedMemberships(Predicate<String> filter) throws NoReplyException, InterruptedException {
-        return published(directory().named().values().stream()
-                .filter(entity -> entity.kind() == EntityKind.MEMBERSHIP && filter.test(entity.id()))
-                .toList());
+    public List<SignedRecord> publishedMemberships(Predicate<String> filter)
+            throws NoReplyException, InterruptedException {
+        return published(
+                directory().named().values().stream()
+                        .filter(entity ->
+                                entity.kind() == EntityKind.MEMBERSHIP && filter.test(entity.id()))
+                        .toList());
     }
 
-    private List<SignedRecord> published(Collection<EntityId> entityIds) throws NoReplyException, InterruptedException {
+    private List<SignedRecord> published(Collection<EntityId> entityIds)
+            throws NoReplyException, InterruptedException {
         var published = new ArrayList<SignedRecord>();
         for (var entity : entityIds) {
             int size;

@@ -212,7 +212,9 @@ public final class FabricEntity implements Entity<FabricCommand, FabricEvent, Fa
         }
         var entity = command.entity();
         boolean isNamed =
-                entity.kind() == EntityKind.COMMUNITY || entity.kind() == EntityKind.SERVICE || entity.kind() == EntityKind.MEMBERSHIP;
+                entity.kind() == EntityKind.COMMUNITY
+                        || entity.kind() == EntityKind.SERVICE
+                        || entity.kind() == EntityKind.MEMBERSHIP;
         if (isNamed && !founded.named().containsKey(entity.toString())) {
             builder.emit(new Named(entity));
         }

@@ -53,10 +53,14 @@ public final class RecordOwnership {
 
     /** Returns the ID of the entity that publishes an admission, a membership or a profile. */
     public static String membershipId(String cluster, Payload payload) {
-        return Objects.requireNonNull(membershipOf(payload.type(), membershipSubject(cluster, payload)));
+        return Objects.requireNonNull(
+                membershipOf(payload.type(), membershipSubject(cluster, payload)));
     }
 
-    /** Returns the subject under which a cluster publishes an admission, its membership or its profile. */
+    /**
+     * Returns the subject under which a cluster publishes an admission, its membership or its
+     * profile.
+     */
     public static Subject membershipSubject(String cluster, Payload payload) {
         return switch (payload) {
             case ClusterAdmission admission -> ClusterAdmission.subject(cluster, admission.name());
@@ -98,7 +102,8 @@ public final class RecordOwnership {
                             .flatMap(holders)
                             .map(node -> new EntityId(EntityKind.NODE, node.toString()))
                             .orElse(new EntityId(EntityKind.CLUSTER, cluster));
-            case Scope.Site _, Scope.ClusterSet _, Scope.OfCluster _, Scope.OfExports _ -> new EntityId(EntityKind.CLUSTER, cluster);
+            case Scope.Site _, Scope.ClusterSet _, Scope.OfCluster _, Scope.OfExports _ ->
+                    new EntityId(EntityKind.CLUSTER, cluster);
         };
     }
 

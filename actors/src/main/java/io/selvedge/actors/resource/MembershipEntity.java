@@ -27,15 +27,20 @@ public final class MembershipEntity extends ResourceEntity {
     PublicationBuilder publication(ResourceState state) {
         // Odd sequence numbers are left to the profiles that are signed for join requests.
         var last = state.published();
-        var even = new PublicationState(last.epoch(), last.sequence() | 1, last.found(), last.records());
+        var even =
+                new PublicationState(
+                        last.epoch(), last.sequence() | 1, last.found(), last.records());
         var publication = new PublicationBuilder(even, signer, cluster, null);
         if (state instanceof ResourceState.Wanted(_, var payload, _)) {
-            publication.publishUnlisted(scope(payload), RecordOwnership.membershipSubject(cluster, payload), payload);
+            publication.publishUnlisted(
+                    scope(payload), RecordOwnership.membershipSubject(cluster, payload), payload);
         }
         return publication;
     }
 
-    /** Excludes the profile of a join request, which does not indicate that the journal lost data. */
+    /**
+     * Excludes the profile of a join request, which does not indicate that the journal lost data.
+     */
     @Override
     boolean isOwn(SignedRecord record) {
         return record.version().sequence() % 2 == 0;

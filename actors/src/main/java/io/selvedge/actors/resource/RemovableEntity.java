@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
  * The logic that {@link ServiceEntity} and {@link CommunityEntity} share. The entity publishes a
  * final, empty record when its resource is removed.
  */
-public abstract sealed class RemovableEntity extends ResourceEntity permits ServiceEntity, CommunityEntity {
+public abstract sealed class RemovableEntity extends ResourceEntity
+        permits ServiceEntity, CommunityEntity {
     private final RecordType type;
 
     RemovableEntity(EntityKind kind, RecordType type, String cluster, String name, Signer signer) {

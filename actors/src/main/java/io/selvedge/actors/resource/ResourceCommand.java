@@ -22,7 +22,8 @@ public sealed interface ResourceCommand extends EntityCommand {
             return switch (wanted) {
                 case Payload.Community _ -> EntityKind.COMMUNITY;
                 case ServiceSpec _ -> EntityKind.SERVICE;
-                case ClusterAdmission _, ClusterMembership _, ClusterProfile _ -> EntityKind.MEMBERSHIP;
+                case ClusterAdmission _, ClusterMembership _, ClusterProfile _ ->
+                        EntityKind.MEMBERSHIP;
                 default ->
                         throw new IllegalArgumentException(
                                 "no entity exists for record type " + wanted.type());

@@ -76,7 +76,10 @@ public abstract sealed class ResourceEntity
                 }
             }
             case ResourceCommand.Found(_, var records) ->
-                    RecordRecovery.missingRecords(signer.key(), state.published(), records.stream().filter(this::isOwn).toList())
+                    RecordRecovery.missingRecords(
+                                    signer.key(),
+                                    state.published(),
+                                    records.stream().filter(this::isOwn).toList())
                             .forEach(record -> builder.emit(new ResourceEvent.Recovered(record)));
         }
         publish(builder);

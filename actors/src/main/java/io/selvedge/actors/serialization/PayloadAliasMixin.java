@@ -10,6 +10,12 @@ import io.selvedge.model.Payload;
  * Community or service.
  */
 interface PayloadAliasMixin {
-    @JsonAlias({PayloadMixin.COMMUNITY, PayloadMixin.SERVICE, PayloadMixin.ADMISSION, PayloadMixin.MEMBERSHIP, PayloadMixin.PROFILE})
+    @JsonAlias({
+        PayloadMixin.COMMUNITY,
+        PayloadMixin.SERVICE,
+        PayloadMixin.ADMISSION,
+        PayloadMixin.MEMBERSHIP,
+        PayloadMixin.PROFILE
+    })
     Payload wanted();
 }

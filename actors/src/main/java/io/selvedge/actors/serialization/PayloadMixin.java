@@ -35,7 +35,17 @@ final class PayloadMixin {
     static final String PROFILE = "profile";
 
     private static final Map<String, Class<? extends Payload>> TYPES =
-            Map.of(COMMUNITY, Community.class, SERVICE, ServiceSpec.class, ADMISSION, ClusterAdmission.class, MEMBERSHIP, ClusterMembership.class, PROFILE, ClusterProfile.class);
+            Map.of(
+                    COMMUNITY,
+                    Community.class,
+                    SERVICE,
+                    ServiceSpec.class,
+                    ADMISSION,
+                    ClusterAdmission.class,
+                    MEMBERSHIP,
+                    ClusterMembership.class,
+                    PROFILE,
+                    ClusterProfile.class);
 
     private PayloadMixin() {}
 

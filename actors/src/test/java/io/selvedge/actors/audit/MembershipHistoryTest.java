@@ -24,12 +24,22 @@ class MembershipHistoryTest {
     @Test
     void hostShowsAdmissionAndRemovalUnderTheMembersName() {
         var admitted = (ClusterAdmission) SampleJournals.clusterSetPayloads().getFirst();
-        var removed = new ClusterAdmission(
-                admitted.name(), admitted.root(), admitted.podCidrs(), admitted.reservedCidrs(), admitted.controlCidr(), new TreeSet<>(), new TreeMap<>(), true);
+        var removed =
+                new ClusterAdmission(
+                        admitted.name(),
+                        admitted.root(),
+                        admitted.podCidrs(),
+                        admitted.reservedCidrs(),
+                        admitted.controlCidr(),
+                        new TreeSet<>(),
+                        new TreeMap<>(),
+                        true);
 
         assertThat(audit(admitted).entity().id()).isEqualTo("shanghai");
-        assertThat(audit(admitted).entry().message()).contains("shanghai is admitted", "[10.101.0.0/16]", "[all]", "[shop]");
-        assertThat(audit(removed).entry().message()).isEqualTo("cluster shanghai was removed from the cluster set");
+        assertThat(audit(admitted).entry().message())
+                .contains("shanghai is admitted", "[10.101.0.0/16]", "[all]", "[shop]");
+        assertThat(audit(removed).entry().message())
+                .isEqualTo("cluster shanghai was removed from the cluster set");
     }
 
     @Test
@@ -37,20 +47,35 @@ class MembershipHistoryTest {
         var joined = (ClusterMembership) SampleJournals.clusterSetPayloads().get(1);
 
         assertThat(audit(joined).name()).isEqualTo("wuhan");
-        assertThat(audit(joined).entry().message()).startsWith("joined the cluster set of host wuhan");
-        assertThat(audit(new ClusterMembership("wuhan", joined.hostRoot(), false)).entry().message()).startsWith("left the cluster set");
-        assertThat(audit(new ClusterMembership("beijing", joined.hostRoot(), true)).name()).as("the name of the Fabric").isNull();
+        assertThat(audit(joined).entry().message())
+                .startsWith("joined the cluster set of host wuhan");
+        assertThat(
+                        audit(new ClusterMembership("wuhan", joined.hostRoot(), false))
+                                .entry()
+                                .message())
+                .startsWith("left the cluster set");
+        assertThat(audit(new ClusterMembership("beijing", joined.hostRoot(), true)).name())
+                .as("the name of the Fabric")
+                .isNull();
     }
 
     @Test
     void aProjectionReadsTheEventsOfMemberships() {
         assertThat(AuditProjections.Source.ALL)
                 .extracting(AuditProjections.Source::tag)
-                .containsOnlyOnce(PersistenceIds.tag(new EntityId(EntityKind.MEMBERSHIP, "shanghai")));
+                .containsOnlyOnce(
+                        PersistenceIds.tag(new EntityId(EntityKind.MEMBERSHIP, "shanghai")));
     }
 
     private static AuditEvent audit(Payload payload) {
-        var entity = new EntityId(EntityKind.MEMBERSHIP, RecordOwnership.membershipId("beijing", payload));
-        return AuditEventMapper.read(entity, 1, new ResourceEvent.Declared(new IntentVersion(1, 1), payload), Instant.EPOCH, "{}");
+        var entity =
+                new EntityId(
+                        EntityKind.MEMBERSHIP, RecordOwnership.membershipId("beijing", payload));
+        return AuditEventMapper.read(
+                entity,
+                1,
+                new ResourceEvent.Declared(new IntentVersion(1, 1), payload),
+                Instant.EPOCH,
+                "{}");
     }
 }

@@ -55,9 +55,12 @@ public final class SampleJournals {
                 withService(FabricFixture.of(0, 1, 3).community("line", 1, 3).desiredState()),
                 Faults.NONE);
         for (var payload : clusterSetPayloads()) {
-            harness.authority.send(new CommandEnvelope(
-                    RecordOwnership.membershipId("beijing", payload),
-                    new ResourceCommand.Declare(harness.authority.directory().orElseThrow().mandate(), payload)));
+            harness.authority.send(
+                    new CommandEnvelope(
+                            RecordOwnership.membershipId("beijing", payload),
+                            new ResourceCommand.Declare(
+                                    harness.authority.directory().orElseThrow().mandate(),
+                                    payload)));
         }
         harness.authority.send(
                 new CommandEnvelope(
@@ -90,17 +93,39 @@ public final class SampleJournals {
         return new Batch(1, 1, first, reports);
     }
 
-    /** Returns the admission of {@code shanghai}, a membership with host {@code wuhan}, and a profile. */
+    /**
+     * Returns the admission of {@code shanghai}, a membership with host {@code wuhan}, and a
+     * profile.
+     */
     public static List<Payload> clusterSetPayloads() {
         var keys = FabricFixture.keys(50, 0);
         var pods = new TreeSet<>(List.of(Cidr.parse("10.101.0.0/16")));
-        var connector = new ClusterProfile.Connector("node0", keys.recordKey(), keys.ikeKey(), 1, List.of(IpAddress.parse("203.0.113.9")), 0);
+        var connector =
+                new ClusterProfile.Connector(
+                        "node0",
+                        keys.recordKey(),
+                        keys.ikeKey(),
+                        1,
+                        List.of(IpAddress.parse("203.0.113.9")),
+                        0);
         return List.of(
                 new ClusterAdmission(
-                        "shanghai", keys.recordKey(), pods, new TreeSet<>(), Cidr.parse("244.1.0.0/16"), new TreeSet<>(List.of("shop")),
-                        new TreeMap<>(Map.of("all", new TreeSet<>(List.of("edge1")))), false),
+                        "shanghai",
+                        keys.recordKey(),
+                        pods,
+                        new TreeSet<>(),
+                        Cidr.parse("244.1.0.0/16"),
+                        new TreeSet<>(List.of("shop")),
+                        new TreeMap<>(Map.of("all", new TreeSet<>(List.of("edge1")))),
+                        false),
                 new ClusterMembership("wuhan", keys.recordKey(), true),
-                new ClusterProfile("pudong", "east", List.of(Bytes.ofHex("0102")), List.of(connector), new TreeMap<>(Map.of("edge1", pods)), false));
+                new ClusterProfile(
+                        "pudong",
+                        "east",
+                        List.of(Bytes.ofHex("0102")),
+                        List.of(connector),
+                        new TreeMap<>(Map.of("edge1", pods)),
+                        false));
     }
 
     private static DesiredState withService(DesiredState desired) {

@@ -72,7 +72,10 @@ public final class ClusterProbeHistory {
         if (probe == null) {
             return false;
         }
-        replies = now - repliedAt > probe.failureMillis() ? 1 : Math.min(replies + 1, REQUIRED_REPLIES);
+        replies =
+                now - repliedAt > probe.failureMillis()
+                        ? 1
+                        : Math.min(replies + 1, REQUIRED_REPLIES);
         repliedAt = now;
         timeouts = 0;
         if (healthy || replies < REQUIRED_REPLIES) {
@@ -98,7 +101,8 @@ public final class ClusterProbeHistory {
     private void fail(long now) {
         healthy = false;
         replies = 0;
-        holdDownMillis = HOLD_DOWN.afterFailure(holdDownMillis, now - healthySince - holdDownMillis);
+        holdDownMillis =
+                HOLD_DOWN.afterFailure(holdDownMillis, now - healthySince - holdDownMillis);
     }
 
     public boolean isHealthy() {

@@ -79,7 +79,8 @@ public final class ClusterSaManager {
      * @param sas all IKE SAs with the remote connector
      * @param healthy whether the remote connector responds to probes through the tunnel
      */
-    public void step(Tunnel tunnel, List<IkeSa> sas, boolean healthy, long now, List<PathAction> actions) {
+    public void step(
+            Tunnel tunnel, List<IkeSa> sas, boolean healthy, long now, List<PathAction> actions) {
         observe(sas, now);
         boolean pending = false;
         for (var sa : sas) {
@@ -94,7 +95,8 @@ public final class ClusterSaManager {
                 if (now - activity(sa).since() >= (slow ? SLOW_ATTEMPT_MILLIS : ATTEMPT_MILLIS)) {
                     terminate(sa, "the remote connector does not respond", actions);
                 } else if (IkeSas.isConnecting(sa)
-                        && tunnel.connections().noneMatch(each -> each.name().equals(sa.connection()))) {
+                        && tunnel.connections()
+                                .noneMatch(each -> each.name().equals(sa.connection()))) {
                     terminate(sa, "the address of the remote connector has changed", actions);
                 }
             }
@@ -128,11 +130,17 @@ public final class ClusterSaManager {
                 || (!tunnel.preferred() && now - missingSince < INITIATE_DELAY_MILLIS)) {
             return;
         }
-        var connection = tunnel.outbound().get(attempt == null ? 0 : attempt.tries() % tunnel.outbound().size());
-        attempt = RetryState.afterWithSlowGrowth(attempt, now, SaReconciler.RETRY_MIN_MILLIS, RETRY_MAX_MILLIS);
+        var connection =
+                tunnel.outbound()
+                        .get(attempt == null ? 0 : attempt.tries() % tunnel.outbound().size());
+        attempt =
+                RetryState.afterWithSlowGrowth(
+                        attempt, now, SaReconciler.RETRY_MIN_MILLIS, RETRY_MAX_MILLIS);
         actions.add(
                 new PathAction.Initiate(
-                        Daemon.RELAY, connection, "tunnel to %s is planned but not established".formatted(tunnel.id())));
+                        Daemon.RELAY,
+                        connection,
+                        "tunnel to %s is planned but not established".formatted(tunnel.id())));
     }
 
     /**
@@ -140,9 +148,13 @@ public final class ClusterSaManager {
      * through its newest CHILD_SA. If both ends initiated at the same time, they can disagree on
      * the newest. The preferred end then rekeys its choice, which makes it the newest at both ends.
      */
-    private void deleteDuplicates(Tunnel tunnel, List<IkeSa> usable, long now, List<PathAction> actions) {
+    private void deleteDuplicates(
+            Tunnel tunnel, List<IkeSa> usable, long now, List<PathAction> actions) {
         var newest = usable.getLast();
-        long since = Math.max(rekeyedAt, usable.stream().mapToLong(sa -> activity(sa).since()).max().orElseThrow());
+        long since =
+                Math.max(
+                        rekeyedAt,
+                        usable.stream().mapToLong(sa -> activity(sa).since()).max().orElseThrow());
         boolean crossed = false;
         for (var older : usable.subList(0, usable.size() - 1)) {
             if (now - activity(older).lastPacketAt() < IDLE_MILLIS) {
@@ -173,7 +185,10 @@ public final class ClusterSaManager {
                     known == null || known.usable() != usable
                             ? new Activity(usable, now, packets, now)
                             : new Activity(
-                                    usable, known.since(), packets, packets == known.packets() ? known.lastPacketAt() : now));
+                                    usable,
+                                    known.since(),
+                                    packets,
+                                    packets == known.packets() ? known.lastPacketAt() : now));
         }
         activities = next;
     }

@@ -156,7 +156,9 @@ public final class SaReconciler {
                     new OrphanSaCleaner.Context(daemon, observed, plannedPeers, replaced, now);
             for (var sa : daemonSas) {
                 var name = IkeSas.peerOf(sa.connection());
-                if (name != null && !remoteConnectors.contains(name) && !planned.containsKey(sa.connection())) {
+                if (name != null
+                        && !remoteConnectors.contains(name)
+                        && !planned.containsKey(sa.connection())) {
                     var reason = orphans.deletionReason(sa, name, context);
                     var action =
                             reason == null

@@ -64,7 +64,11 @@ public final class ClusterPathSelector {
     private @Nullable ClusterRoutes report;
 
     /** The state of the tunnel and of the relayed path to one remote connector. */
-    private record Link(String id, ClusterSaManager sas, ClusterProbeHistory direct, ClusterProbeHistory relayed) {}
+    private record Link(
+            String id,
+            ClusterSaManager sas,
+            ClusterProbeHistory direct,
+            ClusterProbeHistory relayed) {}
 
     /** The outer addresses with which the overlay reaches the next node of a path. */
     private record Hop(IpAddress from, IpAddress to, String name) {}
@@ -109,7 +113,8 @@ public final class ClusterPathSelector {
 
         private final SortedMap<String, PlannedResource<IpResource>> routes = new TreeMap<>();
         private final List<PathAction> actions = new ArrayList<>();
-        private final Map<ClusterProbe, SortedSet<IpAddress>> probes = new EnumMap<>(ClusterProbe.class);
+        private final Map<ClusterProbe, SortedSet<IpAddress>> probes =
+                new EnumMap<>(ClusterProbe.class);
         private final SortedSet<IpAddress> reachable = new TreeSet<>();
         private final SortedMap<String, Route> ownRoutes = new TreeMap<>();
         private final SortedMap<String, ClusterPath> paths = new TreeMap<>();
@@ -117,7 +122,12 @@ public final class ClusterPathSelector {
         /** The hop to the host's connector that can relay, once the host has been evaluated. */
         private @Nullable Hop relay;
 
-        Step(Plan plan, ObservedPaths observed, Set<IpAddress> unresponsive, long now, long epochSeconds) {
+        Step(
+                Plan plan,
+                ObservedPaths observed,
+                Set<IpAddress> unresponsive,
+                long now,
+                long epochSeconds) {
             this.plan = plan;
             this.observed = observed;
             this.unresponsive = unresponsive;
@@ -137,8 +147,12 @@ public final class ClusterPathSelector {
                             selectOwnConnector(cluster, active);
                         }
                     });
-            planned.problems().forEach((name, problem) ->
-                    paths.put(name, new ClusterPath(name, NEVER_REACHED, null, problem, List.of())));
+            planned.problems()
+                    .forEach((name, problem) ->
+                            paths.put(
+                                    name,
+                                    new ClusterPath(
+                                            name, NEVER_REACHED, null, problem, List.of())));
             if (report != null || !ownRoutes.isEmpty()) {
                 report = new ClusterRoutes(ownRoutes);
             }
@@ -148,10 +162,16 @@ public final class ClusterPathSelector {
         /** Updates the health of all tunnels, and adds their IKE actions, probes and routes. */
         private void updateLinks() {
             var clusters = plan.clusterPaths().clusters().values();
-            boolean needsRelay = clusters.stream().anyMatch(each -> each.partner() && previous(each).state() != State.DIRECT);
+            boolean needsRelay =
+                    clusters.stream()
+                            .anyMatch(each ->
+                                    each.partner() && previous(each).state() != State.DIRECT);
             var next = new HashMap<IpAddress, Link>();
             for (var cluster : clusters) {
-                var kind = cluster.partner() || (cluster.host() && needsRelay) ? ClusterProbe.FAST : ClusterProbe.SLOW;
+                var kind =
+                        cluster.partner() || (cluster.host() && needsRelay)
+                                ? ClusterProbe.FAST
+                                : ClusterProbe.SLOW;
                 for (var tunnel : cluster.tunnels()) {
                     var sas = observed.withRemoteConnector(tunnel);
                     var usable = ClusterSaManager.usable(tunnel, sas);
@@ -166,7 +186,10 @@ public final class ClusterPathSelector {
                         established.put(tunnel.address(), usable.getLast());
                         probe(kind, tunnel);
                         add(
-                                new IpResource.PathRoute(tunnel.address().asCidr(), HostNetworkSettings.RELAY_DEVICE, controlAddress()),
+                                new IpResource.PathRoute(
+                                        tunnel.address().asCidr(),
+                                        HostNetworkSettings.RELAY_DEVICE,
+                                        controlAddress()),
                                 "the tunnel to %s is established".formatted(tunnel.id()));
                     }
                     if (link.direct().isHealthy()) {
@@ -183,7 +206,8 @@ public final class ClusterPathSelector {
             return new Link(
                     tunnel.id(),
                     new ClusterSaManager(),
-                    new ClusterProbeHistory(wasUsed && hasSa && before.state() == State.DIRECT, now),
+                    new ClusterProbeHistory(
+                            wasUsed && hasSa && before.state() == State.DIRECT, now),
                     new ClusterProbeHistory(wasUsed && before.state() == State.RELAYED, now));
         }
 
@@ -197,7 +221,11 @@ public final class ClusterPathSelector {
         private void selectOnConnector(RemoteCluster cluster) {
             var before = previous(cluster);
             boolean relayable = relay != null && cluster.partner();
-            cluster.tunnels().forEach(each -> link(each).relayed().update(relayable ? ClusterProbe.RELAYED : null, now));
+            cluster.tunnels()
+                    .forEach(each ->
+                            link(each)
+                                    .relayed()
+                                    .update(relayable ? ClusterProbe.RELAYED : null, now));
             var relayed = first(cluster, each -> link(each).relayed().isHealthy());
             var sibling = sibling(cluster, State.DIRECT);
             if (sibling == null && relayed == null) {
@@ -210,7 +238,8 @@ public final class ClusterPathSelector {
                                     link(each).direct().isStable(now)
                                             || (link(each).direct().isHealthy()
                                                     && before.state() == State.DIRECT
-                                                    && before.connector().equals(each.connector())));
+                                                    && before.connector()
+                                                            .equals(each.connector())));
             if (direct == null && sibling == null && relayed == null) {
                 direct = first(cluster, each -> link(each).direct().isHealthy());
             }
@@ -242,7 +271,8 @@ public final class ClusterPathSelector {
          * Adds the probes through the host, and their routes. A member has the routes even while
          * its own tunnel works, so that it can reply to the probes of the other member.
          */
-        private void updateRelayProbes(RemoteCluster cluster, boolean direct, @Nullable PeerPlan sibling) {
+        private void updateRelayProbes(
+                RemoteCluster cluster, boolean direct, @Nullable PeerPlan sibling) {
             for (var tunnel : cluster.tunnels()) {
                 var hop = cluster.partner() ? relay : null;
                 if (hop != null && !direct) {
@@ -257,7 +287,8 @@ public final class ClusterPathSelector {
                 }
                 if (hop != null && IpResource.OverlayDevice.isPlanned(plan)) {
                     add(
-                            new IpResource.OverlayRoute(tunnel.address().asCidr(), hop.from(), hop.to(), null),
+                            new IpResource.OverlayRoute(
+                                    tunnel.address().asCidr(), hop.from(), hop.to(), null),
                             "probes verify that the host relays to cluster " + cluster.name());
                 }
             }
@@ -270,7 +301,8 @@ public final class ClusterPathSelector {
             var chosen =
                     candidates.stream()
                             .filter(each -> reported(cluster, each).state() != State.DOWN)
-                            .filter(each -> each.equals(active) || !unresponsive.contains(each.address()))
+                            .filter(each ->
+                                    each.equals(active) || !unresponsive.contains(each.address()))
                             .findFirst()
                             .or(() -> candidates.stream().findFirst())
                             .orElse(null);
@@ -283,7 +315,8 @@ public final class ClusterPathSelector {
 
         /** Returns the other connectors of this cluster with an established tunnel, best first. */
         private Stream<PeerPlan> ownConnectors() {
-            return ConnectorRanker.preferred(plan.self(), plan.clusterPaths().ownConnectors()).stream()
+            return ConnectorRanker.preferred(plan.self(), plan.clusterPaths().ownConnectors())
+                    .stream()
                     .flatMap(each -> Stream.ofNullable(plan.peers().get(each)))
                     .filter(peer -> PeerSas.with(peer, observed).isEstablished());
         }
@@ -306,12 +339,14 @@ public final class ClusterPathSelector {
         }
 
         private Route route(Route before, State state, String connector) {
-            boolean unchanged = before.since() != 0 && (before.state() == State.DOWN) == (state == State.DOWN);
+            boolean unchanged =
+                    before.since() != 0 && (before.state() == State.DOWN) == (state == State.DOWN);
             return new Route(state, connector, unchanged ? before.since() : epochSeconds);
         }
 
         /** Adds the overlay routes to a cluster, and its status. */
-        private void use(RemoteCluster cluster, Route route, @Nullable Hop hop, @Nullable String via) {
+        private void use(
+                RemoteCluster cluster, Route route, @Nullable Hop hop, @Nullable String via) {
             if (hop != null && IpResource.OverlayDevice.isPlanned(plan)) {
                 for (var prefix : cluster.prefixes()) {
                     var source =
@@ -319,19 +354,24 @@ public final class ClusterPathSelector {
                                     .filter(each -> each.isV6() == prefix.isV6())
                                     .findFirst();
                     add(
-                            new IpResource.OverlayRoute(prefix, hop.from(), hop.to(), source.orElse(null)),
-                            "cluster %s is reached through %s".formatted(cluster.name(), hop.name()));
+                            new IpResource.OverlayRoute(
+                                    prefix, hop.from(), hop.to(), source.orElse(null)),
+                            "cluster %s is reached through %s"
+                                    .formatted(cluster.name(), hop.name()));
                 }
             }
             var tunnels = cluster.tunnels().stream().map(this::status).toList();
             var problem = route.state() == State.DOWN ? problem(cluster, hop != null) : null;
-            paths.put(cluster.name(), new ClusterPath(cluster.name(), route, via, problem, tunnels));
+            paths.put(
+                    cluster.name(), new ClusterPath(cluster.name(), route, via, problem, tunnels));
         }
 
         private ClusterPath.Tunnel status(Tunnel tunnel) {
             var sa = established.get(tunnel.address());
             return new ClusterPath.Tunnel(
-                    tunnel.connector(), sa == null ? null : IkeEndpoint.at(sa), reachable.contains(tunnel.address()));
+                    tunnel.connector(),
+                    sa == null ? null : IkeEndpoint.at(sa),
+                    reachable.contains(tunnel.address()));
         }
 
         private String problem(RemoteCluster cluster, boolean hasTunnel) {
@@ -352,11 +392,15 @@ public final class ClusterPathSelector {
             var targets =
                     cluster.tunnels().stream()
                             .flatMap(each -> each.outbound().stream())
-                            .map(each -> each.remoteAddresses().getFirst() + " on UDP " + each.remotePorts())
+                            .map(each ->
+                                    each.remoteAddresses().getFirst()
+                                            + " on UDP "
+                                            + each.remotePorts())
                             .collect(Collectors.joining(", "));
             return targets.isEmpty()
                     ? "the cluster has no usable public address and has not connected to this connector"
-                    : "no tunnel is established; check that the cluster is running and reachable at " + targets;
+                    : "no tunnel is established; check that the cluster is running and reachable at "
+                            + targets;
         }
 
         private Route reported(RemoteCluster cluster, PeerPlan connector) {
@@ -372,7 +416,10 @@ public final class ClusterPathSelector {
         }
 
         private Hop hop(PeerPlan connector) {
-            return new Hop(Objects.requireNonNull(plan.ownAddress()), connector.address(), connector.name());
+            return new Hop(
+                    Objects.requireNonNull(plan.ownAddress()),
+                    connector.address(),
+                    connector.name());
         }
 
         private IpAddress controlAddress() {

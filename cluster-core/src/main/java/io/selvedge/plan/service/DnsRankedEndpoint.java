@@ -54,7 +54,9 @@ public record DnsRankedEndpoint(
                 candidate,
                 verdict(candidate, spec, locality),
                 steps.stream()
-                        .filter(step -> !candidate.isRemote() && locality.shares(step, pod.node(), pod.traits().zone()))
+                        .filter(step ->
+                                !candidate.isRemote()
+                                        && locality.shares(step, pod.node(), pod.traits().zone()))
                         .findFirst()
                         .orElse(TopologyLevel.ALL),
                 false);

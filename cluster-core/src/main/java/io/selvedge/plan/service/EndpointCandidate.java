@@ -34,7 +34,11 @@ public record EndpointCandidate(
         GlobalService.@Nullable Exporter exporter) {
 
     /** Creates an endpoint of an ordinary Service. */
-    public EndpointCandidate(ServiceSpec.Pod pod, IpAddress address, LocalPods.@Nullable Entry claim, boolean lastResort) {
+    public EndpointCandidate(
+            ServiceSpec.Pod pod,
+            IpAddress address,
+            LocalPods.@Nullable Entry claim,
+            boolean lastResort) {
         this(pod, address, claim, lastResort, null);
     }
 
@@ -50,6 +54,7 @@ public record EndpointCandidate(
     public GlobalService.Proximity proximity() {
         return exporter == null ? GlobalService.Proximity.CLUSTER : exporter.proximity();
     }
+
     public boolean isGone() {
         return claim != null && claim.claim() == LocalPods.Claim.GONE;
     }

@@ -118,7 +118,10 @@ public final class EndpointLocality {
 
     /** Returns a snapshot that includes the Services that other clusters export. */
     public EndpointLocality withExports(TrustedExports exports) {
-        return exports.isEmpty() ? this : new EndpointLocality(view, plan, own, baseConfig, links, reachablePrefixes, exports);
+        return exports.isEmpty()
+                ? this
+                : new EndpointLocality(
+                        view, plan, own, baseConfig, links, reachablePrefixes, exports);
     }
 
     public ImportedServices imports() {
@@ -134,7 +137,11 @@ public final class EndpointLocality {
      * Returns the snapshot for answering DNS queries. Unlike {@link #of}, it also exists on nodes
      * where another proxy, such as kube-proxy, handles Services.
      */
-    static @Nullable EndpointLocality forDns(View view, Plan plan, Map<Subject, PeerLink> links, @Nullable EndpointLocality previous) {
+    static @Nullable EndpointLocality forDns(
+            View view,
+            Plan plan,
+            Map<Subject, PeerLink> links,
+            @Nullable EndpointLocality previous) {
         var grant = view.grant(plan.self());
         return grant == null || !plan.cni().isEmpty()
                 ? of(view, plan, links, previous)

@@ -114,10 +114,15 @@ public final class EndpointSelector {
         require(each -> !each.candidate().isGone(), Verdict.STALE);
         require(each -> each.traits().condition() != Condition.UNREADY, Verdict.UNREADY);
         require(each -> each.reach() != Reachability.NONE, Verdict.NOT_ALLOWED);
-        require(each -> !local || isRemote(each) || each.reach() == Reachability.LOCAL, Verdict.NOT_LOCAL);
+        require(
+                each -> !local || isRemote(each) || each.reach() == Reachability.LOCAL,
+                Verdict.NOT_LOCAL);
         boolean nearest = spec.distribution() == Distribution.NEAREST && !local;
         require(
-                each -> !nearest || isRemote(each) || levels().stream().anyMatch(level -> shares(level, each)),
+                each ->
+                        !nearest
+                                || isRemote(each)
+                                || levels().stream().anyMatch(level -> shares(level, each)),
                 Verdict.NOT_NEAREST);
         require(each -> each.link().state() != PeerLink.State.DOWN, Verdict.DOWN);
         prefer(each -> each.link().state() != PeerLink.State.INTERRUPTED, Verdict.DOWN);
@@ -127,11 +132,12 @@ public final class EndpointSelector {
         prefer(each -> each.reach() != Reachability.UNDERLAY, Verdict.UNENCRYPTED);
         prefer(each -> each.link().state() == PeerLink.State.STABLE, Verdict.FLAPPING);
         if (proximity != GlobalService.Proximity.CLUSTER) {
-            rule = switch (proximity) {
-                case ZONE -> Rule.CLUSTER_ZONE;
-                case REGION -> Rule.CLUSTER_REGION;
-                case CLUSTER, ALL -> Rule.ALL_CLUSTERS;
-            };
+            rule =
+                    switch (proximity) {
+                        case ZONE -> Rule.CLUSTER_ZONE;
+                        case REGION -> Rule.CLUSTER_REGION;
+                        case CLUSTER, ALL -> Rule.ALL_CLUSTERS;
+                    };
         } else if (local) {
             rule = Rule.LOCAL_POLICY;
         } else if (nearest) {

@@ -29,7 +29,11 @@ public final class GlobalServicePlanner {
      * @param local the Service of that name in the own cluster, or null
      * @param claims the reports about the local Service's pods, by reporting node
      */
-    GlobalServicePlanner(GlobalService service, @Nullable ServiceSpec local, Map<Subject, List<LocalPods.Entry>> claims, EndpointLocality locality) {
+    GlobalServicePlanner(
+            GlobalService service,
+            @Nullable ServiceSpec local,
+            Map<Subject, List<LocalPods.Entry>> claims,
+            EndpointLocality locality) {
         this.service = service;
         this.local = local;
         this.claims = claims;
@@ -49,9 +53,15 @@ public final class GlobalServicePlanner {
     /** Returns the local endpoints with their nodes' corrections, or the exported endpoints. */
     private List<EndpointCandidate> candidates(GlobalService.Exporter exporter) {
         if (exporter.isRemote() || local == null) {
-            return exporter.endpoints().stream().map(each -> new EndpointCandidate(each.pod(), each.address(), null, false, exporter)).toList();
+            return exporter.endpoints().stream()
+                    .map(each ->
+                            new EndpointCandidate(
+                                    each.pod(), each.address(), null, false, exporter))
+                    .toList();
         }
-        return EndpointCandidate.of(local, claims, locality).stream().map(each -> each.exportedBy(exporter, each.pod())).toList();
+        return EndpointCandidate.of(local, claims, locality).stream()
+                .map(each -> each.exportedBy(exporter, each.pod()))
+                .toList();
     }
 
     /**
@@ -68,14 +78,33 @@ public final class GlobalServicePlanner {
             for (var each : candidates(exporter)) {
                 var targets = new TreeMap<>(Map.of(ServiceSpec.PodAttributes.OTHER_PORTS, 0));
                 matching.forEach((name, own) -> targets.put(name, each.pod().target(own)));
-                candidates.add(each.exportedBy(exporter, each.pod().withTraits(each.pod().traits().withTargets(targets))));
+                candidates.add(
+                        each.exportedBy(
+                                exporter,
+                                each.pod().withTraits(each.pod().traits().withTargets(targets))));
             }
         }
-        var policy = local == null || service.exporters().getFirst().isRemote() ? ServiceSpec.tombstone("", "") : local;
+        var policy =
+                local == null || service.exporters().getFirst().isRemote()
+                        ? ServiceSpec.tombstone("", "")
+                        : local;
         var spec =
                 new ServiceSpec(
-                        derived.namespace(), derived.name(), derived.clusterIps(), ports, service.affinitySeconds(), policy.distribution(), new TreeSet<>(),
-                        new ServiceSpec.Options(new TreeMap<>(), policy.options().nearness(), policy.options().internalLocal(), false, false, "", false));
+                        derived.namespace(),
+                        derived.name(),
+                        derived.clusterIps(),
+                        ports,
+                        service.affinitySeconds(),
+                        policy.distribution(),
+                        new TreeSet<>(),
+                        new ServiceSpec.Options(
+                                new TreeMap<>(),
+                                policy.options().nearness(),
+                                policy.options().internalLocal(),
+                                false,
+                                false,
+                                "",
+                                false));
         return new ServicePlanner(spec, candidates, locality);
     }
 
@@ -89,7 +118,11 @@ public final class GlobalServicePlanner {
             var spec = exporter.isRemote() || local == null ? exporter.spec() : local;
             for (var candidate : candidates(exporter)) {
                 var ranked = DnsRankedEndpoint.of(candidate, spec, true, locality);
-                all.add(exporter.isRemote() && ranked.verdict() == EndpointSelector.Verdict.NOT_ALLOWED ? ranked.omit() : ranked);
+                all.add(
+                        exporter.isRemote()
+                                        && ranked.verdict() == EndpointSelector.Verdict.NOT_ALLOWED
+                                ? ranked.omit()
+                                : ranked);
             }
         }
         all.sort(DnsRankedEndpoint.ORDER);
@@ -103,10 +136,21 @@ public final class GlobalServicePlanner {
      */
     public List<DnsRankedEndpoint> nearestDnsEndpoints() {
         var all = dnsEndpoints();
-        Predicate<DnsRankedEndpoint> eligible = all.stream().anyMatch(DnsRankedEndpoint::isWorking) ? DnsRankedEndpoint::isWorking : DnsRankedEndpoint::isPublished;
-        var nearest = all.stream().filter(eligible).map(each -> each.candidate().proximity()).min(Comparator.naturalOrder()).orElse(GlobalService.Proximity.ALL);
+        Predicate<DnsRankedEndpoint> eligible =
+                all.stream().anyMatch(DnsRankedEndpoint::isWorking)
+                        ? DnsRankedEndpoint::isWorking
+                        : DnsRankedEndpoint::isPublished;
+        var nearest =
+                all.stream()
+                        .filter(eligible)
+                        .map(each -> each.candidate().proximity())
+                        .min(Comparator.naturalOrder())
+                        .orElse(GlobalService.Proximity.ALL);
         return all.stream()
-                .map(each -> eligible.test(each) && each.candidate().proximity() == nearest ? each : each.omit())
+                .map(each ->
+                        eligible.test(each) && each.candidate().proximity() == nearest
+                                ? each
+                                : each.omit())
                 .sorted(DnsRankedEndpoint.ORDER)
                 .toList();
     }

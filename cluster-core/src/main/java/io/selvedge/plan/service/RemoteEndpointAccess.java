@@ -25,8 +25,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 
 /**
- * An immutable snapshot of the imported Services, and of the remote endpoints that one node may
- * and can reach.
+ * An immutable snapshot of the imported Services, and of the remote endpoints that one node may and
+ * can reach.
  */
 final class RemoteEndpointAccess {
     private static final PeerLink DOWN = new PeerLink(PeerLink.State.DOWN, 0, 0);
@@ -43,28 +43,46 @@ final class RemoteEndpointAccess {
     /** The state of the best link to a connector, which all traffic to other clusters uses. */
     private final PeerLink connectorLink;
 
-    RemoteEndpointAccess(View view, Plan plan, Payload.NodeGrant own, Map<Subject, PeerLink> links, TrustedExports exports) {
+    RemoteEndpointAccess(
+            View view,
+            Plan plan,
+            Payload.NodeGrant own,
+            Map<Subject, PeerLink> links,
+            TrustedExports exports) {
         this.clusterSet = view.clusterSet();
         var home = clusterSet.own();
-        Function<Subject, PeerLink.State> state = connector -> links.getOrDefault(connector, PeerLink.STABLE).state();
+        Function<Subject, PeerLink.State> state =
+                connector -> links.getOrDefault(connector, PeerLink.STABLE).state();
         var connectors =
                 exports.isEmpty()
                         ? List.<Subject>of()
                         : ConnectorRanker.forReaching(plan.self(), view).stream()
                                 .filter(each -> !own.isEdge() || plan.peers().containsKey(each))
                                 .filter(each -> state.apply(each) != PeerLink.State.DOWN)
-                                .sorted(Comparator.comparing((Subject each) -> !each.equals(plan.self())).thenComparing(state))
+                                .sorted(
+                                        Comparator.comparing(
+                                                        (Subject each) -> !each.equals(plan.self()))
+                                                .thenComparing(state))
                                 .toList();
         this.imports = new ImportedServices(view, exports, connectors);
-        this.connectorLink = connectors.isEmpty() ? DOWN : new PeerLink(state.apply(connectors.getFirst()), 0, 0);
+        this.connectorLink =
+                connectors.isEmpty()
+                        ? DOWN
+                        : new PeerLink(state.apply(connectors.getFirst()), 0, 0);
         if (home != null && !exports.isEmpty()) {
             var member = own.isEdge() ? own.name() : ClusterAdmission.CLOUD_MEMBER;
-            home.admission().communities().forEach((community, members) -> {
-                if (members.contains(member)) {
-                    var shared = home.podCidrs(community);
-                    communities.put(community, own.isEdge() ? Cidr.intersection(own.podCidrs(), shared) : shared);
-                }
-            });
+            home.admission()
+                    .communities()
+                    .forEach((community, members) -> {
+                        if (members.contains(member)) {
+                            var shared = home.podCidrs(community);
+                            communities.put(
+                                    community,
+                                    own.isEdge()
+                                            ? Cidr.intersection(own.podCidrs(), shared)
+                                            : shared);
+                        }
+                    });
         }
     }
 
@@ -75,13 +93,16 @@ final class RemoteEndpointAccess {
     /** Returns the route to an endpoint of a remote cluster. */
     EndpointLocality.Route route(String cluster, IpAddress address) {
         return new EndpointLocality.Route(
-                isAllowed(cluster, address) ? EndpointLocality.Reachability.TUNNEL : EndpointLocality.Reachability.NONE,
+                isAllowed(cluster, address)
+                        ? EndpointLocality.Reachability.TUNNEL
+                        : EndpointLocality.Reachability.NONE,
                 address,
                 imports.reaches(cluster) ? connectorLink : DOWN);
     }
 
     private boolean isAllowed(String cluster, IpAddress address) {
-        return allowed.computeIfAbsent(cluster, this::allowedPrefixes).stream().anyMatch(prefix -> prefix.contains(address));
+        return allowed.computeIfAbsent(cluster, this::allowedPrefixes).stream()
+                .anyMatch(prefix -> prefix.contains(address));
     }
 
     private List<Cidr> allowedPrefixes(String cluster) {
@@ -90,16 +111,20 @@ final class RemoteEndpointAccess {
         if (remote != null) {
             communities.forEach((community, own) ->
                     remote.podCidrs(community).stream()
-                            .filter(prefix -> own.stream().anyMatch(each -> each.isV6() == prefix.isV6()))
+                            .filter(prefix ->
+                                    own.stream().anyMatch(each -> each.isV6() == prefix.isV6()))
                             .forEach(prefixes::add));
         }
         return prefixes;
     }
 
-    /** Returns the imported Services whose endpoints or routes may differ from an earlier snapshot. */
+    /**
+     * Returns the imported Services whose endpoints or routes may differ from an earlier snapshot.
+     */
     Set<String> changedSince(RemoteEndpointAccess before) {
         var changed = new HashSet<>(imports.changedSince(before.imports));
-        if (!connectorLink.equals(before.connectorLink) || !communities.equals(before.communities)) {
+        if (!connectorLink.equals(before.connectorLink)
+                || !communities.equals(before.communities)) {
             changed.addAll(imports.names());
         }
         return changed;

@@ -17,13 +17,18 @@ import org.jspecify.annotations.Nullable;
  * @param plan the plan that is applied to the host
  */
 public record ServiceDnsSnapshot(
-        TrustedServices services, View view, Plan plan, Map<Subject, PeerLink> links, TrustedExports exports) {
+        TrustedServices services,
+        View view,
+        Plan plan,
+        Map<Subject, PeerLink> links,
+        TrustedExports exports) {
     public ServiceDnsSnapshot {
         links = Map.copyOf(links);
     }
 
     /** Creates the snapshot of a node that stores no exported Services. */
-    public ServiceDnsSnapshot(TrustedServices services, View view, Plan plan, Map<Subject, PeerLink> links) {
+    public ServiceDnsSnapshot(
+            TrustedServices services, View view, Plan plan, Map<Subject, PeerLink> links) {
         this(services, view, plan, links, TrustedExports.NONE);
     }
 
@@ -39,7 +44,9 @@ public record ServiceDnsSnapshot(
      */
     public @Nullable ServiceFrontendPlanner frontendTable() {
         var locality = EndpointLocality.forDns(view, plan, links, null);
-        return locality == null ? null : new ServiceFrontendPlanner(services, locality.withExports(exports));
+        return locality == null
+                ? null
+                : new ServiceFrontendPlanner(services, locality.withExports(exports));
     }
 
     /**

@@ -63,23 +63,37 @@ public final class ServiceExporter {
         return first == null
                 ? null
                 : "Service %s is not exported%s, because %s: change the Service or the Cluster on the host, or remove the label fabedge.io/global-service"
-                        .formatted(first.getKey(), rejected.size() == 1 ? "" : " (nor are %d others)".formatted(rejected.size() - 1), first.getValue());
+                        .formatted(
+                                first.getKey(),
+                                rejected.size() == 1
+                                        ? ""
+                                        : " (nor are %d others)".formatted(rejected.size() - 1),
+                                first.getValue());
     }
 
     /**
      * Returns all exports by part name, or null if they have not changed since the last call. A
      * node that is not a connector of an admitted cluster exports nothing.
      */
-    public @Nullable Map<String, ServiceSpec> next(ServiceDnsSnapshot inputs, Map<Subject, FlapDamping.ProbeResult> probes, long now) {
+    public @Nullable Map<String, ServiceSpec> next(
+            ServiceDnsSnapshot inputs, Map<Subject, FlapDamping.ProbeResult> probes, long now) {
         var own = inputs.view().clusterSet().own();
         var grant = inputs.view().grant(inputs.plan().self());
-        if (own == null || own.profile() == null || grant == null || !grant.payload().isConnector()) {
+        if (own == null
+                || own.profile() == null
+                || grant == null
+                || !grant.payload().isConnector()) {
             return stop();
         }
         var waiting = unconfirmedPeers(inputs.plan(), probes, now);
         var links = new HashMap<>(inputs.links());
         links.keySet().removeAll(waiting);
-        var locality = EndpointLocality.forDns(inputs.view(), inputs.plan(), links, planner == null ? null : planner.locality());
+        var locality =
+                EndpointLocality.forDns(
+                        inputs.view(),
+                        inputs.plan(),
+                        links,
+                        planner == null ? null : planner.locality());
         if (locality == null) {
             return stop();
         }
@@ -121,7 +135,8 @@ public final class ServiceExporter {
         return all;
     }
 
-    private Set<Subject> unconfirmedPeers(Plan plan, Map<Subject, FlapDamping.ProbeResult> probes, long now) {
+    private Set<Subject> unconfirmedPeers(
+            Plan plan, Map<Subject, FlapDamping.ProbeResult> probes, long now) {
         if (now >= graceEnd) {
             answered.clear();
             return Set.of();
@@ -137,7 +152,8 @@ public final class ServiceExporter {
     }
 
     /** Computes the export of one Service, and returns whether it has changed. */
-    private boolean update(String id, ServiceFrontendPlanner from, TrustedCluster own, TrustedServices previous) {
+    private boolean update(
+            String id, ServiceFrontendPlanner from, TrustedCluster own, TrustedServices previous) {
         var trusted = from.services().get(id);
         rejected.remove(id);
         if (trusted == null || !ExportedService.isGlobal(trusted.spec())) {
@@ -158,7 +174,8 @@ public final class ServiceExporter {
     }
 
     /** An endpoint at the address that other clusters use, with the state of the link to it. */
-    private record Exportable(ServiceSpec.Pod pod, IpAddress address, boolean lastResort, PeerLink.State link) {
+    private record Exportable(
+            ServiceSpec.Pod pod, IpAddress address, boolean lastResort, PeerLink.State link) {
         /** Returns the endpoint's rank; lower ranks are preferred. */
         int rank() {
             return (link == PeerLink.State.INTERRUPTED ? 8 : 0)
@@ -168,37 +185,70 @@ public final class ServiceExporter {
         }
     }
 
-    private List<ServiceSpec.Pod> endpoints(ServiceSpec spec, ServiceFrontendPlanner from, TrustedCluster own, TrustedServices.@Nullable TrustedService previous) {
+    private List<ServiceSpec.Pod> endpoints(
+            ServiceSpec spec,
+            ServiceFrontendPlanner from,
+            TrustedCluster own,
+            TrustedServices.@Nullable TrustedService previous) {
         var locality = from.locality();
-        var shared = own.admission().communities().keySet().stream().flatMap(community -> own.podCidrs(community).stream()).toList();
-        var exportedBefore = previous == null ? null : previous.spec().pods().stream().map(ServiceSpec.Pod::address).collect(Collectors.toSet());
+        var shared =
+                own.admission().communities().keySet().stream()
+                        .flatMap(community -> own.podCidrs(community).stream())
+                        .toList();
+        var exportedBefore =
+                previous == null
+                        ? null
+                        : previous.spec().pods().stream()
+                                .map(ServiceSpec.Pod::address)
+                                .collect(Collectors.toSet());
         var usable = new ArrayList<Exportable>();
         for (var each : EndpointCandidate.of(spec, from.claimsOf(spec.id()), locality)) {
             var address = locality.addressForOtherClusters(each);
-            var node = each.pod().node() != null ? each.pod().node() : locality.view().podCidrOwner(each.address().asCidr());
+            var node =
+                    each.pod().node() != null
+                            ? each.pod().node()
+                            : locality.view().podCidrOwner(each.address().asCidr());
             var link = locality.link(node).state();
-            boolean serves = each.pod().traits().condition() != ServiceSpec.Condition.UNREADY || spec.options().unreadyServe();
+            boolean serves =
+                    each.pod().traits().condition() != ServiceSpec.Condition.UNREADY
+                            || spec.options().unreadyServe();
             if (address != null
                     && serves
                     && !each.isGone()
                     && link != PeerLink.State.DOWN
                     && shared.stream().anyMatch(prefix -> prefix.contains(address))
-                    && (node == null || !unconfirmed.contains(node) || exportedBefore == null || exportedBefore.contains(address))) {
-                usable.add(new Exportable(new ServiceSpec.Pod(null, each.pod().name(), address, each.pod().more()), address, each.lastResort(), link));
+                    && (node == null
+                            || !unconfirmed.contains(node)
+                            || exportedBefore == null
+                            || exportedBefore.contains(address))) {
+                usable.add(
+                        new Exportable(
+                                new ServiceSpec.Pod(
+                                        null, each.pod().name(), address, each.pod().more()),
+                                address,
+                                each.lastResort(),
+                                link));
             }
         }
         // Each pod of a headless Service has its own DNS name, so no pod can replace another.
-        return (spec.clusterIps().isEmpty() ? usable : preferred(usable)).stream().map(Exportable::pod).toList();
+        return (spec.clusterIps().isEmpty() ? usable : preferred(usable))
+                .stream().map(Exportable::pod).toList();
     }
 
     /**
      * Applies the preferences of {@link EndpointSelector} that importers cannot evaluate, among the
-     * endpoints with the same IP family and ports. A working endpoint that is not preferred
-     * is exported as draining, so that existing UDP flows to it may continue.
+     * endpoints with the same IP family and ports. A working endpoint that is not preferred is
+     * exported as draining, so that existing UDP flows to it may continue.
      */
     private static List<Exportable> preferred(List<Exportable> usable) {
         var kept = new ArrayList<Exportable>();
-        var groups = usable.stream().collect(Collectors.groupingBy(each -> List.of(each.address().isV6(), each.pod().traits().targets())));
+        var groups =
+                usable.stream()
+                        .collect(
+                                Collectors.groupingBy(each ->
+                                        List.of(
+                                                each.address().isV6(),
+                                                each.pod().traits().targets())));
         for (var group : groups.values()) {
             int best = group.stream().mapToInt(Exportable::rank).min().orElse(0);
             for (var each : group) {
@@ -206,7 +256,15 @@ public final class ServiceExporter {
                 if (each.rank() == best || traits.condition() != ServiceSpec.Condition.READY) {
                     kept.add(each);
                 } else if (each.link() != PeerLink.State.INTERRUPTED) {
-                    kept.add(new Exportable(each.pod().withTraits(traits.withCondition(ServiceSpec.Condition.DRAINING)), each.address(), each.lastResort(), each.link()));
+                    kept.add(
+                            new Exportable(
+                                    each.pod()
+                                            .withTraits(
+                                                    traits.withCondition(
+                                                            ServiceSpec.Condition.DRAINING)),
+                                    each.address(),
+                                    each.lastResort(),
+                                    each.link()));
                 }
             }
         }

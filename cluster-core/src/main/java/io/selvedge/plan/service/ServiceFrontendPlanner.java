@@ -87,10 +87,14 @@ public final class ServiceFrontendPlanner {
             return new ServicePlanner(spec, claimsOf(service), locality);
         }
         var target = targetOf(spec);
-        return target == null ? new ServicePlanner(spec.withPods(List.of()), List.of(), locality) : target.derived(spec);
+        return target == null
+                ? new ServicePlanner(spec.withPods(List.of()), List.of(), locality)
+                : target.derived(spec);
     }
 
-    /** Returns the global Service, or one cluster's part of it, to which a derived Service leads. */
+    /**
+     * Returns the global Service, or one cluster's part of it, to which a derived Service leads.
+     */
     private @Nullable GlobalServicePlanner targetOf(ServiceSpec derived) {
         var prefix = derived.namespace() + "/";
         var imports = locality.imports();
@@ -98,7 +102,9 @@ public final class ServiceFrontendPlanner {
                 DerivedServiceNames.serviceOf(
                         derived.name(),
                         start ->
-                                Stream.concat(services.namesWithPrefix(prefix + start), imports.namesWithPrefix(prefix + start))
+                                Stream.concat(
+                                                services.namesWithPrefix(prefix + start),
+                                                imports.namesWithPrefix(prefix + start))
                                         .map(id -> id.substring(prefix.length())));
         if (name == null) {
             return null;
@@ -107,8 +113,16 @@ public final class ServiceFrontendPlanner {
         if (derived.name().equals(nearest)) {
             return global(prefix + name);
         }
-        var inCluster = imports.get(prefix + name, null, cluster -> derived.name().equals(nearest + DerivedServiceNames.suffix(cluster)));
-        return inCluster == null ? null : new GlobalServicePlanner(inCluster, null, Map.of(), locality);
+        var inCluster =
+                imports.get(
+                        prefix + name,
+                        null,
+                        cluster ->
+                                derived.name()
+                                        .equals(nearest + DerivedServiceNames.suffix(cluster)));
+        return inCluster == null
+                ? null
+                : new GlobalServicePlanner(inCluster, null, Map.of(), locality);
     }
 
     /**
@@ -119,13 +133,16 @@ public final class ServiceFrontendPlanner {
         var trusted = services.get(service);
         var local = trusted == null ? null : trusted.spec();
         var merged = locality.imports().get(service, local);
-        return merged == null ? null : new GlobalServicePlanner(merged, local, claimsOf(service), locality);
+        return merged == null
+                ? null
+                : new GlobalServicePlanner(merged, local, claimsOf(service), locality);
     }
 
     /** Returns the derived Services of the global Service {@code namespace/name}. */
     public Stream<String> derivedServices(String service) {
         int name = service.indexOf('/') + 1;
-        return services.namesWithPrefix(service.substring(0, name) + DerivedServiceNames.nearest(service.substring(name)));
+        return services.namesWithPrefix(
+                service.substring(0, name) + DerivedServiceNames.nearest(service.substring(name)));
     }
 
     Map<Subject, List<LocalPods.Entry>> claimsOf(String service) {
@@ -219,7 +236,8 @@ public final class ServiceFrontendPlanner {
         return touched;
     }
 
-    private void switchTo(TrustedServices newServices, EndpointLocality newLocality, Set<Subject> rewritten) {
+    private void switchTo(
+            TrustedServices newServices, EndpointLocality newLocality, Set<Subject> rewritten) {
         rewritten.forEach(node ->
                 updateClaims(node, locality.view().pods(node), newLocality.view().pods(node)));
         services = newServices;

@@ -41,7 +41,8 @@ public final class ServicePlanner {
     }
 
     /** Creates a planner for a Service whose endpoints are not those in its specification. */
-    ServicePlanner(ServiceSpec spec, List<EndpointCandidate> candidates, EndpointLocality locality) {
+    ServicePlanner(
+            ServiceSpec spec, List<EndpointCandidate> candidates, EndpointLocality locality) {
         this.spec = spec;
         this.candidates = candidates;
         this.access = ApiServerAccess.of(spec, candidates, locality);

@@ -31,13 +31,17 @@ public final class ClusterSetQuotas {
             return null;
         }
         if (!(scope instanceof Scope.OfExports(var name))) {
-            return scope instanceof Scope.ClusterSet ? RecordQuota.ADMISSIONS : RecordQuota.PROFILES;
+            return scope instanceof Scope.ClusterSet
+                    ? RecordQuota.ADMISSIONS
+                    : RecordQuota.PROFILES;
         }
         var cluster = rules.clusterSet().clusters().get(name);
         if (cluster == null || !cluster.hasConnector(writer)) {
             return null;
         }
-        return name.equals(rules.clusterSet().self()) ? RecordQuota.OWN_EXPORTS : RecordQuota.remoteExports(cluster.connectors().size());
+        return name.equals(rules.clusterSet().self())
+                ? RecordQuota.OWN_EXPORTS
+                : RecordQuota.remoteExports(cluster.connectors().size());
     }
 
     boolean isReplicated(Scope scope) {

@@ -78,9 +78,7 @@ final class EagerPush {
      * links, so anti-entropy distributes the excess instead.
      */
     private boolean isBulk(ScopeIndex index, GossipNeighbour from, GossipEffects effects) {
-        if (replicated.all()
-                || index.scope().isInView()
-                || !from.info().isConnectorOrAuthority()) {
+        if (replicated.all() || index.scope().isInView() || !from.info().isConnectorOrAuthority()) {
             return false;
         }
         return !services.tryTake(1, effects.now);

@@ -118,7 +118,8 @@ final class WriterQuotas {
 
     private TokenBucket rate(SignedRecord record, @Nullable RecordQuota assigned, Instant now) {
         if (assigned != null && usesClusterSetQuota(record)) {
-            return scopeRates.computeIfAbsent(record.scope(), _ -> new TokenBucket(assigned.rate(), now));
+            return scopeRates.computeIfAbsent(
+                    record.scope(), _ -> new TokenBucket(assigned.rate(), now));
         }
         var writer = record.header().writer();
         return assigned == null
@@ -135,7 +136,9 @@ final class WriterQuotas {
         if (countedRevision != records.revision()) {
             unknownBytes =
                     records.usages().stream()
-                            .filter(usage -> quotaOf.apply(usage.writer()) == null && !isRemote(usage.writer()))
+                            .filter(usage ->
+                                    quotaOf.apply(usage.writer()) == null
+                                            && !isRemote(usage.writer()))
                             .mapToLong(WriterStorageUsage.Usage::bytes)
                             .sum();
             countedRevision = records.revision();

@@ -59,7 +59,8 @@ final class ClusterGossip {
     private final Replica replica;
     private final Gossip gossip;
     private final DatagramAuthenticator authenticator;
-    private final KeyedLimiter<String> clusterRates = new KeyedLimiter<>(FloodLimits.CLUSTER_GOSSIP_BYTES);
+    private final KeyedLimiter<String> clusterRates =
+            new KeyedLimiter<>(FloodLimits.CLUSTER_GOSSIP_BYTES);
     private final Map<String, RejectionCounts> rejections = new TreeMap<>();
     private SortedMap<Subject, Peer> peers = new TreeMap<>();
     private Map<IpAddress, Peer> peersByAddress = Map.of();
@@ -99,20 +100,27 @@ final class ClusterGossip {
         this.store = store;
         this.rules = rules;
         this.replica = replica;
-        SignatureVerifier counting = (key, bytes, signature) -> {
-            signatureChecks++;
-            return verifier.verify(key, bytes, signature);
-        };
+        SignatureVerifier counting =
+                (key, bytes, signature) -> {
+                    signatureChecks++;
+                    return verifier.verify(key, bytes, signature);
+                };
         this.gossip = new Gossip(Set.of(), store.newSubset(), counting::verify, settings);
         this.authenticator = new DatagramAuthenticator(self.subject(), verifier, settings);
     }
 
-    /** Returns the control address of the connector with the given key, or null if there is none. */
+    /**
+     * Returns the control address of the connector with the given key, or null if there is none.
+     */
     static @Nullable IpAddress controlAddress(ClusterSetView clusterSet, RecordPublicKey key) {
         var own = clusterSet.own();
         return own == null
                 ? null
-                : own.connectors().stream().filter(each -> each.recordKey().equals(key)).map(own.admission()::controlAddress).findFirst().orElse(null);
+                : own.connectors().stream()
+                        .filter(each -> each.recordKey().equals(key))
+                        .map(own.admission()::controlAddress)
+                        .findFirst()
+                        .orElse(null);
     }
 
     /** Returns the cluster set that this cluster has just left, or null if it is not leaving. */
@@ -126,7 +134,8 @@ final class ClusterGossip {
     }
 
     /** Applies a changed cluster set. */
-    void update(ClusterSetRules next, ClusterSetQuotas quotas, Instant now, RandomGenerator random) {
+    void update(
+            ClusterSetRules next, ClusterSetQuotas quotas, Instant now, RandomGenerator random) {
         var clusterSet = next.clusterSet();
         if (controlAddress(clusterSet, self.signer().key()) == null) {
             if (leaveTicks < 0) {
@@ -138,13 +147,18 @@ final class ClusterGossip {
         leaveTicks = -1;
         rules = next;
         updatePeers(clusterSet);
-        var subscriptions = clusterSet.isHost() ? ScopeSubscriptions.ALL : ScopeSubscriptions.of(next.subscriptions(next::isReplicated));
+        var subscriptions =
+                clusterSet.isHost()
+                        ? ScopeSubscriptions.ALL
+                        : ScopeSubscriptions.of(next.subscriptions(next::isReplicated));
         on(new Gossip.GarbageFound(List.of(), this::isGarbage), now, random);
         on(new Gossip.AclsChanged(peer -> acl(next, peer.cluster())), now, random);
         on(new Gossip.ClusterSetChanged(quotas), now, random);
         on(new Gossip.Subscribed(subscriptions), now, random);
         for (var scope : store.scopes()) {
-            if (scope.spansClusters() && subscriptions.covers(scope) && !store.digest(scope).equals(gossip.records().digest(scope))) {
+            if (scope.spansClusters()
+                    && subscriptions.covers(scope)
+                    && !store.digest(scope).equals(gossip.records().digest(scope))) {
                 store.records(scope).forEach(gossip.records()::merge);
             }
         }
@@ -153,7 +167,9 @@ final class ClusterGossip {
 
     /** Returns the scopes that a cluster may read. The host reads all, in order to pass them on. */
     private static ScopeAcl acl(ClusterSetRules rules, String cluster) {
-        return cluster.equals(rules.clusterSet().host()) ? ScopeAcl.ALL : new ScopeAcl(false, scope -> rules.clusterMayRead(cluster, scope));
+        return cluster.equals(rules.clusterSet().host())
+                ? ScopeAcl.ALL
+                : new ScopeAcl(false, scope -> rules.clusterMayRead(cluster, scope));
     }
 
     private void updatePeers(ClusterSetView clusterSet) {
@@ -162,7 +178,12 @@ final class ClusterGossip {
             if (clusterSet.arePeers(clusterSet.self(), cluster.name())) {
                 for (var connector : cluster.connectors()) {
                     var id = new Subject(cluster.name(), connector.name());
-                    next.put(id, new Peer(id, cluster.admission().controlAddress(connector), connector.recordKey()));
+                    next.put(
+                            id,
+                            new Peer(
+                                    id,
+                                    cluster.admission().controlAddress(connector),
+                                    connector.recordKey()));
                 }
             }
         }
@@ -172,13 +193,22 @@ final class ClusterGossip {
                 var admission = ClusterAdmission.subject(clusterSet.host(), id.cluster());
                 var host = clusterSet.clusters().get(clusterSet.host());
                 for (var writer : host == null ? List.<RecordPublicKey>of() : host.authorities()) {
-                    sendLast(id, store.records(new RecordSlot(new Scope.ClusterSet(), RecordType.CLUSTER_ADMISSION, admission, writer)));
+                    sendLast(
+                            id,
+                            store.records(
+                                    new RecordSlot(
+                                            new Scope.ClusterSet(),
+                                            RecordType.CLUSTER_ADMISSION,
+                                            admission,
+                                            writer)));
                 }
             }
         }
         peers = next;
         rejections.keySet().retainAll(clusterSet.clusters().keySet());
-        peersByAddress = next.values().stream().collect(Collectors.toMap(Peer::controlAddress, peer -> peer));
+        peersByAddress =
+                next.values().stream()
+                        .collect(Collectors.toMap(Peer::controlAddress, peer -> peer));
     }
 
     private void sendOwnProfile() {
@@ -186,7 +216,9 @@ final class ClusterGossip {
         neighbours.keySet().forEach(id -> sendLast(id, profiles));
     }
 
-    /** Sends records regardless of queues and budgets, because no later exchange will repair a loss. */
+    /**
+     * Sends records regardless of queues and budgets, because no later exchange will repair a loss.
+     */
     private void sendLast(Subject to, List<SignedRecord> records) {
         for (var record : records) {
             for (int i = 0; i < LAST_RECORD_COPIES; i++) {
@@ -215,7 +247,11 @@ final class ClusterGossip {
         }
         if (!live.equals(neighbours)) {
             neighbours = live;
-            on(new Gossip.NeighboursChanged(rules.clusterSet().self(), GossipRateLimitTier.CONNECTOR, live), now, random);
+            on(
+                    new Gossip.NeighboursChanged(
+                            rules.clusterSet().self(), GossipRateLimitTier.CONNECTOR, live),
+                    now,
+                    random);
         }
     }
 
@@ -236,7 +272,10 @@ final class ClusterGossip {
     void receive(IpAddress from, Bytes bytes, Instant now, RandomGenerator random) {
         var peer = peersByAddress.get(from);
         if (peer == null) {
-            reject(from, RejectionReason.NOT_A_NODE, "the source address does not belong to a connector of the host or of a partner");
+            reject(
+                    from,
+                    RejectionReason.NOT_A_NODE,
+                    "the source address does not belong to a connector of the host or of a partner");
             return;
         }
         var cluster = peer.id().cluster();
@@ -245,13 +284,15 @@ final class ClusterGossip {
             return;
         }
         switch (authenticator.admitRemote(peer.id(), peer.key(), bytes)) {
-            case DatagramAuthenticator.Rejected(var cause, var detail) -> reject(peer.id(), cause, detail);
+            case DatagramAuthenticator.Rejected(var cause, var detail) ->
+                    reject(peer.id(), cause, detail);
             case DatagramAuthenticator.Admitted(var id, var message) -> {
                 signatureChecks = 0;
                 hasRejected = false;
                 on(new Gossip.Received(id, message), now, random);
                 if (hasRejected) {
-                    clusterRates.penalize(cluster, (long) signatureChecks * SignedDatagram.COST_MIN);
+                    clusterRates.penalize(
+                            cluster, (long) signatureChecks * SignedDatagram.COST_MIN);
                 }
             }
         }
@@ -269,7 +310,8 @@ final class ClusterGossip {
             if (!record.scope().spansClusters()) {
                 continue;
             }
-            if (clusterSet.isHost() || record.header().subject().cluster().equals(clusterSet.self())) {
+            if (clusterSet.isHost()
+                    || record.header().subject().cluster().equals(clusterSet.self())) {
                 pushed.add(record);
             } else {
                 gossip.records().merge(record);
@@ -285,9 +327,15 @@ final class ClusterGossip {
         records.forEach(gossip.records()::remove);
     }
 
-    /** Finds the records that the node's store has lost to corruption, so that they are fetched again. */
+    /**
+     * Finds the records that the node's store has lost to corruption, so that they are fetched
+     * again.
+     */
     void onCorruption(Set<Scope> scopes) {
-        scopes.forEach(scope -> gossip.records().matching(scope, entry -> store.entry(scope, entry.slotHash()) == null).forEach(gossip.records()::remove));
+        scopes.forEach(scope ->
+                gossip.records()
+                        .matching(scope, entry -> store.entry(scope, entry.slotHash()) == null)
+                        .forEach(gossip.records()::remove));
     }
 
     void evictBodies() {
@@ -307,12 +355,18 @@ final class ClusterGossip {
             switch (effect) {
                 case Gossip.Stored(var records) when input instanceof Gossip.Received -> {
                     replica.store(records, now, random);
-                    records.stream().filter(record -> !isStored(record)).forEach(gossip.records()::remove);
+                    records.stream()
+                            .filter(record -> !isStored(record))
+                            .forEach(gossip.records()::remove);
                 }
                 case Gossip.Send(var to, var message) -> send(to, message);
-                case Gossip.Rejected(var from, var cause, var detail) -> reject(from, cause, detail);
+                case Gossip.Rejected(var from, var cause, var detail) ->
+                        reject(from, cause, detail);
                 // Only the node's own store decides what is on disk.
-                case Gossip.Stored _, Gossip.Dropped _, Gossip.CorruptionDetected _, Gossip.OwnVersionConflict _ -> {}
+                case Gossip.Stored _,
+                        Gossip.Dropped _,
+                        Gossip.CorruptionDetected _,
+                        Gossip.OwnVersionConflict _ -> {}
             }
         }
     }
@@ -320,7 +374,8 @@ final class ClusterGossip {
     private void send(Subject to, GossipMessage message) {
         var peer = peers.get(to);
         if (peer != null) {
-            replica.emit(new ReplicaEffect.SendRemote(peer.controlAddress(), replica.sign(message)));
+            replica.emit(
+                    new ReplicaEffect.SendRemote(peer.controlAddress(), replica.sign(message)));
         }
     }
 

@@ -54,7 +54,8 @@ final class ClusterSetGate {
     private long ticks;
 
     /** The part of the cluster set that determines which exports of one cluster are valid. */
-    private record ExportRights(SortedSet<Cidr> podCidrs, SortedSet<String> namespaces, List<RecordPublicKey> writers) {
+    private record ExportRights(
+            SortedSet<Cidr> podCidrs, SortedSet<String> namespaces, List<RecordPublicKey> writers) {
         static @Nullable ExportRights of(View view, Scope.OfExports scope) {
             var cluster = view.clusterSet().clusters().get(scope.cluster());
             return cluster == null || !view.clusterSetRules().isReplicated(scope)
@@ -62,7 +63,9 @@ final class ClusterSetGate {
                     : new ExportRights(
                             cluster.admission().podCidrs(),
                             cluster.admission().exportNamespaces(),
-                            cluster.connectors().stream().map(ClusterProfile.Connector::recordKey).toList());
+                            cluster.connectors().stream()
+                                    .map(ClusterProfile.Connector::recordKey)
+                                    .toList());
         }
     }
 
@@ -102,18 +105,27 @@ final class ClusterSetGate {
         }
         var entry = records.entry(record.scope(), record.slotHash());
         var index = records.index(record.scope());
-        if (entry == null && index != null && record.scope() instanceof Scope.OfCluster && index.size() >= MAX_PROFILE_RECORDS) {
+        if (entry == null
+                && index != null
+                && record.scope() instanceof Scope.OfCluster
+                && index.size() >= MAX_PROFILE_RECORDS) {
             return false;
         }
-        long limit = record.scope() instanceof Scope.OfExports ? maxStoredBytes / 2 : maxStoredBytes / 4 * 3;
+        long limit =
+                record.scope() instanceof Scope.OfExports
+                        ? maxStoredBytes / 2
+                        : maxStoredBytes / 4 * 3;
         return records.bytes() + record.size() <= limit
-                || (entry != null && !entry.version().equals(record.version()) && record.size() <= entry.bytes());
+                || (entry != null
+                        && !entry.version().equals(record.version())
+                        && record.size() <= entry.bytes());
     }
 
     private boolean isValidExport(SignedRecord record, View view) {
         var header = record.header();
         var known = rosters.get(record.scope());
-        if (!view.clusterSetRules().isReplicated(record.scope()) || (known != null && known.isDeleted(header))) {
+        if (!view.clusterSetRules().isReplicated(record.scope())
+                || (known != null && known.isDeleted(header))) {
             return false;
         }
         var decoded = record.decode().orElse(null);
@@ -139,7 +151,9 @@ final class ClusterSetGate {
         if (clusterSet.isHost() || !record.scope().equals(new Scope.OfCluster(clusterSet.host()))) {
             return false;
         }
-        if (deferralTicks > 0 && view.clusterSetRules().hasOwnAdmission() && !view.with(record).clusterSetRules().hasOwnAdmission()) {
+        if (deferralTicks > 0
+                && view.clusterSetRules().hasOwnAdmission()
+                && !view.with(record).clusterSetRules().hasOwnAdmission()) {
             retry |= !record.equals(deferredProfile);
             deferredProfile = record;
             return true;
@@ -172,19 +186,25 @@ final class ClusterSetGate {
         if (!rules.hasMembershipRecord()) {
             return List.of();
         }
-        if (!view.clusterSet().isMember() || (deferredProfile != null && records.previewMerge(deferredProfile) != RecordSet.MergeResult.ACCEPTED)) {
+        if (!view.clusterSet().isMember()
+                || (deferredProfile != null
+                        && records.previewMerge(deferredProfile)
+                                != RecordSet.MergeResult.ACCEPTED)) {
             deferredProfile = null;
             deferralTicks = AuthorityHandover.TIMEOUT_TICKS;
         }
-        rights.entrySet().removeIf(each -> !each.getValue().equals(ExportRights.of(view, each.getKey())));
+        rights.entrySet()
+                .removeIf(each -> !each.getValue().equals(ExportRights.of(view, each.getKey())));
         var garbage = new ArrayList<SignedRecord>();
         for (var scope : records.scopes()) {
             if (scope instanceof Scope.OfExports exports) {
                 if (!rights.containsKey(exports)) {
                     unswept.add(scope);
                 }
-            } else if (scope.spansClusters() && !(deferredProfile != null && scope instanceof Scope.ClusterSet)) {
-                garbage.addAll(records.matching(scope, entry -> rules.isGarbage(scope, entry.writer())));
+            } else if (scope.spansClusters()
+                    && !(deferredProfile != null && scope instanceof Scope.ClusterSet)) {
+                garbage.addAll(
+                        records.matching(scope, entry -> rules.isGarbage(scope, entry.writer())));
             }
         }
         return garbage;
@@ -203,7 +223,9 @@ final class ClusterSetGate {
                 var now = ExportRights.of(view, exports);
                 rights.compute(exports, (_, _) -> now);
                 rosters.compute(scope, (_, _) -> now == null ? null : rostersAmong(stored));
-                stored.stream().filter(record -> !isValidExport(record, view)).forEach(garbage::add);
+                stored.stream()
+                        .filter(record -> !isValidExport(record, view))
+                        .forEach(garbage::add);
                 nextSweep.put(scope, ticks + 1 + stored.size() / SWEPT_PER_TICK);
                 unswept.remove(scope);
             }

@@ -102,21 +102,25 @@ final class DatagramAuthenticator {
         }
     }
 
-    /** Authenticates a datagram from a remote connector. The caller must limit the sender's rate. */
+    /**
+     * Authenticates a datagram from a remote connector. The caller must limit the sender's rate.
+     */
     Result admitRemote(Subject from, RecordPublicKey key, Bytes bytes) {
         try {
             var datagram = SignedDatagram.parse(bytes);
             return key.equals(datagram.sender())
                     ? verify(from, datagram, bytes)
-                    : new Rejected(RejectionReason.WRONG_KEY, "the signing key does not match the profile of the sender's cluster");
+                    : new Rejected(
+                            RejectionReason.WRONG_KEY,
+                            "the signing key does not match the profile of the sender's cluster");
         } catch (MalformedRecord malformed) {
             return new Rejected(RejectionReason.MALFORMED, String.valueOf(malformed.getMessage()));
         }
     }
 
-    private Result verify(Subject from, SignedDatagram datagram, Bytes bytes) throws MalformedRecord {
-        var message =
-                datagram.message(verified.get(bytes) == null ? verifier : SKIP_VERIFICATION);
+    private Result verify(Subject from, SignedDatagram datagram, Bytes bytes)
+            throws MalformedRecord {
+        var message = datagram.message(verified.get(bytes) == null ? verifier : SKIP_VERIFICATION);
         if (message == null) {
             return new Rejected(RejectionReason.BAD_SIGNATURE, "the signature is invalid");
         }

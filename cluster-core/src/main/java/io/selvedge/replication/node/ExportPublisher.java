@@ -75,7 +75,9 @@ final class ExportPublisher {
     /** Notes a deleted record, so that an export that is still desired is published again. */
     void onDeleted(SignedRecord record) {
         var part = ExportedService.partOf(record.header().subject());
-        if (record.header().writer().equals(key) && published != null && (part == null || published.containsKey(part))) {
+        if (record.header().writer().equals(key)
+                && published != null
+                && (part == null || published.containsKey(part))) {
             invalidate();
         }
     }
@@ -91,7 +93,10 @@ final class ExportPublisher {
             cluster = now;
             invalidate();
         }
-        if (desired == null || now == null || !now.hasConnector(key) || (!dirty && published != null)) {
+        if (desired == null
+                || now == null
+                || !now.hasConnector(key)
+                || (!dirty && published != null)) {
             return List.of();
         }
         dirty = false;
@@ -122,25 +127,29 @@ final class ExportPublisher {
         var parts = new HashMap<String, ServiceSpec>();
         for (var record : stored.decoded(scope)) {
             var part = ExportedService.partOf(record.header().subject());
-            if (part != null && record.header().writer().equals(key) && record.payload() instanceof ExportedService(var spec)) {
+            if (part != null
+                    && record.header().writer().equals(key)
+                    && record.payload() instanceof ExportedService(var spec)) {
                 parts.put(part, spec);
             }
         }
         return parts;
     }
 
-    private boolean trySign(ClusterAdmission admission, String part, ServiceSpec spec, List<SignedRecord> signed) {
+    private boolean trySign(
+            ClusterAdmission admission, String part, ServiceSpec spec, List<SignedRecord> signed) {
         var problem = ExportLimits.violation(spec, admission);
         if (problem == null) {
             try {
                 var version = own.nextVersion();
-                var header = new RecordHeader(
-                        RecordType.EXPORTED_SERVICE,
-                        ExportedService.subject(admission.name(), part),
-                        key,
-                        new Scope.OfExports(admission.name()),
-                        version,
-                        publication(version));
+                var header =
+                        new RecordHeader(
+                                RecordType.EXPORTED_SERVICE,
+                                ExportedService.subject(admission.name(), part),
+                                key,
+                                new Scope.OfExports(admission.name()),
+                                version,
+                                publication(version));
                 signed.add(own.sign(header, new ExportedService(spec)));
                 return true;
             } catch (IllegalArgumentException unsupported) {
@@ -152,17 +161,29 @@ final class ExportPublisher {
     }
 
     private List<SignedRecord> roster(Scope.OfExports scope, Set<String> parts) {
-        var hashes = parts.stream()
-                .map(part -> Rosters.hash(RecordType.EXPORTED_SERVICE, ExportedService.subject(scope.cluster(), part)))
-                .sorted()
-                .toList();
+        var hashes =
+                parts.stream()
+                        .map(part ->
+                                Rosters.hash(
+                                        RecordType.EXPORTED_SERVICE,
+                                        ExportedService.subject(scope.cluster(), part)))
+                        .sorted()
+                        .toList();
         int size = Payload.Roster.MAX_LIVE;
         int count = Math.max(1, Math.ceilDiv(hashes.size(), size));
         long publication = publication(own.nextVersion());
         var slices = new ArrayList<SignedRecord>();
         for (int i = 0; i < count; i++) {
-            var live = new TreeSet<>(hashes.subList(i * size, Math.min(hashes.size(), (i + 1) * size)));
-            var header = new RecordHeader(RecordType.ROSTER, rosterSubject(scope.cluster(), i), key, scope, own.nextVersion());
+            var live =
+                    new TreeSet<>(
+                            hashes.subList(i * size, Math.min(hashes.size(), (i + 1) * size)));
+            var header =
+                    new RecordHeader(
+                            RecordType.ROSTER,
+                            rosterSubject(scope.cluster(), i),
+                            key,
+                            scope,
+                            own.nextVersion());
             slices.add(own.sign(header, new Payload.Roster(publication, i, count, live)));
         }
         return slices;
@@ -174,6 +195,7 @@ final class ExportPublisher {
      */
     private static long publication(RecordVersion version) {
         long epoch = Math.min(version.epoch(), Long.MAX_VALUE >> SEQUENCE_BITS);
-        return (epoch << SEQUENCE_BITS) | Math.clamp(version.sequence(), 1, (1L << SEQUENCE_BITS) - 1);
+        return (epoch << SEQUENCE_BITS)
+                | Math.clamp(version.sequence(), 1, (1L << SEQUENCE_BITS) - 1);
     }
 }

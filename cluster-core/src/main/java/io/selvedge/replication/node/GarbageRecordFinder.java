@@ -20,10 +20,7 @@ final class GarbageRecordFinder {
     /** Returns all stored records that are garbage according to the view. */
     static List<SignedRecord> all(RecordSet stored, View view) {
         var garbage =
-                inScopes(
-                        stored.scopes().stream().filter(Scope::isInView).toList(),
-                        stored,
-                        view);
+                inScopes(stored.scopes().stream().filter(Scope::isInView).toList(), stored, view);
         // Service records are numerous and become garbage only when their writer is revoked, so
         // read only the records of revoked writers.
         for (var usage : stored.usages()) {

@@ -56,7 +56,13 @@ final class LocalRecordPublisher {
             if (header.writer().equals(signer.key())) {
                 records.add(
                         signer.sign(
-                                new RecordHeader(header.type(), header.subject(), header.writer(), header.scope(), versions.next(), header.publication()),
+                                new RecordHeader(
+                                        header.type(),
+                                        header.subject(),
+                                        header.writer(),
+                                        header.scope(),
+                                        versions.next(),
+                                        header.publication()),
                                 decoded.payload()));
             }
         }

@@ -146,7 +146,14 @@ public final class RecordReplica {
         this.settings = settings;
         this.clusterSetGate = new ClusterSetGate(stored, settings);
         this.ownExports =
-                new ExportPublisher(own, self.signer().key(), problem -> reject(self.subject().toString(), RejectionReason.NOT_GRANTED, problem));
+                new ExportPublisher(
+                        own,
+                        self.signer().key(),
+                        problem ->
+                                reject(
+                                        self.subject().toString(),
+                                        RejectionReason.NOT_GRANTED,
+                                        problem));
         this.view =
                 View.of(
                         stored.scopes().stream()
@@ -295,15 +302,30 @@ public final class RecordReplica {
      */
     private void publish(Collection<SignedRecord> records, Instant now, RandomGenerator random) {
         fromTrustedSource = true;
-        gossip(new Gossip.Published(records.stream().filter(record -> !record.scope().spansClusters()).toList()), now, random);
+        gossip(
+                new Gossip.Published(
+                        records.stream()
+                                .filter(record -> !record.scope().spansClusters())
+                                .toList()),
+                now,
+                random);
         fromTrustedSource = false;
         for (var record : records) {
             // The source passes on the records of other clusters, which could be forged.
-            if (record.scope().spansClusters() && isNew(record) && !record.equals(awaitingTrust.get(record.slot()))) {
+            if (record.scope().spansClusters()
+                    && isNew(record)
+                    && !record.equals(awaitingTrust.get(record.slot()))) {
                 if (hasValidSignature(record)) {
-                    awaitingTrust.merge(record.slot(), record, (one, other) -> one.version().compareTo(other.version()) > 0 ? one : other);
+                    awaitingTrust.merge(
+                            record.slot(),
+                            record,
+                            (one, other) ->
+                                    one.version().compareTo(other.version()) > 0 ? one : other);
                 } else {
-                    reject(self.subject().toString(), RejectionReason.BAD_SIGNATURE, record.toString());
+                    reject(
+                            self.subject().toString(),
+                            RejectionReason.BAD_SIGNATURE,
+                            record.toString());
                 }
             }
         }
@@ -352,8 +374,11 @@ public final class RecordReplica {
         appliedRules = rules;
         var quotas = new ClusterSetQuotas(rules);
         gossip(new Gossip.ClusterSetChanged(quotas), now, random);
-        if (clusterGossip == null && ClusterGossip.controlAddress(view.clusterSet(), self.signer().key()) != null) {
-            clusterGossip = new ClusterGossip(self, records(), rules, new ClusterGossipAdapter(), verifier, settings);
+        if (clusterGossip == null
+                && ClusterGossip.controlAddress(view.clusterSet(), self.signer().key()) != null) {
+            clusterGossip =
+                    new ClusterGossip(
+                            self, records(), rules, new ClusterGossipAdapter(), verifier, settings);
             clusterGossip.setReachable(remoteConnectors, now, random);
         }
         if (clusterGossip != null) {
@@ -538,7 +563,8 @@ public final class RecordReplica {
                 case Gossip.Stored(var records) -> {
                     effects.add(new ReplicaEffect.Store(records));
                     records.forEach(this::markChanged);
-                    if (input instanceof Gossip.Received && records.stream().anyMatch(this::isOwnExport)) {
+                    if (input instanceof Gossip.Received
+                            && records.stream().anyMatch(this::isOwnExport)) {
                         ownExports.invalidate();
                     }
                     if (clusterGossip != null) {
@@ -574,7 +600,8 @@ public final class RecordReplica {
     }
 
     private boolean isOwnExport(SignedRecord record) {
-        return record.scope() instanceof Scope.OfExports && record.header().writer().equals(self.signer().key());
+        return record.scope() instanceof Scope.OfExports
+                && record.header().writer().equals(self.signer().key());
     }
 
     private void markChanged(SignedRecord record) {
@@ -636,7 +663,10 @@ public final class RecordReplica {
             view = view.update(stored);
             ownRecordsDirty = true;
             gossip(new Gossip.Subscribed(view.subscriptions(self.subject())), now, random);
-            deleteGarbage(GarbageRecordFinder.since(before, stored.keySet(), records(), view), now, random);
+            deleteGarbage(
+                    GarbageRecordFinder.since(before, stored.keySet(), records(), view),
+                    now,
+                    random);
             updateClusterSet(now, random);
         }
         gossip(new Gossip.QuotasChanged(this::quota), now, random);

@@ -26,7 +26,8 @@ public final class EmbeddedTrust {
     /** Returns false if the record is a profile with an invalid embedded record. */
     static boolean isValidOrAbsent(SignedRecord record, SignatureVerifier verifier) {
         if (!record.header().type().equals(RecordType.CLUSTER_PROFILE)
-                || !(record.decode().map(DecodedRecord::payload).orElse(null) instanceof ClusterProfile profile)) {
+                || !(record.decode().map(DecodedRecord::payload).orElse(null)
+                        instanceof ClusterProfile profile)) {
             return true;
         }
         var embedded = of(profile);
@@ -38,7 +39,9 @@ public final class EmbeddedTrust {
         try {
             var record = SignedRecord.parse(bytes);
             var type = record.header().type();
-            return type.equals(RecordType.TRUST_BUNDLE) || type.equals(RecordType.REVOCATION) ? record : null;
+            return type.equals(RecordType.TRUST_BUNDLE) || type.equals(RecordType.REVOCATION)
+                    ? record
+                    : null;
         } catch (MalformedRecord malformed) {
             return null;
         }

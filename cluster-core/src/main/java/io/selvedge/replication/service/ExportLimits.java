@@ -16,7 +16,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Checks the records of exported Services against the signed limits of the exporting cluster. */
 public final class ExportLimits {
-    /** The limit on the ports of an export, because importers need rules for each port and endpoint. */
+    /**
+     * The limit on the ports of an export, because importers need rules for each port and endpoint.
+     */
     public static final int MAX_PORTS = 100;
 
     /**
@@ -38,14 +40,16 @@ public final class ExportLimits {
      */
     public static @Nullable String violation(DecodedRecord record, ClusterSetView clusterSet) {
         var header = record.header();
-        if (!(header.scope() instanceof Scope.OfExports(var name)) || !(record.payload() instanceof ExportedService(var spec))) {
+        if (!(header.scope() instanceof Scope.OfExports(var name))
+                || !(record.payload() instanceof ExportedService(var spec))) {
             return "the record is not an exported Service in a scope for exports";
         }
         var cluster = clusterSet.clusters().get(name);
         if (cluster == null) {
             return "the exporting cluster is not admitted";
         }
-        if (cluster.connectors().stream().noneMatch(each -> each.recordKey().equals(header.writer()))) {
+        if (cluster.connectors().stream()
+                .noneMatch(each -> each.recordKey().equals(header.writer()))) {
             return "the writer is not a connector of cluster " + name;
         }
         var part = ExportedService.partOf(header.subject());
@@ -64,7 +68,8 @@ public final class ExportLimits {
             return "the namespace and the name of the Service must be DNS labels";
         }
         if (!admission.mayExport(spec.namespace())) {
-            return "cluster %s may not export from namespace %s".formatted(admission.name(), spec.namespace());
+            return "cluster %s may not export from namespace %s"
+                    .formatted(admission.name(), spec.namespace());
         }
         if (DerivedServiceNames.isDerived(spec.name())) {
             return "the name %s is reserved for derived Services".formatted(spec.name());
@@ -76,8 +81,10 @@ public final class ExportLimits {
             return "Service %s has more than %d ports".formatted(spec.id(), MAX_PORTS);
         }
         for (var port : spec.ports()) {
-            if (!PROTOCOLS.contains(port.protocol()) || !(port.name().isEmpty() || isLabel(port.name()))) {
-                return "port %d of Service %s has an invalid name or protocol".formatted(port.port(), spec.id());
+            if (!PROTOCOLS.contains(port.protocol())
+                    || !(port.name().isEmpty() || isLabel(port.name()))) {
+                return "port %d of Service %s has an invalid name or protocol"
+                        .formatted(port.port(), spec.id());
             }
         }
         var permitted = Cidr.merged(admission.podCidrs());
@@ -85,10 +92,13 @@ public final class ExportLimits {
             var address = pod.address();
             var hostname = pod.traits().hostname();
             if (address == null || permitted.stream().noneMatch(cidr -> cidr.contains(address))) {
-                return "endpoint %s of Service %s is outside the pod CIDRs of cluster %s".formatted(address, spec.id(), admission.name());
+                return "endpoint %s of Service %s is outside the pod CIDRs of cluster %s"
+                        .formatted(address, spec.id(), admission.name());
             }
-            if (!POD_NAME.matcher(pod.name()).matches() || !(hostname.isEmpty() || isLabel(hostname))) {
-                return "endpoint %s of Service %s has an invalid name or hostname".formatted(address, spec.id());
+            if (!POD_NAME.matcher(pod.name()).matches()
+                    || !(hostname.isEmpty() || isLabel(hostname))) {
+                return "endpoint %s of Service %s has an invalid name or hostname"
+                        .formatted(address, spec.id());
             }
         }
         return null;

@@ -37,17 +37,25 @@ public final class ExportReader {
     private final Map<String, Limits> limits = new HashMap<>();
     private ClusterSetView clusterSet = ClusterSetView.NONE;
 
-    /** All valid exports. Services over the budget remain encoded here, because they may fit later. */
+    /**
+     * All valid exports. Services over the budget remain encoded here, because they may fit later.
+     */
     private TrustedExports exports = TrustedExports.NONE;
 
     private TrustedExports withinBudget = TrustedExports.NONE;
 
     /** The inputs that determine which exports of a cluster are valid. */
-    private record Limits(SortedSet<Cidr> podCidrs, SortedSet<String> namespaces, Map<String, RecordPublicKey> writers) {
+    private record Limits(
+            SortedSet<Cidr> podCidrs,
+            SortedSet<String> namespaces,
+            Map<String, RecordPublicKey> writers) {
         static Limits of(TrustedCluster cluster) {
             var writers = new TreeMap<String, RecordPublicKey>();
             cluster.connectors().forEach(each -> writers.put(each.name(), each.recordKey()));
-            return new Limits(cluster.admission().podCidrs(), cluster.admission().exportNamespaces(), writers);
+            return new Limits(
+                    cluster.admission().podCidrs(),
+                    cluster.admission().exportNamespaces(),
+                    writers);
         }
     }
 
@@ -83,7 +91,9 @@ public final class ExportReader {
         }
         var clusters = new TreeSet<>(before.copies().keySet());
         clusters.addAll(exports.copies().keySet());
-        clusters.stream().filter(cluster -> exports.of(cluster) != before.of(cluster)).forEach(this::applyBudget);
+        clusters.stream()
+                .filter(cluster -> exports.of(cluster) != before.of(cluster))
+                .forEach(this::applyBudget);
         return withinBudget;
     }
 
@@ -93,19 +103,27 @@ public final class ExportReader {
      */
     private void applyBudget(String cluster) {
         withinBudget = withinBudget.without(cluster);
-        long budget = cluster.equals(clusterSet.self()) ? Long.MAX_VALUE : ExportLimits.MAX_BACKENDS;
+        long budget =
+                cluster.equals(clusterSet.self()) ? Long.MAX_VALUE : ExportLimits.MAX_BACKENDS;
         var omitted = new TreeSet<String>();
-        exports.of(cluster).forEach((connector, services) -> {
-            var excess = services.overBudget(budget);
-            omitted.addAll(excess);
-            withinBudget = withinBudget.with(cluster, connector, services.without(excess));
-        });
+        exports.of(cluster)
+                .forEach((connector, services) -> {
+                    var excess = services.overBudget(budget);
+                    omitted.addAll(excess);
+                    withinBudget = withinBudget.with(cluster, connector, services.without(excess));
+                });
         if (!omitted.isEmpty()) {
-            withinBudget = withinBudget.withProblem(
-                    cluster,
-                    ("the exports of cluster %s exceed the limit of %d backends (ports times endpoints), so this cluster"
-                                    + " omits %d of those Services, such as %s: export fewer Services, ports or endpoints from %s")
-                            .formatted(cluster, ExportLimits.MAX_BACKENDS, omitted.size(), omitted.first(), cluster));
+            withinBudget =
+                    withinBudget.withProblem(
+                            cluster,
+                            ("the exports of cluster %s exceed the limit of %d backends (ports times endpoints), so this cluster"
+                                            + " omits %d of those Services, such as %s: export fewer Services, ports or endpoints from %s")
+                                    .formatted(
+                                            cluster,
+                                            ExportLimits.MAX_BACKENDS,
+                                            omitted.size(),
+                                            omitted.first(),
+                                            cluster));
         }
     }
 
@@ -128,27 +146,39 @@ public final class ExportReader {
         if (current == null) {
             return;
         }
-        current.writers().forEach((connector, key) -> {
-            var written = slots.stream().filter(slot -> slot.writer().equals(key) && slot.subject().cluster().equals(cluster)).toList();
-            if (!written.isEmpty()) {
-                var change = exports.of(cluster, connector).toBuilder();
-                written.forEach(slot -> apply(slot, stored.records(slot), change));
-                exports = exports.with(cluster, connector, change.build());
-            }
-        });
+        current.writers()
+                .forEach((connector, key) -> {
+                    var written =
+                            slots.stream()
+                                    .filter(slot ->
+                                            slot.writer().equals(key)
+                                                    && slot.subject().cluster().equals(cluster))
+                                    .toList();
+                    if (!written.isEmpty()) {
+                        var change = exports.of(cluster, connector).toBuilder();
+                        written.forEach(slot -> apply(slot, stored.records(slot), change));
+                        exports = exports.with(cluster, connector, change.build());
+                    }
+                });
     }
 
     /** Applies the records of one slot. Two records with the same version are both skipped. */
-    private void apply(RecordSlot slot, List<SignedRecord> records, TrustedServices.Builder change) {
+    private void apply(
+            RecordSlot slot, List<SignedRecord> records, TrustedServices.Builder change) {
         var part = ExportedService.partOf(slot.subject());
         var record = records.size() == 1 ? records.getFirst().decode().orElse(null) : null;
         if (part == null) {
             return;
         }
-        if (record != null && record.payload() instanceof ExportedService(var spec) && ExportLimits.violation(record, clusterSet) == null) {
+        if (record != null
+                && record.payload() instanceof ExportedService(var spec)
+                && ExportLimits.violation(record, clusterSet) == null) {
             // A hostile writer can set fields that an export must not have.
             var isTombstone = spec.equals(ServiceSpec.tombstone(spec.namespace(), spec.name()));
-            change.put(part, isTombstone ? null : ExportedService.of(spec, spec.pods()).spec(), record.header().version());
+            change.put(
+                    part,
+                    isTombstone ? null : ExportedService.of(spec, spec.pods()).spec(),
+                    record.header().version());
         } else {
             change.put(part, null, new RecordVersion(0, 0));
         }

@@ -54,7 +54,8 @@ public record GlobalService(List<Exporter> exporters) {
      *
      * @param spec the cluster's Service, in the form of an {@link ExportedService}
      */
-    public record Exporter(String cluster, String zone, String region, Proximity proximity, ServiceSpec spec) {
+    public record Exporter(
+            String cluster, String zone, String region, Proximity proximity, ServiceSpec spec) {
         public boolean isRemote() {
             return proximity != Proximity.CLUSTER;
         }
@@ -70,7 +71,8 @@ public record GlobalService(List<Exporter> exporters) {
         /** Returns the cluster's port with the same protocol and number, or null if it has none. */
         public ServiceSpec.@Nullable Port matching(ServiceSpec.Port port) {
             return spec.ports().stream()
-                    .filter(each -> each.port() == port.port() && each.protocol().equals(port.protocol()))
+                    .filter(each ->
+                            each.port() == port.port() && each.protocol().equals(port.protocol()))
                     .findFirst()
                     .orElse(null);
         }
@@ -81,7 +83,11 @@ public record GlobalService(List<Exporter> exporters) {
 
         private String describePorts() {
             return spec.ports().stream()
-                    .map(port -> (port.name().isEmpty() ? "" : port.name() + ":") + port.port() + "/" + port.protocol())
+                    .map(port ->
+                            (port.name().isEmpty() ? "" : port.name() + ":")
+                                    + port.port()
+                                    + "/"
+                                    + port.protocol())
                     .collect(Collectors.joining(", ", "[", "]"));
         }
     }
@@ -159,7 +165,9 @@ public record GlobalService(List<Exporter> exporters) {
         }
         for (var each : exporters) {
             if (each.isRemote() && !each.isHeadless()) {
-                derived.put(DerivedServiceNames.inCluster(name(), each.cluster()), new GlobalService(List.of(each)));
+                derived.put(
+                        DerivedServiceNames.inCluster(name(), each.cluster()),
+                        new GlobalService(List.of(each)));
             }
         }
         return derived;
@@ -172,7 +180,12 @@ public record GlobalService(List<Exporter> exporters) {
     public SortedSet<ServiceSpec.Port> ports() {
         var byNumber = new LinkedHashMap<String, ServiceSpec.Port>();
         for (var each : merged()) {
-            each.spec().ports().forEach(port -> byNumber.putIfAbsent(port.protocol().toLowerCase(Locale.ROOT) + "-" + port.port(), port));
+            each.spec()
+                    .ports()
+                    .forEach(port ->
+                            byNumber.putIfAbsent(
+                                    port.protocol().toLowerCase(Locale.ROOT) + "-" + port.port(),
+                                    port));
         }
         var names = new HashSet<String>();
         var ports = new TreeSet<ServiceSpec.Port>();
@@ -181,33 +194,67 @@ public record GlobalService(List<Exporter> exporters) {
             for (int attempt = 0; !names.add(name); attempt++) {
                 name = attempt == 0 ? generated : generated + "-" + attempt;
             }
-            ports.add(new ServiceSpec.Port(name, port.protocol(), port.port(), port.targetPort(), 0));
+            ports.add(
+                    new ServiceSpec.Port(name, port.protocol(), port.port(), port.targetPort(), 0));
         });
         return ports;
     }
 
     public List<Conflict> conflicts() {
         return Stream.of(
-                        conflict(Conflict.Kind.TYPE, exporters, Exporter::type, "Only the clusters with the first type serve the shared name; use the same type in all clusters"),
-                        conflict(Conflict.Kind.PORT, merged(), Exporter::describePorts, "Each port leads only to the clusters that have it; use the same ports in all clusters"))
+                        conflict(
+                                Conflict.Kind.TYPE,
+                                exporters,
+                                Exporter::type,
+                                "Only the clusters with the first type serve the shared name; use the same type in all clusters"),
+                        conflict(
+                                Conflict.Kind.PORT,
+                                merged(),
+                                Exporter::describePorts,
+                                "Each port leads only to the clusters that have it; use the same ports in all clusters"))
                 .flatMap(Optional::stream)
                 .toList();
     }
 
-    private static Optional<Conflict> conflict(Conflict.Kind kind, List<Exporter> among, Function<Exporter, String> property, String effect) {
+    private static Optional<Conflict> conflict(
+            Conflict.Kind kind,
+            List<Exporter> among,
+            Function<Exporter, String> property,
+            String effect) {
         var first = among.getFirst();
         var expected = property.apply(first);
-        var listed = Stream.concat(Stream.of(first), among.stream().filter(each -> !property.apply(each).equals(expected))).toList();
-        var differences = listed.stream().map(each -> "cluster %s has %s".formatted(each.cluster(), property.apply(each))).collect(Collectors.joining(", "));
+        var listed =
+                Stream.concat(
+                                Stream.of(first),
+                                among.stream()
+                                        .filter(each -> !property.apply(each).equals(expected)))
+                        .toList();
+        var differences =
+                listed.stream()
+                        .map(each ->
+                                "cluster %s has %s".formatted(each.cluster(), property.apply(each)))
+                        .collect(Collectors.joining(", "));
         return listed.size() == 1
                 ? Optional.empty()
-                : Optional.of(new Conflict(kind, listed.stream().map(Exporter::cluster).toList(),
-                        "The %s of Service %s differ: %s. %s.".formatted(kind == Conflict.Kind.TYPE ? "types" : "ports", first.spec().id(), differences, effect)));
+                : Optional.of(
+                        new Conflict(
+                                kind,
+                                listed.stream().map(Exporter::cluster).toList(),
+                                "The %s of Service %s differ: %s. %s."
+                                        .formatted(
+                                                kind == Conflict.Kind.TYPE ? "types" : "ports",
+                                                first.spec().id(),
+                                                differences,
+                                                effect)));
     }
 
     /** Returns the first non-empty set of: own cluster, own zone, own region, all endpoints. */
     public static List<ClusterEndpoint> nearest(Collection<ClusterEndpoint> usable) {
-        var best = usable.stream().map(each -> each.exporter().proximity()).min(Comparator.naturalOrder()).orElse(Proximity.ALL);
+        var best =
+                usable.stream()
+                        .map(each -> each.exporter().proximity())
+                        .min(Comparator.naturalOrder())
+                        .orElse(Proximity.ALL);
         return usable.stream().filter(each -> each.exporter().proximity() == best).toList();
     }
 }

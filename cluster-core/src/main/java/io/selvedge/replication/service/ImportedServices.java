@@ -38,7 +38,9 @@ public final class ImportedServices {
     /** The chosen copy of a partner's exports. */
     private record Source(TrustedCluster cluster, TrustedServices services, boolean reachable) {}
 
-    /** Creates the snapshot for a cluster as a whole, in which any connector may provide a route. */
+    /**
+     * Creates the snapshot for a cluster as a whole, in which any connector may provide a route.
+     */
     public ImportedServices(View view, TrustedExports exports) {
         this(view, exports, connectorsOf(view));
     }
@@ -54,7 +56,9 @@ public final class ImportedServices {
             return;
         }
         var usable = connectors.stream().map(view::clusterRoutes).toList();
-        var reported = Stream.concat(usable.stream(), connectorsOf(view).stream().map(view::clusterRoutes)).toList();
+        var reported =
+                Stream.concat(usable.stream(), connectorsOf(view).stream().map(view::clusterRoutes))
+                        .toList();
         for (var partner : clusterSet.partners()) {
             var name = partner.name();
             var copies = exports.of(name);
@@ -66,10 +70,17 @@ public final class ImportedServices {
                             .sorted(Comparator.comparing(routes -> !routes.reaches(name)))
                             .flatMap(routes -> Stream.ofNullable(routes.clusters().get(name)))
                             .map(ClusterRoutes.Route::connector)
-                            .filter(used -> partner.connectors().stream().anyMatch(each -> each.name().equals(used)))
+                            .filter(used ->
+                                    partner.connectors().stream()
+                                            .anyMatch(each -> each.name().equals(used)))
                             .findFirst()
                             .orElse(copies.firstKey());
-            sources.put(name, new Source(partner, exports.of(name, connector), usable.stream().anyMatch(routes -> routes.reaches(name))));
+            sources.put(
+                    name,
+                    new Source(
+                            partner,
+                            exports.of(name, connector),
+                            usable.stream().anyMatch(routes -> routes.reaches(name))));
         }
     }
 
@@ -80,7 +91,9 @@ public final class ImportedServices {
 
     /** Returns the {@code namespace/name} of every Service that a partner exports. */
     public SortedSet<String> names() {
-        return sources.values().stream().flatMap(each -> each.services().names()).collect(Collectors.toCollection(TreeSet::new));
+        return sources.values().stream()
+                .flatMap(each -> each.services().names())
+                .collect(Collectors.toCollection(TreeSet::new));
     }
 
     /** Returns the {@link #names} that start with a prefix, possibly more than once. */
@@ -113,32 +126,60 @@ public final class ImportedServices {
         return get(id, local, _ -> true);
     }
 
-    /** Merges like {@link #get(String, ServiceSpec)}, but reads only the exports of some partners. */
-    public @Nullable GlobalService get(String id, @Nullable ServiceSpec local, Predicate<String> partners) {
+    /**
+     * Merges like {@link #get(String, ServiceSpec)}, but reads only the exports of some partners.
+     */
+    public @Nullable GlobalService get(
+            String id, @Nullable ServiceSpec local, Predicate<String> partners) {
         var own = clusterSet.own();
         var exporters = new ArrayList<GlobalService.Exporter>();
         var here = own == null ? null : own.profile();
         var zone = here == null ? "" : here.zone();
         var region = here == null ? "" : here.region();
         if (local != null && ExportedService.isGlobal(local)) {
-            exporters.add(new GlobalService.Exporter(clusterSet.self(), zone, region, GlobalService.Proximity.CLUSTER, ExportedService.of(local, local.pods()).spec()));
+            exporters.add(
+                    new GlobalService.Exporter(
+                            clusterSet.self(),
+                            zone,
+                            region,
+                            GlobalService.Proximity.CLUSTER,
+                            ExportedService.of(local, local.pods()).spec()));
         }
         sources.forEach((name, source) -> {
             var exported = partners.test(name) ? source.services().get(id) : null;
             var there = source.cluster().profile();
             // The parts of an export can exceed the limit together, although each part is valid.
-            if (exported == null || there == null || own == null || exported.spec().ports().size() > ExportLimits.MAX_PORTS) {
+            if (exported == null
+                    || there == null
+                    || own == null
+                    || exported.spec().ports().size() > ExportLimits.MAX_PORTS) {
                 return;
             }
-            var shared = own.sharedWith(source.cluster()).stream().flatMap(community -> source.cluster().podCidrs(community).stream()).toList();
-            var pods = exported.spec().pods().stream().filter(pod -> isWithin(pod.address(), shared)).toList();
+            var shared =
+                    own.sharedWith(source.cluster()).stream()
+                            .flatMap(community -> source.cluster().podCidrs(community).stream())
+                            .toList();
+            var pods =
+                    exported.spec().pods().stream()
+                            .filter(pod -> isWithin(pod.address(), shared))
+                            .toList();
             var proximity =
                     !zone.isEmpty() && zone.equals(there.zone())
                             ? GlobalService.Proximity.ZONE
-                            : !region.isEmpty() && region.equals(there.region()) ? GlobalService.Proximity.REGION : GlobalService.Proximity.ALL;
-            exporters.add(new GlobalService.Exporter(name, there.zone(), there.region(), proximity, exported.spec().withPods(pods)));
+                            : !region.isEmpty() && region.equals(there.region())
+                                    ? GlobalService.Proximity.REGION
+                                    : GlobalService.Proximity.ALL;
+            exporters.add(
+                    new GlobalService.Exporter(
+                            name,
+                            there.zone(),
+                            there.region(),
+                            proximity,
+                            exported.spec().withPods(pods)));
         });
-        exporters.sort(Comparator.comparing(GlobalService.Exporter::isRemote).thenComparing(each -> !each.cluster().equals(clusterSet.host())));
+        exporters.sort(
+                Comparator.comparing(GlobalService.Exporter::isRemote)
+                        .thenComparing(each -> !each.cluster().equals(clusterSet.host())));
         return exporters.isEmpty() ? null : new GlobalService(exporters);
     }
 
@@ -152,16 +193,25 @@ public final class ImportedServices {
      */
     public Set<String> changedSince(ImportedServices before) {
         var changed = new HashSet<String>();
-        boolean sameOwn = Objects.equals(clusterSet.own(), before.clusterSet.own()) && clusterSet.host().equals(before.clusterSet.host());
+        boolean sameOwn =
+                Objects.equals(clusterSet.own(), before.clusterSet.own())
+                        && clusterSet.host().equals(before.clusterSet.host());
         var clusters = new TreeSet<>(sources.keySet());
         clusters.addAll(before.sources.keySet());
         for (var cluster : clusters) {
             var now = sources.get(cluster);
             var then = before.sources.get(cluster);
-            if (sameOwn && now != null && then != null && now.reachable() == then.reachable() && now.cluster().equals(then.cluster())) {
+            if (sameOwn
+                    && now != null
+                    && then != null
+                    && now.reachable() == then.reachable()
+                    && now.cluster().equals(then.cluster())) {
                 changed.addAll(now.services().changedSince(then.services()));
             } else {
-                Stream.of(now, then).filter(Objects::nonNull).flatMap(each -> each.services().names()).forEach(changed::add);
+                Stream.of(now, then)
+                        .filter(Objects::nonNull)
+                        .flatMap(each -> each.services().names())
+                        .forEach(changed::add);
             }
         }
         return changed;

@@ -12,10 +12,12 @@ import java.util.TreeMap;
  * cluster's exports; {@link ImportedServices} chooses among the copies.
  *
  * @param copies the Services of each connector that exports any, by cluster and connector name
- * @param problems a warning for each cluster whose exports exceed {@link ExportLimits#MAX_BACKENDS},
- *     by cluster name
+ * @param problems a warning for each cluster whose exports exceed {@link
+ *     ExportLimits#MAX_BACKENDS}, by cluster name
  */
-public record TrustedExports(SortedMap<String, SortedMap<String, TrustedServices>> copies, SortedMap<String, String> problems) {
+public record TrustedExports(
+        SortedMap<String, SortedMap<String, TrustedServices>> copies,
+        SortedMap<String, String> problems) {
     public static final TrustedExports NONE = new TrustedExports(new TreeMap<>(), new TreeMap<>());
 
     public TrustedExports {
@@ -38,7 +40,12 @@ public record TrustedExports(SortedMap<String, SortedMap<String, TrustedServices
         var byConnector = new TreeMap<>(of(cluster));
         byConnector.compute(connector, (_, _) -> services.isEmpty() ? null : services);
         var all = new TreeMap<>(copies);
-        all.compute(cluster, (_, _) -> byConnector.isEmpty() ? null : Collections.unmodifiableSortedMap(byConnector));
+        all.compute(
+                cluster,
+                (_, _) ->
+                        byConnector.isEmpty()
+                                ? null
+                                : Collections.unmodifiableSortedMap(byConnector));
         return new TrustedExports(all, problems);
     }
 

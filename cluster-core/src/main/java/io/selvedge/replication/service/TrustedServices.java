@@ -69,7 +69,14 @@ public final class TrustedServices {
      * @param pods the number of pods in the part
      */
     private record Part(
-            String name, Bytes payload, long epoch, long sequence, long nodes, long addresses, int ports, int pods) {
+            String name,
+            Bytes payload,
+            long epoch,
+            long sequence,
+            long nodes,
+            long addresses,
+            int ports,
+            int pods) {
         ServiceSpec spec() {
             try {
                 return (ServiceSpec)
@@ -143,7 +150,9 @@ public final class TrustedServices {
                                 version.sequence(),
                                 nodes,
                                 addressBits(spec),
-                                part.indexOf('#') < 0 || spec.pods().isEmpty() ? spec.ports().size() : 0,
+                                part.indexOf('#') < 0 || spec.pods().isEmpty()
+                                        ? spec.ports().size()
+                                        : 0,
                                 spec.pods().size()));
             }
             return this;
@@ -214,9 +223,9 @@ public final class TrustedServices {
     }
 
     /**
-     * Returns the services that do not fit into a budget, without decoding any service. Each service
-     * costs its ports times its pods over all its parts, with at least one of each. The services are
-     * charged in name order, and a service that does not fit is not charged.
+     * Returns the services that do not fit into a budget, without decoding any service. Each
+     * service costs its ports times its pods over all its parts, with at least one of each. The
+     * services are charged in name order, and a service that does not fit is not charged.
      */
     SortedSet<String> overBudget(long budget) {
         record Cost(String service, long backends) {}
@@ -227,7 +236,10 @@ public final class TrustedServices {
                 if (first.isFirst()) {
                     long ports = first.ports();
                     long pods = first.pods();
-                    for (; at < shard.size() && shard.get(at).name().startsWith(first.name() + "#"); at++) {
+                    for (;
+                            at < shard.size()
+                                    && shard.get(at).name().startsWith(first.name() + "#");
+                            at++) {
                         ports += shard.get(at).ports();
                         pods += shard.get(at).pods();
                     }
@@ -257,7 +269,13 @@ public final class TrustedServices {
         }
         return new TrustedServices(
                 shards.stream()
-                        .map(shard -> shard.stream().filter(part -> !services.contains(ServiceRecordSplitter.serviceOf(part.name()))).toList())
+                        .map(shard ->
+                                shard.stream()
+                                        .filter(part ->
+                                                !services.contains(
+                                                        ServiceRecordSplitter.serviceOf(
+                                                                part.name())))
+                                        .toList())
                         .toList());
     }
 

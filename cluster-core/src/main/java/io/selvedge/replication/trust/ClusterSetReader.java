@@ -29,7 +29,14 @@ final class ClusterSetReader {
 
     /** The unspecified, loopback, link-local and multicast ranges, which never contain pods. */
     private static final List<Cidr> SPECIAL_RANGES =
-            Stream.of("0.0.0.0/8", "127.0.0.0/8", "169.254.0.0/16", "224.0.0.0/4", "::/127", "fe80::/10", "ff00::/8")
+            Stream.of(
+                            "0.0.0.0/8",
+                            "127.0.0.0/8",
+                            "169.254.0.0/16",
+                            "224.0.0.0/4",
+                            "::/127",
+                            "fe80::/10",
+                            "ff00::/8")
                     .map(Cidr::parse)
                     .toList();
 
@@ -45,7 +52,8 @@ final class ClusterSetReader {
     private final Map<String, ClusterAdmission> admitted = new TreeMap<>();
     private final Map<String, TrustedAuthorities> authorities = new TreeMap<>();
 
-    private ClusterSetReader(Map<Scope, List<DecodedRecord>> stored, Payload.FabricSettings settings) {
+    private ClusterSetReader(
+            Map<Scope, List<DecodedRecord>> stored, Payload.FabricSettings settings) {
         this.stored = stored;
         this.settings = settings;
         this.localRanges = localRanges(settings);
@@ -56,15 +64,23 @@ final class ClusterSetReader {
             RecordPublicKey root,
             TrustedAuthorities trust,
             View.@Nullable Trusted<Payload.FabricSettings> settings) {
-        var membership = AuthorizedPayload.first(ClusterMembership.class, stored.getOrDefault(FABRIC, List.of()), trust);
+        var membership =
+                AuthorizedPayload.first(
+                        ClusterMembership.class, stored.getOrDefault(FABRIC, List.of()), trust);
         if (settings == null || membership == null) {
             return ClusterSetRules.NONE;
         }
         var reader = new ClusterSetReader(stored, settings.payload());
         reader.failClosed(membership.payload().retainedCidrs());
-        var clusterSet = membership.payload().active()
-                ? reader.read(membership.payload(), root)
-                : new ClusterSetView("", "", new TreeMap<>(), Cidr.merged(reader.remoteCidrs), new TreeMap<>());
+        var clusterSet =
+                membership.payload().active()
+                        ? reader.read(membership.payload(), root)
+                        : new ClusterSetView(
+                                "",
+                                "",
+                                new TreeMap<>(),
+                                Cidr.merged(reader.remoteCidrs),
+                                new TreeMap<>());
         var owner = new ClusterSetRules.Owner(settings.payload().cluster(), membership.payload());
         return new ClusterSetRules(clusterSet, trust, owner, reader.admitted, reader.authorities);
     }
@@ -76,13 +92,17 @@ final class ClusterSetReader {
         var own = clusters.get(self);
         if (own == null || !own.admission().root().equals(root)) {
             clusters.clear();
-            problems.putIfAbsent(self, "host %s has not admitted this cluster".formatted(membership.host()));
+            problems.putIfAbsent(
+                    self, "host %s has not admitted this cluster".formatted(membership.host()));
         }
-        return new ClusterSetView(self, membership.host(), clusters, Cidr.merged(remoteCidrs), problems);
+        return new ClusterSetView(
+                self, membership.host(), clusters, Cidr.merged(remoteCidrs), problems);
     }
 
     private void failClosed(SortedSet<Cidr> cidrs) {
-        cidrs.stream().filter(cidr -> localRanges.stream().noneMatch(cidr::overlaps)).forEach(remoteCidrs::add);
+        cidrs.stream()
+                .filter(cidr -> localRanges.stream().noneMatch(cidr::overlaps))
+                .forEach(remoteCidrs::add);
     }
 
     /** Returns the admission of each cluster, in the order of the control CIDRs. */
@@ -95,14 +115,20 @@ final class ClusterSetReader {
             var priority = hostTrust.priority(record);
             if (priority != null
                     && record.payload() instanceof ClusterAdmission admission
-                    && header.subject().equals(ClusterAdmission.subject(membership.host(), admission.name()))) {
+                    && header.subject()
+                            .equals(
+                                    ClusterAdmission.subject(
+                                            membership.host(), admission.name()))) {
                 byName.merge(
                         admission.name(),
-                        new AuthorizedPayload<>(priority, header.subject(), header.version(), admission),
+                        new AuthorizedPayload<>(
+                                priority, header.subject(), header.version(), admission),
                         (a, b) -> a.compareTo(b) <= 0 ? a : b);
             }
         }
-        return byName.values().stream().sorted(Comparator.comparing(each -> each.payload().controlCidr())).toList();
+        return byName.values().stream()
+                .sorted(Comparator.comparing(each -> each.payload().controlCidr()))
+                .toList();
     }
 
     /**
@@ -117,7 +143,8 @@ final class ClusterSetReader {
         var embedded = new ArrayList<DecodedRecord>();
         for (var record : profiles) {
             if (record.payload() instanceof ClusterProfile profile) {
-                EmbeddedTrust.of(profile).forEach(each -> RevokedKeyExtractor.decode(each).ifPresent(embedded::add));
+                EmbeddedTrust.of(profile)
+                        .forEach(each -> RevokedKeyExtractor.decode(each).ifPresent(embedded::add));
             }
         }
         return TrustedAuthorities.of(root, Map.of(FABRIC, embedded));
@@ -135,20 +162,29 @@ final class ClusterSetReader {
             // A conflict in one CIDR must not let packets for the other CIDRs leave unencrypted.
             failClosed(admission.podCidrs());
         }
-        var problem = admission.removed()
-                ? ClusterSetView.REMOVED
-                : conflict == null ? conflictWithAdmitted(admission) : conflict;
+        var problem =
+                admission.removed()
+                        ? ClusterSetView.REMOVED
+                        : conflict == null ? conflictWithAdmitted(admission) : conflict;
         if (problem != null) {
             problems.put(name, problem);
             return;
         }
-        var profile = AuthorizedPayload.first(ClusterProfile.class, stored.getOrDefault(new Scope.OfCluster(name), List.of()), trust);
-        // This cluster's own tunnels end with its membership, so that they can still deliver its last profile.
+        var profile =
+                AuthorizedPayload.first(
+                        ClusterProfile.class,
+                        stored.getOrDefault(new Scope.OfCluster(name), List.of()),
+                        trust);
+        // This cluster's own tunnels end with its membership, so that they can still deliver its
+        // last profile.
         if (remote && profile != null && profile.payload().left()) {
             problems.put(name, ClusterSetView.LEFT);
             return;
         }
-        var records = Stream.concat(Stream.of(claim.toTrusted().record()), Stream.ofNullable(profile).map(each -> each.toTrusted().record()));
+        var records =
+                Stream.concat(
+                        Stream.of(claim.toTrusted().record()),
+                        Stream.ofNullable(profile).map(each -> each.toTrusted().record()));
         clusters.put(
                 name,
                 new TrustedCluster(
@@ -168,7 +204,9 @@ final class ClusterSetReader {
         ranges.add(settings.fabricCidr());
         ranges.add(ClusterAdmission.CONTROL_RANGE);
         ranges.addAll(SPECIAL_RANGES);
-        settings.connectors().values().forEach(addresses -> addresses.forEach(address -> ranges.add(address.asCidr())));
+        settings.connectors()
+                .values()
+                .forEach(addresses -> addresses.forEach(address -> ranges.add(address.asCidr())));
         return ranges;
     }
 
@@ -177,10 +215,14 @@ final class ClusterSetReader {
         return common.isEmpty() ? null : overlap(common, settings.cluster());
     }
 
-    /** The host rejects overlaps, but a compromised host must not make routes ambiguous or this check slow. */
+    /**
+     * The host rejects overlaps, but a compromised host must not make routes ambiguous or this
+     * check slow.
+     */
     private @Nullable String conflictWithAdmitted(ClusterAdmission admission) {
         if (admission.podCidrs().size() > ClusterAdmission.MAX_POD_CIDRS) {
-            return "the cluster has %d pod CIDRs, but the limit is %d".formatted(admission.podCidrs().size(), ClusterAdmission.MAX_POD_CIDRS);
+            return "the cluster has %d pod CIDRs, but the limit is %d"
+                    .formatted(admission.podCidrs().size(), ClusterAdmission.MAX_POD_CIDRS);
         }
         for (var other : clusters.values()) {
             var common = Cidr.intersection(admission.podCidrs(), other.admission().podCidrs());
@@ -195,19 +237,31 @@ final class ClusterSetReader {
     }
 
     private static String overlap(SortedSet<Cidr> common, String other) {
-        return "the cluster's CIDRs overlap those of cluster %s in %s".formatted(other, common.first());
+        return "the cluster's CIDRs overlap those of cluster %s in %s"
+                .formatted(other, common.first());
     }
 
-    /** Returns a profile without the prefixes that are outside the cluster's pod CIDRs, and without an invalid zone or region. */
+    /**
+     * Returns a profile without the prefixes that are outside the cluster's pod CIDRs, and without
+     * an invalid zone or region.
+     */
     private static ClusterProfile permitted(ClusterProfile profile, ClusterAdmission admission) {
         var members = new TreeMap<String, SortedSet<Cidr>>();
         var limits = Cidr.merged(admission.podCidrs());
-        profile.members().forEach((member, cidrs) -> {
-            var permitted = new TreeSet<>(cidrs);
-            permitted.removeIf(cidr -> limits.stream().noneMatch(limit -> limit.contains(cidr)));
-            members.put(member, permitted);
-        });
-        return new ClusterProfile(topology(profile.zone()), topology(profile.region()), List.of(), profile.connectors(), members, false);
+        profile.members()
+                .forEach((member, cidrs) -> {
+                    var permitted = new TreeSet<>(cidrs);
+                    permitted.removeIf(
+                            cidr -> limits.stream().noneMatch(limit -> limit.contains(cidr)));
+                    members.put(member, permitted);
+                });
+        return new ClusterProfile(
+                topology(profile.zone()),
+                topology(profile.region()),
+                List.of(),
+                profile.connectors(),
+                members,
+                false);
     }
 
     private static String topology(String value) {

@@ -28,7 +28,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ClusterSetRules {
     /** The rules of a node that has no membership record. They accept and delete nothing. */
-    static final ClusterSetRules NONE = new ClusterSetRules(ClusterSetView.NONE, null, null, Map.of(), Map.of());
+    static final ClusterSetRules NONE =
+            new ClusterSetRules(ClusterSetView.NONE, null, null, Map.of(), Map.of());
 
     private final ClusterSetView clusterSet;
     private final @Nullable TrustedAuthorities local;
@@ -94,19 +95,27 @@ public final class ClusterSetRules {
     private boolean mayKnow(String reader, String cluster) {
         var one = admissions.get(reader);
         var other = admissions.get(cluster);
-        return one != null && !one.removed() && other != null && !other.removed()
+        return one != null
+                && !one.removed()
+                && other != null
+                && !other.removed()
                 && (isHost(reader)
                         || reader.equals(cluster)
-                        || !Collections.disjoint(one.communities().keySet(), other.communities().keySet()));
+                        || !Collections.disjoint(
+                                one.communities().keySet(), other.communities().keySet()));
     }
 
-    /** Returns whether the nodes of this cluster store the records of a scope that spans clusters. */
+    /**
+     * Returns whether the nodes of this cluster store the records of a scope that spans clusters.
+     */
     public boolean isReplicated(Scope scope) {
         return isOwnProfile(scope) || clusterMayRead(clusterSet.self(), scope);
     }
 
     private boolean isOwnProfile(Scope scope) {
-        return owner != null && scope instanceof Scope.OfCluster(var name) && name.equals(owner.cluster());
+        return owner != null
+                && scope instanceof Scope.OfCluster(var name)
+                && name.equals(owner.cluster());
     }
 
     /** Returns whether an edge with the given grant may read a scope that spans clusters. */
@@ -114,7 +123,8 @@ public final class ClusterSetRules {
         return clusterSet.isMember()
                 && switch (scope) {
                     case Scope.ClusterSet _ -> true;
-                    case Scope.OfCluster(var name) -> isHost(name) || isOwnProfile(scope) || sharesCommunity(edge, name);
+                    case Scope.OfCluster(var name) ->
+                            isHost(name) || isOwnProfile(scope) || sharesCommunity(edge, name);
                     case Scope.OfExports(var name) -> sharesCommunity(edge, name);
                     default -> false;
                 };
@@ -126,7 +136,8 @@ public final class ClusterSetRules {
                 && !cluster.equals(clusterSet.self())
                 && mayKnow(clusterSet.self(), cluster)
                 && admission.communities().keySet().stream()
-                        .anyMatch(community -> edge.communities().contains(clusterSet.localName(community)));
+                        .anyMatch(community ->
+                                edge.communities().contains(clusterSet.localName(community)));
     }
 
     /**
@@ -137,8 +148,12 @@ public final class ClusterSetRules {
         if (!clusterSet.isMember()) {
             return List.of();
         }
-        var scopes = new ArrayList<Scope>(
-                List.of(new Scope.ClusterSet(), new Scope.OfCluster(clusterSet.host()), new Scope.OfCluster(clusterSet.self())));
+        var scopes =
+                new ArrayList<Scope>(
+                        List.of(
+                                new Scope.ClusterSet(),
+                                new Scope.OfCluster(clusterSet.host()),
+                                new Scope.OfCluster(clusterSet.self())));
         admissions.keySet().forEach(name -> scopes.add(new Scope.OfCluster(name)));
         clusterSet.clusters().values().stream()
                 .filter(cluster -> cluster.profile() != null)
@@ -177,14 +192,16 @@ public final class ClusterSetRules {
         return switch (record.payload()) {
             case ClusterAdmission admission ->
                     header.scope() instanceof Scope.ClusterSet
-                            && header.subject().equals(ClusterAdmission.subject(cluster, admission.name()))
+                            && header.subject()
+                                    .equals(ClusterAdmission.subject(cluster, admission.name()))
                             && isAuthority(cluster, header.writer());
             case ClusterProfile profile ->
                     header.scope() instanceof Scope.OfCluster
                             && header.subject().equals(ClusterProfile.subject(cluster))
                             && (isOwnProfile(header.scope())
                                     ? isAuthority(cluster, header.writer())
-                                    : provesItself(record, profile, stored) && claimsOnlyOwnPrefixes(cluster, profile));
+                                    : provesItself(record, profile, stored)
+                                            && claimsOnlyOwnPrefixes(cluster, profile));
             case Payload.Roster _ -> isAuthority(cluster, header.writer());
             default -> false;
         };
@@ -195,7 +212,8 @@ public final class ClusterSetRules {
     }
 
     private boolean isAuthority(String cluster, RecordPublicKey key) {
-        var trust = owner != null && cluster.equals(owner.cluster()) ? local : authorities.get(cluster);
+        var trust =
+                owner != null && cluster.equals(owner.cluster()) ? local : authorities.get(cluster);
         return trust != null && trust.isUnconstrained(key);
     }
 
@@ -203,7 +221,8 @@ public final class ClusterSetRules {
      * Returns whether the writer of a profile is an authority once the profile's own trust records
      * are added to those that are known, and whether the profile revokes only keys of its cluster.
      */
-    private boolean provesItself(DecodedRecord record, ClusterProfile profile, List<DecodedRecord> stored) {
+    private boolean provesItself(
+            DecodedRecord record, ClusterProfile profile, List<DecodedRecord> stored) {
         var known = authorities.get(record.header().subject().cluster());
         if (known == null) {
             return false;
@@ -215,15 +234,20 @@ public final class ClusterSetRules {
         return trust.isUnconstrained(record.header().writer())
                 && EmbeddedTrust.of(profile).stream()
                         .flatMap(each -> RevokedKeyExtractor.decode(each).stream())
-                        .allMatch(each -> !(each.payload() instanceof Payload.Revocation revocation)
-                                || RevokedKeyExtractor.keys(each, revocation).stream().allMatch(trust::isAuthority));
+                        .allMatch(each ->
+                                !(each.payload() instanceof Payload.Revocation revocation)
+                                        || RevokedKeyExtractor.keys(each, revocation).stream()
+                                                .allMatch(trust::isAuthority));
     }
 
     /** The host is exempt, because its own admission is trusted only through its profile. */
     private boolean claimsOnlyOwnPrefixes(String cluster, ClusterProfile profile) {
         var admission = admissions.get(cluster);
         return isHost(cluster)
-                || (admission != null && profile.members().values().stream().flatMap(Set::stream).allMatch(admission::permits));
+                || (admission != null
+                        && profile.members().values().stream()
+                                .flatMap(Set::stream)
+                                .allMatch(admission::permits));
     }
 
     /**
@@ -243,9 +267,12 @@ public final class ClusterSetRules {
         if (isHost(cluster)) {
             var trust = authorities.get(cluster);
             boolean hasProfile = trust != null && trust.unconstrained().size() > 1;
-            return (hasProfile || scope instanceof Scope.OfCluster) && !isAuthority(cluster, writer);
+            return (hasProfile || scope instanceof Scope.OfCluster)
+                    && !isAuthority(cluster, writer);
         }
         return admissions.containsKey(cluster)
-                && (!isAdmitted(cluster) || !isAuthority(cluster, writer) || (hasOwnAdmission() && !isReplicated(scope)));
+                && (!isAdmitted(cluster)
+                        || !isAuthority(cluster, writer)
+                        || (hasOwnAdmission() && !isReplicated(scope)));
     }
 }

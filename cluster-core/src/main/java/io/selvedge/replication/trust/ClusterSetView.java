@@ -15,17 +15,17 @@ import org.jspecify.annotations.Nullable;
  * The trusted state of the cluster set that a node's cluster belongs to. Like {@link View}, it
  * depends only on the stored records.
  *
- * <p>Trust forms a chain. The cluster's own {@link ClusterMembership} names the host's root key. The
- * host's authorities sign each {@link ClusterAdmission}, which names that cluster's root key. That
- * cluster's authorities sign its {@link ClusterProfile}, which names its connectors. Each cluster's
- * keys and revocations are evaluated separately, so they cannot affect another cluster.
+ * <p>Trust forms a chain. The cluster's own {@link ClusterMembership} names the host's root key.
+ * The host's authorities sign each {@link ClusterAdmission}, which names that cluster's root key.
+ * That cluster's authorities sign its {@link ClusterProfile}, which names its connectors. Each
+ * cluster's keys and revocations are evaluated separately, so they cannot affect another cluster.
  *
  * @param self the name of this node's cluster
  * @param host the name of the host cluster; empty if this cluster is in no cluster set
  * @param clusters the admitted clusters by name, including this cluster; empty unless this cluster
  *     is admitted itself
- * @param remoteCidrs the pod CIDRs of all other clusters, including removed clusters and those of
- *     a cluster set that this cluster has left. Packets for them must never leave a node unencrypted.
+ * @param remoteCidrs the pod CIDRs of all other clusters, including removed clusters and those of a
+ *     cluster set that this cluster has left. Packets for them must never leave a node unencrypted.
  * @param problems the reason why a cluster is not trusted, by cluster name
  */
 public record ClusterSetView(
@@ -55,7 +55,10 @@ public record ClusterSetView(
         return !host.isEmpty();
     }
 
-    /** Returns whether nodes must block the {@link #remoteCidrs} and the control range outside tunnels. */
+    /**
+     * Returns whether nodes must block the {@link #remoteCidrs} and the control range outside
+     * tunnels.
+     */
     public boolean failsClosed() {
         return isMember() || !remoteCidrs.isEmpty();
     }
@@ -73,7 +76,8 @@ public record ClusterSetView(
     public List<TrustedCluster> partners() {
         var own = own();
         return clusters.values().stream()
-                .filter(each -> own != null && !each.name().equals(self) && !own.sharedWith(each).isEmpty())
+                .filter(each ->
+                        own != null && !each.name().equals(self) && !own.sharedWith(each).isEmpty())
                 .toList();
     }
 

@@ -38,7 +38,8 @@ public record ScopeAcl(boolean all, Predicate<Scope> scopes) {
             case Scope.Fabric() -> true;
             case Scope.Site(var site) -> own.site().equals(site);
             case Scope.OfCommunity(var name) -> own.communities().contains(name);
-            case Scope.ClusterSet _, Scope.OfCluster _, Scope.OfExports _ -> view.clusterSetRules().edgeMayRead(own, scope);
+            case Scope.ClusterSet _, Scope.OfCluster _, Scope.OfExports _ ->
+                    view.clusterSetRules().edgeMayRead(own, scope);
             case Scope.OfService _ -> scope.isServiceShard();
             case Scope.OfNode(var other) ->
                     other.equals(node)

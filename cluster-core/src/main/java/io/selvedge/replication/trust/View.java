@@ -116,7 +116,15 @@ public final class View {
         var grants = GrantIndex.of(claims);
         var trustedSettings = settings == null ? null : settings.toTrusted();
         var endpoints = new PeerEndpoints().with(nodes, stored, grants, overlay(trustedSettings));
-        return new View(root, stored, trust, trustedSettings, grants, communities, endpoints, ClusterSetReader.read(stored, root, trust, trustedSettings));
+        return new View(
+                root,
+                stored,
+                trust,
+                trustedSettings,
+                grants,
+                communities,
+                endpoints,
+                ClusterSetReader.read(stored, root, trust, trustedSettings));
     }
 
     /**
@@ -180,10 +188,14 @@ public final class View {
                         ? endpoints
                         : endpoints.with(nodes, now, grantsNow, overlay(settings));
         var clusterSetNow =
-                changed.stream().anyMatch(scope -> scope instanceof Scope.ClusterSet || scope instanceof Scope.OfCluster)
+                changed.stream()
+                                .anyMatch(scope ->
+                                        scope instanceof Scope.ClusterSet
+                                                || scope instanceof Scope.OfCluster)
                         ? ClusterSetReader.read(now, root, trust, settings)
                         : clusterSet;
-        return new View(root, now, trust, settings, grantsNow, communitiesNow, endpointsNow, clusterSetNow);
+        return new View(
+                root, now, trust, settings, grantsNow, communitiesNow, endpointsNow, clusterSetNow);
     }
 
     /**
@@ -233,19 +245,27 @@ public final class View {
         return clusterSet.clusterSet();
     }
 
-    /** Returns the rules for the scopes that span clusters. The object changes as {@link #clusterSet} does. */
+    /**
+     * Returns the rules for the scopes that span clusters. The object changes as {@link
+     * #clusterSet} does.
+     */
     public ClusterSetRules clusterSetRules() {
         return clusterSet;
     }
 
-    /** Returns this view with the cluster set of an earlier view. The result must not be updated. */
+    /**
+     * Returns this view with the cluster set of an earlier view. The result must not be updated.
+     */
     public View withClusterSet(ClusterSetRules earlier) {
         return new View(root, stored, trust, settings, grants, communities, endpoints, earlier);
     }
 
     /** Returns the other clusters that a connector of this cluster reports as reachable or down. */
     public ClusterRoutes clusterRoutes(Subject connector) {
-        var reported = grants.isConnector(connector) ? SelfReportedState.reported(this, connector, ClusterRoutes.class) : null;
+        var reported =
+                grants.isConnector(connector)
+                        ? SelfReportedState.reported(this, connector, ClusterRoutes.class)
+                        : null;
         return reported == null ? ClusterRoutes.NONE : reported;
     }
 

@@ -31,11 +31,31 @@ class ClusterSaManagerTest {
         return set.plan(member, 0).clusterPaths().tunnels().getLast();
     }
 
-    /** Returns an SA that is established if it has received {@code packets}, or connecting if -1. */
+    /**
+     * Returns an SA that is established if it has received {@code packets}, or connecting if -1.
+     */
     private static IkeSa sa(long id, Connection connection, long packets) {
-        var child = new IkeSa.Child(id, connection.localSelectors(), connection.remoteSelectors(), "1", "2", packets, 1);
+        var child =
+                new IkeSa.Child(
+                        id,
+                        connection.localSelectors(),
+                        connection.remoteSelectors(),
+                        "1",
+                        "2",
+                        packets,
+                        1);
         var address = IpAddress.parse("198.51.100.1");
-        return new IkeSa(id, connection.name(), connection.remoteId(), packets < 0 ? IkeSa.State.CONNECTING : IkeSa.State.ESTABLISHED, true, address, address, 4500, Duration.ZERO, packets < 0 ? List.of() : List.of(child));
+        return new IkeSa(
+                id,
+                connection.name(),
+                connection.remoteId(),
+                packets < 0 ? IkeSa.State.CONNECTING : IkeSa.State.ESTABLISHED,
+                true,
+                address,
+                address,
+                4500,
+                Duration.ZERO,
+                packets < 0 ? List.of() : List.of(child));
     }
 
     /** Runs one step per second until a step has actions, and returns them with their time. */
@@ -45,12 +65,19 @@ class ClusterSaManagerTest {
             manager.step(tunnel, sas.apply(second), healthy, second * 1_000, actions);
         }
         return actions.stream()
-                .map(action -> (second - 1) + "s " + switch (action) {
-                    case PathAction.Initiate each -> "initiate " + each.connection().remoteAddresses().getFirst();
-                    case PathAction.Terminate each -> "terminate " + each.saId();
-                    case PathAction.Prefer each -> "rekey " + each.childId();
-                    case PathAction.Widen _ -> "widen";
-                })
+                .map(action ->
+                        (second - 1)
+                                + "s "
+                                + switch (action) {
+                                    case PathAction.Initiate each ->
+                                            "initiate "
+                                                    + each.connection()
+                                                            .remoteAddresses()
+                                                            .getFirst();
+                                    case PathAction.Terminate each -> "terminate " + each.saId();
+                                    case PathAction.Prefer each -> "rekey " + each.childId();
+                                    case PathAction.Widen _ -> "widen";
+                                })
                 .toList();
     }
 
@@ -60,7 +87,8 @@ class ClusterSaManagerTest {
         tunnel = tunnelOf(SHANGHAI);
 
         assertThat(next(_ -> List.of())).containsExactly("0s initiate 203.0.113.1");
-        assertThat(next(_ -> List.of(sa(1, tunnel.outbound().getFirst(), -1)))).containsExactly("7s terminate 1");
+        assertThat(next(_ -> List.of(sa(1, tunnel.outbound().getFirst(), -1))))
+                .containsExactly("7s terminate 1");
         assertThat(next(_ -> List.of())).containsExactly("8s initiate 203.0.113.2");
     }
 
@@ -94,22 +122,27 @@ class ClusterSaManagerTest {
     void replacesUnresponsiveSaWithBackoff() {
         healthy = false;
 
-        assertThat(next(_ -> List.of(sa(1, tunnel.inbound(), 0)))).containsExactly("4s terminate 1");
-        assertThat(next(_ -> List.of(sa(2, tunnel.inbound(), 0)))).containsExactly("13s terminate 2");
+        assertThat(next(_ -> List.of(sa(1, tunnel.inbound(), 0))))
+                .containsExactly("4s terminate 1");
+        assertThat(next(_ -> List.of(sa(2, tunnel.inbound(), 0))))
+                .containsExactly("13s terminate 2");
     }
 
     @Test
     void deletesDuplicateOnlyAfterTheOtherEndHasStoppedUsingIt() {
         var connection = tunnel.inbound();
 
-        assertThat(next(now -> List.of(sa(1, connection, now), sa(2, connection, 0)))).containsExactly("5s rekey 2");
-        assertThat(next(now -> List.of(sa(1, connection, 5), sa(2, connection, now)))).containsExactly("8s terminate 1");
+        assertThat(next(now -> List.of(sa(1, connection, now), sa(2, connection, 0))))
+                .containsExactly("5s rekey 2");
+        assertThat(next(now -> List.of(sa(1, connection, 5), sa(2, connection, now))))
+                .containsExactly("8s terminate 1");
     }
 
     @Test
     void otherEndLeavesCrossedSasToThePreferredEnd() {
         tunnel = tunnelOf(SUZHOU);
 
-        assertThat(next(now -> List.of(sa(1, tunnel.inbound(), now), sa(2, tunnel.inbound(), 0)))).isEmpty();
+        assertThat(next(now -> List.of(sa(1, tunnel.inbound(), now), sa(2, tunnel.inbound(), 0))))
+                .isEmpty();
     }
 }

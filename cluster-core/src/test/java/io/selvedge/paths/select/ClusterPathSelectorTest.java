@@ -57,24 +57,50 @@ class ClusterPathSelectorTest {
     private record Timeout(long at, ClusterProbe kind, IpAddress address) {}
 
     private static IkeSa sa(long id, Connection connection) {
-        var child = new IkeSa.Child(id, connection.localSelectors(), connection.remoteSelectors(), "1", "2", 1, 1);
+        var child =
+                new IkeSa.Child(
+                        id,
+                        connection.localSelectors(),
+                        connection.remoteSelectors(),
+                        "1",
+                        "2",
+                        1,
+                        1);
         var address = IpAddress.parse("198.51.100.1");
-        return new IkeSa(id, connection.name(), connection.remoteId(), IkeSa.State.ESTABLISHED, true, address, address, 4500, Duration.ZERO, List.of(child));
+        return new IkeSa(
+                id,
+                connection.name(),
+                connection.remoteId(),
+                IkeSa.State.ESTABLISHED,
+                true,
+                address,
+                address,
+                4500,
+                Duration.ZERO,
+                List.of(child));
     }
 
     private ObservedPaths observed() {
         var sas = new ArrayList<IkeSa>();
         plan.clusterPaths().tunnels().stream()
                 .filter(each -> !withoutSa.contains(each.address()))
-                .forEach(each -> sas.add(sa(each.address().toBigInteger().longValue(), each.inbound())));
+                .forEach(each ->
+                        sas.add(sa(each.address().toBigInteger().longValue(), each.inbound())));
         plan.peers().values().stream()
                 .filter(each -> !withoutSa.contains(each.address()))
-                .forEach(each -> sas.add(sa(each.address().toBigInteger().longValue(), Objects.requireNonNull(each.connection()))));
+                .forEach(each ->
+                        sas.add(
+                                sa(
+                                        each.address().toBigInteger().longValue(),
+                                        Objects.requireNonNull(each.connection()))));
         return new ObservedPaths(sas, List.of(), new TreeSet<>());
     }
 
     private ClusterPathDecision step() {
-        var active = plan.clusterPaths().connector() || withoutSa.contains(fabricAddress(0)) ? null : plan.peers().get(SHANGHAI.subject(0));
+        var active =
+                plan.clusterPaths().connector() || withoutSa.contains(fabricAddress(0))
+                        ? null
+                        : plan.peers().get(SHANGHAI.subject(0));
         return selector.step(plan, observed(), active, Set.of(), now, 1_000 + now / 1_000);
     }
 
@@ -85,8 +111,12 @@ class ClusterPathSelectorTest {
             boolean due = now % 1_000 == 0;
             for (var probes : decision.probes().entrySet()) {
                 var kind = probes.getKey();
-                for (var address : now % kind.periodMillis() == 0 ? probes.getValue() : Set.<IpAddress>of()) {
-                    boolean works = kind == ClusterProbe.RELAYED ? hostRelays : !unresponsive.contains(address);
+                for (var address :
+                        now % kind.periodMillis() == 0 ? probes.getValue() : Set.<IpAddress>of()) {
+                    boolean works =
+                            kind == ClusterProbe.RELAYED
+                                    ? hostRelays
+                                    : !unresponsive.contains(address);
                     if (works && random.nextDouble() >= loss) {
                         due |= selector.onProbe(kind, address, true, now);
                     } else {
@@ -104,7 +134,11 @@ class ClusterPathSelectorTest {
 
     private @Nullable IpAddress nextHop() {
         return decision.routes().values().stream()
-                .map(each -> each.resource() instanceof IpResource.OverlayRoute route && route.to().equals(SUZHOU.podCidr()) ? route.outerDestination() : null)
+                .map(each ->
+                        each.resource() instanceof IpResource.OverlayRoute route
+                                        && route.to().equals(SUZHOU.podCidr())
+                                ? route.outerDestination()
+                                : null)
                 .filter(Objects::nonNull)
                 .findFirst()
                 .orElse(null);
@@ -115,11 +149,18 @@ class ClusterPathSelectorTest {
     }
 
     private State reported() {
-        return Objects.requireNonNull(Objects.requireNonNull(decision.report()).clusters().get("suzhou")).state();
+        return Objects.requireNonNull(
+                        Objects.requireNonNull(decision.report()).clusters().get("suzhou"))
+                .state();
     }
 
     private void report(int connector, State state) {
-        set.setReport(SHANGHAI, connector, new ClusterRoutes(new TreeMap<>(Map.of("suzhou", new ClusterRoutes.Route(state, "cloud1", 7)))));
+        set.setReport(
+                SHANGHAI,
+                connector,
+                new ClusterRoutes(
+                        new TreeMap<>(
+                                Map.of("suzhou", new ClusterRoutes.Route(state, "cloud1", 7)))));
     }
 
     @Test
@@ -180,7 +221,8 @@ class ClusterPathSelectorTest {
 
         withoutSa.addAll(unresponsive);
         run(10_000);
-        assertThat(suzhou().route()).isEqualTo(new ClusterRoutes.Route(State.DOWN, "cloud1", since));
+        assertThat(suzhou().route())
+                .isEqualTo(new ClusterRoutes.Route(State.DOWN, "cloud1", since));
         assertThat(suzhou().problem()).contains("198.51.100.12");
         assertThat(nextHop()).isNull();
     }
@@ -278,9 +320,20 @@ class ClusterPathSelectorTest {
         assertThat(new PathSelector(new ProbeLog()).step(plan, observed, 0).actions())
                 .noneMatch(action -> action.peer().contains("@"));
 
-        var standalone = new Plan(plan.self(), plan.ownAddress(), plan.ip(), plan.filter(), plan.cni(), plan.relay(), plan.direct(), plan.peers(), plan.cloud());
+        var standalone =
+                new Plan(
+                        plan.self(),
+                        plan.ownAddress(),
+                        plan.ip(),
+                        plan.filter(),
+                        plan.cni(),
+                        plan.relay(),
+                        plan.direct(),
+                        plan.peers(),
+                        plan.cloud());
         assertThat(new PathSelector(new ProbeLog()).step(standalone, observed, 0).actions())
-                .filteredOn(action -> action instanceof PathAction.Terminate && action.peer().contains("@"))
+                .filteredOn(action ->
+                        action instanceof PathAction.Terminate && action.peer().contains("@"))
                 .hasSize(4);
         plan = standalone;
         assertThat(step().report()).isEqualTo(ClusterRoutes.NONE);

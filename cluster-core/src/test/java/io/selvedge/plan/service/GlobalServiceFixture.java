@@ -59,11 +59,20 @@ public final class GlobalServiceFixture {
         for (var each : List.of(BEIJING, SHANGHAI, SUZHOU, BERLIN)) {
             var plain = each.profile();
             var profile =
-                    new ClusterProfile(each.number() < 2 ? "east" : each.name(), each.equals(BERLIN) ? "europe" : "china", plain.trust(), plain.connectors(), plain.members(), false);
+                    new ClusterProfile(
+                            each.number() < 2 ? "east" : each.name(),
+                            each.equals(BERLIN) ? "europe" : "china",
+                            plain.trust(),
+                            plain.connectors(),
+                            plain.members(),
+                            false);
             records.add(BEIJING.admit(each.admission(COMMUNITY), 1));
             records.add(each.sign(each.authority(), profile, 1));
         }
-        view = View.of(records.stream().map(each -> each.decode().orElseThrow()).toList(), BEIJING.root().key());
+        view =
+                View.of(
+                        records.stream().map(each -> each.decode().orElseThrow()).toList(),
+                        BEIJING.root().key());
         down();
     }
 
@@ -78,14 +87,23 @@ public final class GlobalServiceFixture {
     /** Publishes a record of a node of beijing about itself. */
     public void publish(int node, Payload payload) {
         var subject = BEIJING.subject(node);
-        replace(BEIJING.signer(node).sign(subject, new Scope.OfNode(subject), new RecordVersion(1, ++sequence), payload));
+        replace(
+                BEIJING.signer(node)
+                        .sign(
+                                subject,
+                                new Scope.OfNode(subject),
+                                new RecordVersion(1, ++sequence),
+                                payload));
     }
 
     /** Lets the connector report these clusters as down, and all others as reachable. */
     public void down(TestCluster... clusters) {
         var routes = new TreeMap<String, ClusterRoutes.Route>();
         for (var each : REMOTES) {
-            var state = List.of(clusters).contains(each) ? ClusterRoutes.State.DOWN : ClusterRoutes.State.DIRECT;
+            var state =
+                    List.of(clusters).contains(each)
+                            ? ClusterRoutes.State.DOWN
+                            : ClusterRoutes.State.DIRECT;
             routes.put(each.name(), new ClusterRoutes.Route(state, "cloud1", 0));
         }
         publish(CONNECTOR, new ClusterRoutes(routes));
@@ -98,7 +116,18 @@ public final class GlobalServiceFixture {
         if (members.length > 0) {
             communities.put(COMMUNITY, new TreeSet<>(List.of(members)));
         }
-        replace(BEIJING.admit(new ClusterAdmission(old.name(), old.root(), old.podCidrs(), old.reservedCidrs(), old.controlCidr(), old.exportNamespaces(), communities, false), ++sequence));
+        replace(
+                BEIJING.admit(
+                        new ClusterAdmission(
+                                old.name(),
+                                old.root(),
+                                old.podCidrs(),
+                                old.reservedCidrs(),
+                                old.controlCidr(),
+                                old.exportNamespaces(),
+                                communities,
+                                false),
+                        ++sequence));
     }
 
     public void link(int node, PeerLink.State state) {
@@ -107,8 +136,16 @@ public final class GlobalServiceFixture {
 
     /** Returns the pod with the address 7 and the hostname {@code till-NODE} on a node. */
     public static Pod pod(TestCluster cluster, int node) {
-        var traits = new ServiceSpec.PodAttributes(ServiceSpec.Condition.READY, "", "till-" + node, List.of(), List.of(), new TreeMap<>());
-        return new Pod(cluster.subject(node), "till-" + node, cluster.pods(node).address(7), traits);
+        var traits =
+                new ServiceSpec.PodAttributes(
+                        ServiceSpec.Condition.READY,
+                        "",
+                        "till-" + node,
+                        List.of(),
+                        List.of(),
+                        new TreeMap<>());
+        return new Pod(
+                cluster.subject(node), "till-" + node, cluster.pods(node).address(7), traits);
     }
 
     /** Returns the global Service {@code shop/till} with a ClusterIP. */
@@ -121,8 +158,22 @@ public final class GlobalServiceFixture {
     }
 
     public static ServiceSpec service(String namespace, String name, String clusterIp) {
-        return new ServiceSpec(namespace, name, List.of(IpAddress.parse(clusterIp)), new TreeSet<>(Set.of(WEB)), 0, ServiceSpec.Distribution.EVEN, new TreeSet<>(),
-                new ServiceSpec.Options(new TreeMap<>(Map.of("app", name)), List.of(), false, false, false, "", true));
+        return new ServiceSpec(
+                namespace,
+                name,
+                List.of(IpAddress.parse(clusterIp)),
+                new TreeSet<>(Set.of(WEB)),
+                0,
+                ServiceSpec.Distribution.EVEN,
+                new TreeSet<>(),
+                new ServiceSpec.Options(
+                        new TreeMap<>(Map.of("app", name)),
+                        List.of(),
+                        false,
+                        false,
+                        false,
+                        "",
+                        true));
     }
 
     public static ServiceSpec withPorts(ServiceSpec service, Port... ports) {
@@ -130,17 +181,28 @@ public final class GlobalServiceFixture {
     }
 
     public void put(ServiceSpec service) {
-        services = services.toBuilder().put(service.id(), service, new RecordVersion(1, ++sequence)).build();
+        services =
+                services.toBuilder()
+                        .put(service.id(), service, new RecordVersion(1, ++sequence))
+                        .build();
     }
 
     public void export(TestCluster cluster, ServiceSpec service) {
         var change = exports.of(cluster.name(), "cloud1").toBuilder();
-        change.put(service.id(), ExportedService.of(service, service.pods()).spec(), new RecordVersion(1, ++sequence));
+        change.put(
+                service.id(),
+                ExportedService.of(service, service.pods()).spec(),
+                new RecordVersion(1, ++sequence));
         exports = exports.with(cluster.name(), "cloud1", change.build());
     }
 
     public ServiceDnsSnapshot snapshot(int node) {
-        return new ServiceDnsSnapshot(services, view, Planner.plan(BEIJING.subject(node), view, ServiceFixture.DEFAULTS), links, exports);
+        return new ServiceDnsSnapshot(
+                services,
+                view,
+                Planner.plan(BEIJING.subject(node), view, ServiceFixture.DEFAULTS),
+                links,
+                exports);
     }
 
     ServiceFrontendPlanner planner(int node) {

@@ -48,7 +48,14 @@ class GlobalServicePlannerTest {
         set.put(till(pod(BEIJING, EDGE)));
         assertThat(backends(NEAREST, 80)).containsExactly("10.100.1.7:8080");
 
-        set.publish(EDGE, new LocalPods(new TreeSet<>(Set.of(ServiceFixture.entry("till-1", "10.100.1.7", LocalPods.Claim.GONE))), false));
+        set.publish(
+                EDGE,
+                new LocalPods(
+                        new TreeSet<>(
+                                Set.of(
+                                        ServiceFixture.entry(
+                                                "till-1", "10.100.1.7", LocalPods.Claim.GONE))),
+                        false));
         assertThat(backends(NEAREST, 80)).containsExactly("10.101.0.7:8080");
         set.down(SHANGHAI);
         assertThat(backends(NEAREST, 80)).containsExactly("10.102.0.7:8080");
@@ -87,7 +94,8 @@ class GlobalServicePlannerTest {
 
     @Test
     void leadsEachPortOnlyToClustersThatHaveIt() {
-        set.export(BERLIN, withPorts(till(pod(BERLIN, EDGE)), new Port("web", "TCP", 443, 8443, 0)));
+        set.export(
+                BERLIN, withPorts(till(pod(BERLIN, EDGE)), new Port("web", "TCP", 443, 8443, 0)));
 
         assertThat(backends(NEAREST, 443)).containsExactly("10.103.1.7:8443");
         assertThat(backends(NEAREST, 80)).containsExactly("10.101.0.7:8080");
@@ -110,10 +118,13 @@ class GlobalServicePlannerTest {
     void findsServiceWhoseNameWasShortened() {
         var name = "a-service-with-a-very-long-name";
         set.export(SUZHOU, service("shop", name, "10.96.0.5").withPods(List.of(pod(SUZHOU, EDGE))));
-        set.export(SHANGHAI, service("shop", name + "2", "10.96.0.6").withPods(List.of(pod(SHANGHAI, EDGE))));
+        set.export(
+                SHANGHAI,
+                service("shop", name + "2", "10.96.0.6").withPods(List.of(pod(SHANGHAI, EDGE))));
         set.put(service("shop", DerivedServiceNames.nearest(name), "10.96.0.11"));
 
-        assertThat(backends(DerivedServiceNames.nearest(name), 80)).containsExactly("10.102.1.7:8080");
+        assertThat(backends(DerivedServiceNames.nearest(name), 80))
+                .containsExactly("10.102.1.7:8080");
     }
 
     @Test
@@ -124,32 +135,59 @@ class GlobalServicePlannerTest {
         var merged = Objects.requireNonNull(set.planner(EDGE).global(TILL)).service();
 
         assertThat(merged.isHeadless()).isFalse();
-        assertThat(merged.endpoints()).extracting(each -> each.exporter().cluster()).containsExactly("beijing", "shanghai");
+        assertThat(merged.endpoints())
+                .extracting(each -> each.exporter().cluster())
+                .containsExactly("beijing", "shanghai");
         assertThat(merged.ports()).extracting(Port::name).containsExactly("web", "tcp-443");
-        assertThat(merged.conflicts()).extracting(GlobalService.Conflict::clusters).containsExactly(List.of("beijing", "berlin"), List.of("beijing", "suzhou"));
+        assertThat(merged.conflicts())
+                .extracting(GlobalService.Conflict::clusters)
+                .containsExactly(List.of("beijing", "berlin"), List.of("beijing", "suzhou"));
     }
 
     @Test
     void limitsPortsAndAffinityOfOtherClusters() {
-        var ports = IntStream.rangeClosed(1, 101).mapToObj(port -> new Port("p" + port, "TCP", port, port, 0));
+        var ports =
+                IntStream.rangeClosed(1, 101)
+                        .mapToObj(port -> new Port("p" + port, "TCP", port, port, 0));
         set.export(SHANGHAI, withPorts(till(pod(SHANGHAI, EDGE)), ports.toArray(Port[]::new)));
         var plain = till();
-        set.export(BERLIN, new ServiceSpec("shop", "till", plain.clusterIps(), plain.ports(), Integer.MAX_VALUE, plain.distribution(), plain.pods(), plain.more()));
+        set.export(
+                BERLIN,
+                new ServiceSpec(
+                        "shop",
+                        "till",
+                        plain.clusterIps(),
+                        plain.ports(),
+                        Integer.MAX_VALUE,
+                        plain.distribution(),
+                        plain.pods(),
+                        plain.more()));
 
         assertThat(backends(NEAREST, 80)).containsExactly("10.102.0.7:8080");
-        assertThat(Objects.requireNonNull(set.planner(EDGE).global(TILL)).service().affinitySeconds()).isEqualTo(86_400);
+        assertThat(
+                        Objects.requireNonNull(set.planner(EDGE).global(TILL))
+                                .service()
+                                .affinitySeconds())
+                .isEqualTo(86_400);
     }
 
     @Test
     void usesCopyOfConnectorOnRoute() {
-        var stale = TrustedServices.NONE.toBuilder().put("shop/old", service("shop", "old", "10.96.0.6"), new RecordVersion(1, 1));
+        var stale =
+                TrustedServices.NONE.toBuilder()
+                        .put(
+                                "shop/old",
+                                service("shop", "old", "10.96.0.6"),
+                                new RecordVersion(1, 1));
         set.exports = set.exports.with("shanghai", "cloud0", stale.build());
 
         assertThat(set.planner(EDGE).locality().imports().names()).containsExactly(TILL);
     }
 
     private List<String> backends(String derived, int port) {
-        return Objects.requireNonNull(set.planner(EDGE).planner("shop/" + derived)).frontends().stream()
+        return Objects.requireNonNull(set.planner(EDGE).planner("shop/" + derived))
+                .frontends()
+                .stream()
                 .filter(each -> each.entry().port() == port)
                 .flatMap(each -> each.backends().stream())
                 .map(Object::toString)

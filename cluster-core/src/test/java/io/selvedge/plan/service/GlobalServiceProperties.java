@@ -33,7 +33,8 @@ import net.jqwik.api.constraints.StringLength;
 
 class GlobalServiceProperties {
     @Property(tries = 25)
-    void incrementalResultsEqualFullResults(@ForAll @Size(min = 10, max = 25) List<@IntRange(max = 9_999) Integer> steps) {
+    void incrementalResultsEqualFullResults(
+            @ForAll @Size(min = 10, max = 25) List<@IntRange(max = 9_999) Integer> steps) {
         var set = new GlobalServiceFixture();
         set.put(service("shop", DerivedServiceNames.nearest("till"), "10.96.0.9"));
         set.put(service("shop", DerivedServiceNames.inCluster("till", "suzhou"), "10.96.0.10"));
@@ -59,7 +60,10 @@ class GlobalServiceProperties {
 
             var inputs = set.snapshot(CONNECTOR);
             exported = Objects.requireNonNullElse(exporter.next(inputs, Map.of(), 0), exported);
-            assertThat(exported).isEqualTo(new ServiceExporter(-ServiceExporter.STARTUP_GRACE_MILLIS).next(inputs, Map.of(), 0));
+            assertThat(exported)
+                    .isEqualTo(
+                            new ServiceExporter(-ServiceExporter.STARTUP_GRACE_MILLIS)
+                                    .next(inputs, Map.of(), 0));
         }
     }
 
@@ -68,12 +72,36 @@ class GlobalServiceProperties {
         int node = choice / 3 % 2;
         boolean flag = choice / 6 % 2 == 0;
         switch (kind) {
-            case 0, 1 -> set.export(remote, kind == 0 || flag ? till(pod(remote, node)) : headless(pod(remote, node)));
-            case 2 -> set.put(flag ? till(pod(BEIJING, node)) : ServiceSpec.tombstone("shop", "till"));
+            case 0, 1 ->
+                    set.export(
+                            remote,
+                            kind == 0 || flag
+                                    ? till(pod(remote, node))
+                                    : headless(pod(remote, node)));
+            case 2 ->
+                    set.put(
+                            flag
+                                    ? till(pod(BEIJING, node))
+                                    : ServiceSpec.tombstone("shop", "till"));
             case 3 -> set.down(flag ? new TestCluster[] {remote} : new TestCluster[0]);
             case 4 -> set.link(node, PeerLink.State.values()[choice / 6 % 4]);
-            case 5 -> set.share(flag ? remote : BEIJING, node == EDGE ? "edge1" : ClusterAdmission.CLOUD_MEMBER);
-            default -> set.publish(EDGE, new LocalPods(new TreeSet<>(Set.of(ServiceFixture.entry("till-1", "10.100.1.7", flag ? LocalPods.Claim.GONE : LocalPods.Claim.READY))), false));
+            case 5 ->
+                    set.share(
+                            flag ? remote : BEIJING,
+                            node == EDGE ? "edge1" : ClusterAdmission.CLOUD_MEMBER);
+            default ->
+                    set.publish(
+                            EDGE,
+                            new LocalPods(
+                                    new TreeSet<>(
+                                            Set.of(
+                                                    ServiceFixture.entry(
+                                                            "till-1",
+                                                            "10.100.1.7",
+                                                            flag
+                                                                    ? LocalPods.Claim.GONE
+                                                                    : LocalPods.Claim.READY))),
+                                    false));
         }
     }
 
@@ -85,10 +113,20 @@ class GlobalServiceProperties {
         var services = List.of("a" + middle + "a", "a" + middle + "b", "a" + middle + "a-a");
         var names = new ArrayList<String>();
         for (var service : services) {
-            for (var name : List.of(DerivedServiceNames.nearest(service), DerivedServiceNames.inCluster(service, cluster), DerivedServiceNames.inCluster(service, cluster + "b"))) {
+            for (var name :
+                    List.of(
+                            DerivedServiceNames.nearest(service),
+                            DerivedServiceNames.inCluster(service, cluster),
+                            DerivedServiceNames.inCluster(service, cluster + "b"))) {
                 names.add(name);
                 assertThat(name).matches("[a-z]([-a-z0-9]{0,61}[a-z0-9])?");
-                assertThat(DerivedServiceNames.serviceOf(name, prefix -> services.stream().filter(each -> each.startsWith(prefix)))).isEqualTo(service);
+                assertThat(
+                                DerivedServiceNames.serviceOf(
+                                        name,
+                                        prefix ->
+                                                services.stream()
+                                                        .filter(each -> each.startsWith(prefix))))
+                        .isEqualTo(service);
             }
         }
         assertThat(names).doesNotHaveDuplicates();

@@ -75,7 +75,14 @@ class ServiceExporterTest {
 
     @Test
     void exportsHostNetworkEndpointAtGateway() {
-        set.put(till(new Pod(BEIJING.subject(EDGE), "host", IpAddress.parse("192.168.1.4"), null), new Pod(null, "", IpAddress.parse("192.168.1.5"), null)));
+        set.put(
+                till(
+                        new Pod(
+                                BEIJING.subject(EDGE),
+                                "host",
+                                IpAddress.parse("192.168.1.4"),
+                                null),
+                        new Pod(null, "", IpAddress.parse("192.168.1.5"), null)));
 
         assertThat(addresses(LATER)).containsExactly("10.100.1.1");
     }
@@ -87,7 +94,8 @@ class ServiceExporterTest {
         set.put(ServiceFixture.till());
 
         assertThat(next(LATER)).isEmpty();
-        assertThat(exporter.warning()).contains("kube-system/dns", "may not export from namespace kube-system");
+        assertThat(exporter.warning())
+                .contains("kube-system/dns", "may not export from namespace kube-system");
     }
 
     @Test
@@ -115,7 +123,14 @@ class ServiceExporterTest {
 
     @Test
     void splitsLargeService() {
-        var pods = IntStream.range(2, 250).mapToObj(i -> new Pod(BEIJING.subject(EDGE), "till-" + i, BEIJING.pods(EDGE).address(i), null));
+        var pods =
+                IntStream.range(2, 250)
+                        .mapToObj(i ->
+                                new Pod(
+                                        BEIJING.subject(EDGE),
+                                        "till-" + i,
+                                        BEIJING.pods(EDGE).address(i),
+                                        null));
         set.put(till(pods.toArray(Pod[]::new)));
         var imported = TrustedServices.NONE.toBuilder();
         next(LATER).forEach((name, part) -> imported.put(name, part, new RecordVersion(1, 1)));
@@ -132,11 +147,15 @@ class ServiceExporterTest {
     }
 
     private Map<String, ServiceSpec> next(long now) {
-        parts = Objects.requireNonNullElse(exporter.next(set.snapshot(CONNECTOR), probes, now), parts);
+        parts =
+                Objects.requireNonNullElse(
+                        exporter.next(set.snapshot(CONNECTOR), probes, now), parts);
         return parts;
     }
 
     private List<String> addresses(long now) {
-        return Objects.requireNonNull(next(now).get(TILL)).pods().stream().map(pod -> String.valueOf(pod.address())).toList();
+        return Objects.requireNonNull(next(now).get(TILL)).pods().stream()
+                .map(pod -> String.valueOf(pod.address()))
+                .toList();
     }
 }

@@ -19,7 +19,13 @@ class PushQueueTest {
             queue.offer(exports, Bytes.ofLongs(i), PushQueue.urgency(exports, RecordType.ROSTER));
         }
 
-        assertThat(queue.offer(shard, Bytes.ofLongs(8), PushQueue.urgency(shard, RecordType.SERVICE_SPEC))).isTrue();
-        assertThat(queue.poll(PushQueue.LEAST_URGENT)).isEqualTo(new PushQueue.QueuedSlot(shard, Bytes.ofLongs(8)));
+        assertThat(
+                        queue.offer(
+                                shard,
+                                Bytes.ofLongs(8),
+                                PushQueue.urgency(shard, RecordType.SERVICE_SPEC)))
+                .isTrue();
+        assertThat(queue.poll(PushQueue.LEAST_URGENT))
+                .isEqualTo(new PushQueue.QueuedSlot(shard, Bytes.ofLongs(8)));
     }
 }

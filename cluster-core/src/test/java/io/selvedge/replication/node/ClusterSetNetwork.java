@@ -73,13 +73,16 @@ final class ClusterSetNetwork {
         private RecordReplica restore() {
             var stored = new RecordSet(disk::get);
             disk.values().forEach(stored::merge);
-            var self = new RecordReplica.Identity(cluster.subject(number), cluster.signer(number), cluster.root().key());
+            var self =
+                    new RecordReplica.Identity(
+                            cluster.subject(number), cluster.signer(number), cluster.root().key());
             return new RecordReplica(self, stored, reserved, this::verify, settings);
         }
 
         private boolean verify(RecordPublicKey key, Bytes bytes, Bytes signature) {
             signatureChecks++;
-            return VERIFIED.computeIfAbsent(List.of(key, bytes, signature), _ -> REAL.verify(key, bytes, signature));
+            return VERIFIED.computeIfAbsent(
+                    List.of(key, bytes, signature), _ -> REAL.verify(key, bytes, signature));
         }
 
         /** Starts the node again from its disk and the given enrollment records. */
@@ -88,7 +91,9 @@ final class ClusterSetNetwork {
             controlAddress = null;
             exports = TrustedExports.NONE;
             perform(replica.start(enrollment, now, random));
-            on(new ReplicaInput.ReachablePeersChanged(new TreeSet<>(Set.of(cluster.subject(1 - number)))));
+            on(
+                    new ReplicaInput.ReachablePeersChanged(
+                            new TreeSet<>(Set.of(cluster.subject(1 - number)))));
         }
 
         List<ReplicaEffect> on(ReplicaInput input) {
@@ -103,7 +108,10 @@ final class ClusterSetNetwork {
         }
 
         List<ReplicaEffect> export(ServiceSpec... services) {
-            return on(new ReplicaInput.ExportsChanged(Stream.of(services).collect(Collectors.toMap(ServiceSpec::id, each -> each))));
+            return on(
+                    new ReplicaInput.ExportsChanged(
+                            Stream.of(services)
+                                    .collect(Collectors.toMap(ServiceSpec::id, each -> each))));
         }
 
         /** Returns the names of the Services that this node trusts to be exported by a cluster. */
@@ -117,7 +125,10 @@ final class ClusterSetNetwork {
 
         /** Returns the names of the stored scopes that span clusters. */
         List<String> sharedScopes() {
-            return replica.records().scopes().stream().filter(Scope::spansClusters).map(Scope::toString).toList();
+            return replica.records().scopes().stream()
+                    .filter(Scope::spansClusters)
+                    .map(Scope::toString)
+                    .toList();
         }
 
         private void perform(List<ReplicaEffect> effects) {
@@ -129,14 +140,19 @@ final class ClusterSetNetwork {
                         records.forEach(record -> disk.put(record.hash(), record));
                     }
                     case ReplicaEffect.Delete(var records) -> {
-                        var slots = records.stream().map(SignedRecord::slotHash).collect(Collectors.toSet());
+                        var slots =
+                                records.stream()
+                                        .map(SignedRecord::slotHash)
+                                        .collect(Collectors.toSet());
                         disk.values().removeIf(record -> slots.contains(record.slotHash()));
                     }
                     case ReplicaEffect.ViewUpdated(var view) -> planned = view.clusterSet();
                     case ReplicaEffect.ExportsUpdated(var updated) -> exports = updated;
                     case ReplicaEffect.BindControlAddress(var address) -> controlAddress = address;
                     case ReplicaEffect.Send(_, var bytes) ->
-                            transmit(host(cluster, 1 - number), new ReplicaInput.Datagram(fabricAddress(number), bytes));
+                            transmit(
+                                    host(cluster, 1 - number),
+                                    new ReplicaInput.Datagram(fabricAddress(number), bytes));
                     case ReplicaEffect.SendRemote(var to, var bytes) -> sendRemote(to, bytes);
                     default -> {}
                 }
@@ -145,7 +161,9 @@ final class ClusterSetNetwork {
 
         private void sendRemote(IpAddress to, Bytes bytes) {
             for (var other : hosts) {
-                if (controlAddress != null && to.equals(other.controlAddress) && hasTunnel(this, other)) {
+                if (controlAddress != null
+                        && to.equals(other.controlAddress)
+                        && hasTunnel(this, other)) {
                     transmit(other, new ReplicaInput.RemoteDatagram(controlAddress, bytes));
                 }
             }
@@ -166,11 +184,20 @@ final class ClusterSetNetwork {
     /** Starts a cluster, and gives it and the host the records that a join provides. */
     void join(TestCluster cluster, String... communities) {
         var prefix = cluster.equals(HOST) ? "" : HOST.name() + "/";
-        add(cluster, cluster.localRecords(HOST, Stream.of(communities).map(name -> prefix + name).toArray(String[]::new)));
+        add(
+                cluster,
+                cluster.localRecords(
+                        HOST,
+                        Stream.of(communities).map(name -> prefix + name).toArray(String[]::new)));
         var admission = HOST.admit(cluster.admission(communities), 1);
         var profile = cluster.sign(cluster.authority(), cluster.profile(), 1);
         connector(HOST).publish(profile, admission);
-        connector(cluster).publish(profile, admission, HOST.admit(HOST.admission(), 0), HOST.sign(HOST.authority(), HOST.profile(), 1));
+        connector(cluster)
+                .publish(
+                        profile,
+                        admission,
+                        HOST.admit(HOST.admission(), 0),
+                        HOST.sign(HOST.authority(), HOST.profile(), 1));
     }
 
     Host connector(TestCluster cluster) {
@@ -186,7 +213,10 @@ final class ClusterSetNetwork {
     }
 
     private Host host(TestCluster cluster, int number) {
-        return hosts.stream().filter(each -> each.cluster.equals(cluster) && each.number == number).findFirst().orElseThrow();
+        return hosts.stream()
+                .filter(each -> each.cluster.equals(cluster) && each.number == number)
+                .findFirst()
+                .orElseThrow();
     }
 
     void setLoss(double probability) {
@@ -199,8 +229,13 @@ final class ClusterSetNetwork {
             deliver();
             now = now.plus(settings.tick());
             for (var host : hosts) {
-                var reachable = hosts.stream().filter(other -> hasTunnel(host, other)).map(other -> controlAddress(other.cluster));
-                host.on(new ReplicaInput.RemoteConnectorsChanged(reachable.collect(Collectors.toSet())));
+                var reachable =
+                        hosts.stream()
+                                .filter(other -> hasTunnel(host, other))
+                                .map(other -> controlAddress(other.cluster));
+                host.on(
+                        new ReplicaInput.RemoteConnectorsChanged(
+                                reachable.collect(Collectors.toSet())));
             }
             hosts.forEach(host -> host.on(new ReplicaInput.Tick()));
         }
@@ -209,7 +244,11 @@ final class ClusterSetNetwork {
 
     /** Delivers a message that a connector has signed, but that its replica would never send. */
     List<ReplicaEffect> inject(TestCluster from, TestCluster to, GossipMessage message) {
-        return connector(to).on(new ReplicaInput.RemoteDatagram(controlAddress(from), SignedDatagram.sign(from.signer(0), message)));
+        return connector(to)
+                .on(
+                        new ReplicaInput.RemoteDatagram(
+                                controlAddress(from),
+                                SignedDatagram.sign(from.signer(0), message)));
     }
 
     static IpAddress controlAddress(TestCluster cluster) {
@@ -222,7 +261,10 @@ final class ClusterSetNetwork {
 
     /** Returns an export of the Service {@code namespace/name} with one endpoint. */
     static ServiceSpec service(String namespace, String name, IpAddress endpoint) {
-        return ExportedService.of(ServiceSpec.tombstone(namespace, name), List.of(new ServiceSpec.Pod(null, name, endpoint, null))).spec();
+        return ExportedService.of(
+                        ServiceSpec.tombstone(namespace, name),
+                        List.of(new ServiceSpec.Pod(null, name, endpoint, null)))
+                .spec();
     }
 
     static ServiceSpec service(TestCluster cluster, String name) {
@@ -247,7 +289,10 @@ final class ClusterSetNetwork {
 
     private static boolean plansTunnel(Host from, Host to) {
         var remote = from.planned.clusters().get(to.cluster.name());
-        return from.number == 0 && !from.down && remote != null && remote.profile() != null
+        return from.number == 0
+                && !from.down
+                && remote != null
+                && remote.profile() != null
                 && from.planned.arePeers(from.cluster.name(), to.cluster.name());
     }
 }

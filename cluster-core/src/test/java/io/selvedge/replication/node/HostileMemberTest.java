@@ -40,8 +40,18 @@ class HostileMemberTest {
     private static final RecordVersion LATEST = new RecordVersion(9, 9);
     private static final long STORE_BYTES = 200 << 10;
 
-    private final ClusterSetNetwork network = new ClusterSetNetwork(
-            new GossipSettings(Duration.ofMillis(500), 64 << 10, 1 << 20, 4_096, 4_096, STORE_BYTES, 4, 2, 1_024));
+    private final ClusterSetNetwork network =
+            new ClusterSetNetwork(
+                    new GossipSettings(
+                            Duration.ofMillis(500),
+                            64 << 10,
+                            1 << 20,
+                            4_096,
+                            4_096,
+                            STORE_BYTES,
+                            4,
+                            2,
+                            1_024));
 
     @BeforeEach
     void joinClusters() {
@@ -69,7 +79,12 @@ class HostileMemberTest {
                 SUZHOU.sign(SUZHOU.authority(), SUZHOU.profile(trust, SHANGHAI.pods(1)), 2),
                 SUZHOU.sign(SUZHOU.authority(), SUZHOU.profile(trust, Cidr.parse("0.0.0.0/0")), 3),
                 SUZHOU.admit(SUZHOU.admission("all"), 2),
-                SUZHOU.authority().sign(ClusterAdmission.subject("beijing", "suzhou"), new Scope.ClusterSet(), LATEST, SUZHOU.admission()));
+                SUZHOU.authority()
+                        .sign(
+                                ClusterAdmission.subject("beijing", "suzhou"),
+                                new Scope.ClusterSet(),
+                                LATEST,
+                                SUZHOU.admission()));
     }
 
     @Test
@@ -88,17 +103,36 @@ class HostileMemberTest {
         assertNeverStored(
                 export(SUZHOU.signer(0), SHANGHAI, service(SHANGHAI, "till")),
                 export(SUZHOU.signer(0), HOST, service(SUZHOU, "till")),
-                SUZHOU.signer(0).sign(ExportPublisher.rosterSubject("shanghai", 0), new Scope.OfExports("shanghai"), LATEST, empty),
-                SUZHOU.signer(0).sign(ExportedService.subject("shanghai", "shop/till"), new Scope.OfExports("suzhou"), LATEST, new ExportedService(service(SUZHOU, "till"))));
+                SUZHOU.signer(0)
+                        .sign(
+                                ExportPublisher.rosterSubject("shanghai", 0),
+                                new Scope.OfExports("shanghai"),
+                                LATEST,
+                                empty),
+                SUZHOU.signer(0)
+                        .sign(
+                                ExportedService.subject("shanghai", "shop/till"),
+                                new Scope.OfExports("suzhou"),
+                                LATEST,
+                                new ExportedService(service(SUZHOU, "till"))));
         assertThat(network.edge(HOST).imports(SHANGHAI)).containsExactly("shop/till");
     }
 
     @Test
     void cannotExportOutsideItsNamespacesAndPrefixes() {
         assertNeverStored(
-                export(SUZHOU.signer(0), SUZHOU, service("kube-system", "kube-dns", SUZHOU.pods(0).address(5))),
-                export(SUZHOU.signer(0), SUZHOU, service("shop", "till", SHANGHAI.pods(0).address(5))),
-                export(SUZHOU.signer(0), SUZHOU, service("shop", "bank", IpAddress.parse("203.0.113.7"))),
+                export(
+                        SUZHOU.signer(0),
+                        SUZHOU,
+                        service("kube-system", "kube-dns", SUZHOU.pods(0).address(5))),
+                export(
+                        SUZHOU.signer(0),
+                        SUZHOU,
+                        service("shop", "till", SHANGHAI.pods(0).address(5))),
+                export(
+                        SUZHOU.signer(0),
+                        SUZHOU,
+                        service("shop", "bank", IpAddress.parse("203.0.113.7"))),
                 export(SUZHOU.signer(1), SUZHOU, service(SUZHOU, "cart")));
     }
 
@@ -108,16 +142,38 @@ class HostileMemberTest {
         var payload = revocation.decode().orElseThrow().payload();
         assertNeverStored(
                 revocation,
-                SUZHOU.authority().sign(revocation.header().subject(), new Scope.OfCluster("suzhou"), LATEST, payload),
-                SUZHOU.signer(0).sign(revocation.header().subject(), new Scope.OfExports("suzhou"), LATEST, payload),
-                SUZHOU.sign(SUZHOU.authority(), SUZHOU.profile(List.of(SUZHOU.bundle(1, SUZHOU.authority()), revocation), SUZHOU.pods(1)), 2),
-                SUZHOU.authority().sign(new Subject("suzhou", "service:shop/till"), Scope.OfService.of("shop/till"), LATEST, service(SUZHOU, "till")));
+                SUZHOU.authority()
+                        .sign(
+                                revocation.header().subject(),
+                                new Scope.OfCluster("suzhou"),
+                                LATEST,
+                                payload),
+                SUZHOU.signer(0)
+                        .sign(
+                                revocation.header().subject(),
+                                new Scope.OfExports("suzhou"),
+                                LATEST,
+                                payload),
+                SUZHOU.sign(
+                        SUZHOU.authority(),
+                        SUZHOU.profile(
+                                List.of(SUZHOU.bundle(1, SUZHOU.authority()), revocation),
+                                SUZHOU.pods(1)),
+                        2),
+                SUZHOU.authority()
+                        .sign(
+                                new Subject("suzhou", "service:shop/till"),
+                                Scope.OfService.of("shop/till"),
+                                LATEST,
+                                service(SUZHOU, "till")));
     }
 
     @Test
     void cannotReplayReplacedOrDeletedRecords() {
         var connector = network.connector(SHANGHAI);
-        var old = new ArrayList<>(connector.replica.records().records(new Scope.OfExports("shanghai")));
+        var old =
+                new ArrayList<>(
+                        connector.replica.records().records(new Scope.OfExports("shanghai")));
         old.add(SHANGHAI.sign(SHANGHAI.authority(), SHANGHAI.profile(), 1));
         connector.export();
         connector.publish(SHANGHAI.sign(SHANGHAI.authority(), SHANGHAI.profile(), 2));
@@ -131,9 +187,17 @@ class HostileMemberTest {
     void cannotSendAsAnotherCluster() {
         var datagram = SignedDatagram.sign(SUZHOU.signer(0), new GossipMessage.Detour());
 
-        var effects = network.connector(HOST).on(new ReplicaInput.RemoteDatagram(ClusterSetNetwork.controlAddress(SHANGHAI), datagram));
+        var effects =
+                network.connector(HOST)
+                        .on(
+                                new ReplicaInput.RemoteDatagram(
+                                        ClusterSetNetwork.controlAddress(SHANGHAI), datagram));
 
-        assertThat(effects).singleElement().isInstanceOfSatisfying(ReplicaEffect.Rejected.class, each -> assertThat(each.cause()).isEqualTo(RejectionReason.WRONG_KEY));
+        assertThat(effects)
+                .singleElement()
+                .isInstanceOfSatisfying(
+                        ReplicaEffect.Rejected.class,
+                        each -> assertThat(each.cause()).isEqualTo(RejectionReason.WRONG_KEY));
     }
 
     @Test
@@ -141,25 +205,47 @@ class HostileMemberTest {
         network.connector(HOST).publish(HOST.admit(SUZHOU.admission(), 2));
         network.run(4);
 
-        for (var scope : List.of(new Scope.Fabric(), new Scope.OfCluster("shanghai"), new Scope.OfExports("beijing"))) {
-            var slots = network.connector(HOST).replica.records().records(scope).stream().map(SignedRecord::slotHash).toList();
+        for (var scope :
+                List.of(
+                        new Scope.Fabric(),
+                        new Scope.OfCluster("shanghai"),
+                        new Scope.OfExports("beijing"))) {
+            var slots =
+                    network.connector(HOST).replica.records().records(scope).stream()
+                            .map(SignedRecord::slotHash)
+                            .toList();
             assertThat(network.inject(SUZHOU, HOST, new GossipMessage.Pull(scope, slots)))
                     .singleElement()
-                    .isInstanceOfSatisfying(ReplicaEffect.Rejected.class, each -> assertThat(each.cause()).isEqualTo(RejectionReason.NOT_GRANTED));
+                    .isInstanceOfSatisfying(
+                            ReplicaEffect.Rejected.class,
+                            each ->
+                                    assertThat(each.cause())
+                                            .isEqualTo(RejectionReason.NOT_GRANTED));
         }
     }
 
     @Test
     void floodOfInvalidRecordsCostsFewSignatureChecksAndDelaysNoOtherCluster() {
-        var invalid = export(SUZHOU.signer(0), SUZHOU, service("shop", "bank", IpAddress.parse("203.0.113.7")));
-        var datagram = SignedDatagram.sign(SUZHOU.signer(0), new GossipMessage.Push(Collections.nCopies(4, invalid.bytes())));
+        var invalid =
+                export(
+                        SUZHOU.signer(0),
+                        SUZHOU,
+                        service("shop", "bank", IpAddress.parse("203.0.113.7")));
+        var datagram =
+                SignedDatagram.sign(
+                        SUZHOU.signer(0),
+                        new GossipMessage.Push(Collections.nCopies(4, invalid.bytes())));
         var target = network.connector(SHANGHAI);
         target.signatureChecks = 0;
 
         for (int i = 0; i < 5_000; i++) {
-            target.on(new ReplicaInput.RemoteDatagram(ClusterSetNetwork.controlAddress(SUZHOU), datagram));
+            target.on(
+                    new ReplicaInput.RemoteDatagram(
+                            ClusterSetNetwork.controlAddress(SUZHOU), datagram));
         }
-        assertThat(target.signatureChecks).isBetween(1, FloodLimits.CLUSTER_GOSSIP_BYTES.burst() / SignedDatagram.COST_MIN + 5);
+        assertThat(target.signatureChecks)
+                .isBetween(
+                        1, FloodLimits.CLUSTER_GOSSIP_BYTES.burst() / SignedDatagram.COST_MIN + 5);
 
         network.connector(HOST).export(service(HOST, "till"), service(HOST, "cart"));
         network.run(0);
@@ -168,10 +254,15 @@ class HostileMemberTest {
 
     @Test
     void floodOfValidExportsLeavesRoomForLocalRecords() {
-        network.connector(SUZHOU).export(IntStream.range(0, 900).mapToObj(i -> service(SUZHOU, "s" + i)).toArray(ServiceSpec[]::new));
+        network.connector(SUZHOU)
+                .export(
+                        IntStream.range(0, 900)
+                                .mapToObj(i -> service(SUZHOU, "s" + i))
+                                .toArray(ServiceSpec[]::new));
         network.run(12);
 
-        network.edge(SHANGHAI).on(new ReplicaInput.UnderlayChanged(List.of(IpAddress.parse("192.168.1.2"))));
+        network.edge(SHANGHAI)
+                .on(new ReplicaInput.UnderlayChanged(List.of(IpAddress.parse("192.168.1.2"))));
         network.run(2);
 
         var connector = network.connector(SHANGHAI).replica;
@@ -181,13 +272,29 @@ class HostileMemberTest {
 
     @Test
     void profileThatNamesLocalKeysChangesNoLocalRights() {
-        var own = SUZHOU.profile(List.of(SUZHOU.bundle(2, SUZHOU.authority(), SHANGHAI.signer(1))), SUZHOU.pods(1));
+        var own =
+                SUZHOU.profile(
+                        List.of(SUZHOU.bundle(2, SUZHOU.authority(), SHANGHAI.signer(1))),
+                        SUZHOU.pods(1));
         var connector = own.connectors().getFirst();
-        var impostor = new ClusterProfile.Connector("cloud2", SHANGHAI.signer(1).key(), connector.ikeKey(), 11, List.of(), 0);
-        var profile = SUZHOU.sign(SUZHOU.authority(), new ClusterProfile("", "", own.trust(), List.of(connector, impostor), own.members(), false), 2);
+        var impostor =
+                new ClusterProfile.Connector(
+                        "cloud2", SHANGHAI.signer(1).key(), connector.ikeKey(), 11, List.of(), 0);
+        var profile =
+                SUZHOU.sign(
+                        SUZHOU.authority(),
+                        new ClusterProfile(
+                                "",
+                                "",
+                                own.trust(),
+                                List.of(connector, impostor),
+                                own.members(),
+                                false),
+                        2);
         push(profile);
 
-        network.edge(SHANGHAI).on(new ReplicaInput.UnderlayChanged(List.of(IpAddress.parse("192.168.1.2"))));
+        network.edge(SHANGHAI)
+                .on(new ReplicaInput.UnderlayChanged(List.of(IpAddress.parse("192.168.1.2"))));
         network.run(2);
 
         var victim = network.connector(SHANGHAI);
@@ -199,16 +306,27 @@ class HostileMemberTest {
     @Test
     void stolenEdgeCannotWriteToTheScopesThatSpanClusters() {
         var edge = SHANGHAI.signer(1);
-        var records = List.of(
-                export(edge, SHANGHAI, service(SHANGHAI, "bank")),
-                SHANGHAI.sign(edge, SHANGHAI.profile(), 2),
-                edge.sign(ClusterAdmission.subject("beijing", "shanghai"), new Scope.ClusterSet(), LATEST, SHANGHAI.admission()));
+        var records =
+                List.of(
+                        export(edge, SHANGHAI, service(SHANGHAI, "bank")),
+                        SHANGHAI.sign(edge, SHANGHAI.profile(), 2),
+                        edge.sign(
+                                ClusterAdmission.subject("beijing", "shanghai"),
+                                new Scope.ClusterSet(),
+                                LATEST,
+                                SHANGHAI.admission()));
         var connector = network.connector(SHANGHAI);
 
         for (var record : records) {
-            var datagram = SignedDatagram.sign(edge, new GossipMessage.Push(List.of(record.bytes())));
-            assertThat(connector.on(new ReplicaInput.Datagram(ClusterSetNetwork.fabricAddress(1), datagram)))
-                    .anyMatch(each -> each instanceof ReplicaEffect.Rejected(_, var cause, _) && cause == RejectionReason.DELETED);
+            var datagram =
+                    SignedDatagram.sign(edge, new GossipMessage.Push(List.of(record.bytes())));
+            assertThat(
+                            connector.on(
+                                    new ReplicaInput.Datagram(
+                                            ClusterSetNetwork.fabricAddress(1), datagram)))
+                    .anyMatch(each ->
+                            each instanceof ReplicaEffect.Rejected(_, var cause, _)
+                                    && cause == RejectionReason.DELETED);
         }
 
         assertThat(connector.everStored).doesNotContainAnyElementsOf(records);
@@ -217,7 +335,9 @@ class HostileMemberTest {
     @Test
     void forgedProfileInAJoinRequestIsNotStored() {
         var genuine = SUZHOU.sign(SUZHOU.authority(), SUZHOU.profile(), 2);
-        var forged = new SignedRecord(genuine.header(), genuine.body(), SUZHOU.signer(0).sign(genuine.body()));
+        var forged =
+                new SignedRecord(
+                        genuine.header(), genuine.body(), SUZHOU.signer(0).sign(genuine.body()));
 
         network.connector(HOST).publish(forged);
 
@@ -243,6 +363,10 @@ class HostileMemberTest {
     }
 
     private static SignedRecord export(Signer writer, TestCluster cluster, ServiceSpec spec) {
-        return writer.sign(ExportedService.subject(cluster.name(), spec.id()), new Scope.OfExports(cluster.name()), LATEST, new ExportedService(spec));
+        return writer.sign(
+                ExportedService.subject(cluster.name(), spec.id()),
+                new Scope.OfExports(cluster.name()),
+                LATEST,
+                new ExportedService(spec));
     }
 }

@@ -47,7 +47,8 @@ class ExportReaderTest {
         assertThat(read().names()).containsExactly(TILL);
         assertThat(reader.read(stored, set.view.clusterSet())).isNull();
 
-        var second = export(SHANGHAI.signer(CONNECTOR), SHANGHAI, service("shop", "cart", "10.96.0.6"));
+        var second =
+                export(SHANGHAI.signer(CONNECTOR), SHANGHAI, service("shop", "cart", "10.96.0.6"));
         stored.merge(second);
         stored.remove(first);
         List.of(first, second).forEach(reader::markChanged);
@@ -59,23 +60,52 @@ class ExportReaderTest {
     @Test
     void rejectsRecordsOutsideSignedLimits() {
         var connector = SHANGHAI.signer(CONNECTOR);
-        var forged = pod(SHANGHAI, EDGE).withTraits(new ServiceSpec.PodAttributes(ServiceSpec.Condition.READY, "", "a.suzhou", List.of(), List.of(), new TreeMap<>()));
+        var forged =
+                pod(SHANGHAI, EDGE)
+                        .withTraits(
+                                new ServiceSpec.PodAttributes(
+                                        ServiceSpec.Condition.READY,
+                                        "",
+                                        "a.suzhou",
+                                        List.of(),
+                                        List.of(),
+                                        new TreeMap<>()));
 
         assertRejected(export(SUZHOU.signer(CONNECTOR), SHANGHAI, till()), "not a connector");
         assertRejected(export(SHANGHAI.signer(EDGE), SHANGHAI, till()), "not a connector");
         assertRejected(export(connector, SUZHOU, till()), "subject");
-        assertRejected(export(connector, SHANGHAI, till(pod(SUZHOU, EDGE))), "outside the pod CIDRs");
-        assertRejected(export(connector, SHANGHAI, service("kube-system", "dns", "10.96.0.10")), "namespace");
-        assertRejected(export(connector, SHANGHAI, service("shop", "a.b", "10.96.0.6")), "DNS labels");
-        assertRejected(export(connector, SHANGHAI, service("shop", DerivedServiceNames.nearest("till"), "10.96.0.6")), "reserved");
-        assertRejected(export(connector, SHANGHAI, service("shop", "cart", "10.96.0.6").withPods(List.of(forged))), "hostname");
+        assertRejected(
+                export(connector, SHANGHAI, till(pod(SUZHOU, EDGE))), "outside the pod CIDRs");
+        assertRejected(
+                export(connector, SHANGHAI, service("kube-system", "dns", "10.96.0.10")),
+                "namespace");
+        assertRejected(
+                export(connector, SHANGHAI, service("shop", "a.b", "10.96.0.6")), "DNS labels");
+        assertRejected(
+                export(
+                        connector,
+                        SHANGHAI,
+                        service("shop", DerivedServiceNames.nearest("till"), "10.96.0.6")),
+                "reserved");
+        assertRejected(
+                export(
+                        connector,
+                        SHANGHAI,
+                        service("shop", "cart", "10.96.0.6").withPods(List.of(forged))),
+                "hostname");
     }
 
     @Test
     void dropsFieldsThatOnlyOwnClusterMaySet() {
-        stored.merge(export(SHANGHAI.signer(CONNECTOR), SHANGHAI, till(pod(SHANGHAI, EDGE).withNode(BEIJING.subject(EDGE)))));
+        stored.merge(
+                export(
+                        SHANGHAI.signer(CONNECTOR),
+                        SHANGHAI,
+                        till(pod(SHANGHAI, EDGE).withNode(BEIJING.subject(EDGE)))));
 
-        assertThat(Objects.requireNonNull(read().get(TILL)).spec().toString()).contains("10.101.1.7").doesNotContain("beijing", "10.96.0.5");
+        assertThat(Objects.requireNonNull(read().get(TILL)).spec().toString())
+                .contains("10.101.1.7")
+                .doesNotContain("beijing", "10.96.0.5");
     }
 
     @Test
@@ -94,14 +124,18 @@ class ExportReaderTest {
             for (var record : records) {
                 arrived.merge(record);
                 fresh.markChanged(record);
-                exports = Objects.requireNonNullElse(fresh.read(arrived, set.view.clusterSet()), exports);
+                exports =
+                        Objects.requireNonNullElse(
+                                fresh.read(arrived, set.view.clusterSet()), exports);
             }
 
-            assertThat(exports.of("shanghai", "cloud1").names()).containsExactlyInAnyOrder("shop/a", "shop/c");
+            assertThat(exports.of("shanghai", "cloud1").names())
+                    .containsExactlyInAnyOrder("shop/a", "shop/c");
             assertThat(exports.of("suzhou", "cloud1").names()).containsExactly("shop/b");
             assertThat(exports.of("beijing", "cloud1").names()).containsExactly("shop/b");
             assertThat(exports.problems()).containsOnlyKeys("shanghai");
-            assertThat(exports.problems().get("shanghai")).contains("cluster shanghai", "omits 2 ", "shop/b");
+            assertThat(exports.problems().get("shanghai"))
+                    .contains("cluster shanghai", "omits 2 ", "shop/b");
         }
     }
 
@@ -123,17 +157,35 @@ class ExportReaderTest {
 
     /** Returns the parts of an export with 100 ports, whose endpoints all have the same address. */
     private static List<SignedRecord> large(TestCluster cluster, String name, int endpoints) {
-        var ports = IntStream.rangeClosed(1, 100).mapToObj(port -> new ServiceSpec.Port("p" + port, "TCP", port, port, 0)).toList();
-        var pods = IntStream.range(0, endpoints).mapToObj(each -> new ServiceSpec.Pod(null, "pod-" + each, cluster.pods(EDGE).address(7), null)).toList();
+        var ports =
+                IntStream.rangeClosed(1, 100)
+                        .mapToObj(port -> new ServiceSpec.Port("p" + port, "TCP", port, port, 0))
+                        .toList();
+        var pods =
+                IntStream.range(0, endpoints)
+                        .mapToObj(each ->
+                                new ServiceSpec.Pod(
+                                        null, "pod-" + each, cluster.pods(EDGE).address(7), null))
+                        .toList();
         var plain = service("shop", name, "10.96.0.6");
         var signer = cluster.signer(CONNECTOR);
-        return ExportedService.of(plain.withFrontend(plain.clusterIps(), new TreeSet<>(ports)), pods).parts().entrySet().stream()
-                .map(part -> signer.sign(ExportedService.subject(cluster.name(), part.getKey()), new Scope.OfExports(cluster.name()), new RecordVersion(1, 1), part.getValue()))
+        return ExportedService.of(
+                        plain.withFrontend(plain.clusterIps(), new TreeSet<>(ports)), pods)
+                .parts()
+                .entrySet()
+                .stream()
+                .map(part ->
+                        signer.sign(
+                                ExportedService.subject(cluster.name(), part.getKey()),
+                                new Scope.OfExports(cluster.name()),
+                                new RecordVersion(1, 1),
+                                part.getValue()))
                 .toList();
     }
 
     private void assertRejected(SignedRecord record, String reason) {
-        assertThat(ExportLimits.violation(record.decode().orElseThrow(), set.view.clusterSet())).contains(reason);
+        assertThat(ExportLimits.violation(record.decode().orElseThrow(), set.view.clusterSet()))
+                .contains(reason);
         stored.merge(record);
         reader.markChanged(record);
         assertThat(read().names()).isEmpty();
@@ -144,7 +196,12 @@ class ExportReaderTest {
         return exports.of("shanghai", "cloud1");
     }
 
-    private static SignedRecord export(RecordSigner writer, TestCluster subject, ServiceSpec service) {
-        return writer.sign(ExportedService.subject(subject.name(), service.id()), new Scope.OfExports("shanghai"), new RecordVersion(1, 1), new ExportedService(service));
+    private static SignedRecord export(
+            RecordSigner writer, TestCluster subject, ServiceSpec service) {
+        return writer.sign(
+                ExportedService.subject(subject.name(), service.id()),
+                new Scope.OfExports("shanghai"),
+                new RecordVersion(1, 1),
+                new ExportedService(service));
     }
 }

@@ -55,12 +55,22 @@ class ClusterSetViewTest {
     }
 
     private static ClusterAdmission changed(ClusterAdmission old, Cidr pods, boolean removed) {
-        return new ClusterAdmission(old.name(), old.root(), new TreeSet<>(List.of(pods)), old.reservedCidrs(), old.controlCidr(), old.exportNamespaces(), old.communities(), removed);
+        return new ClusterAdmission(
+                old.name(),
+                old.root(),
+                new TreeSet<>(List.of(pods)),
+                old.reservedCidrs(),
+                old.controlCidr(),
+                old.exportNamespaces(),
+                old.communities(),
+                removed);
     }
 
     @Test
     void trustsTheClustersThatTheHostAdmits() {
-        assertThat(view().partners()).map(TrustedCluster::name).containsExactly("beijing", "suzhou");
+        assertThat(view().partners())
+                .map(TrustedCluster::name)
+                .containsExactly("beijing", "suzhou");
         assertThat(view().remoteCidrs()).containsExactly(BEIJING.podCidr(), SUZHOU.podCidr());
         assertThat(cluster("suzhou").podCidrs("all")).containsExactly(Cidr.parse("10.102.0.0/23"));
         assertThat(cluster("suzhou").podCidrs("other")).isEmpty();
@@ -75,21 +85,35 @@ class ClusterSetViewTest {
 
     @Test
     void ignoresPrefixOfAnotherCluster() {
-        store(SUZHOU.sign(SUZHOU.authority(), SUZHOU.profile(List.of(SUZHOU.bundle(1, SUZHOU.authority())), BEIJING.pods(1)), 2));
+        store(
+                SUZHOU.sign(
+                        SUZHOU.authority(),
+                        SUZHOU.profile(
+                                List.of(SUZHOU.bundle(1, SUZHOU.authority())), BEIJING.pods(1)),
+                        2));
         assertThat(cluster("suzhou").podCidrs("all")).containsExactly(SUZHOU.pods(0));
     }
 
     @Test
     void ignoresAdmissionAndProfileThatAnotherMemberSigned() {
         var before = view();
-        store(SUZHOU.authority().sign(ClusterAdmission.subject("beijing", "beijing"), new Scope.ClusterSet(), new RecordVersion(9, 9), changed(BEIJING.admission(), BEIJING.podCidr(), true)));
+        store(
+                SUZHOU.authority()
+                        .sign(
+                                ClusterAdmission.subject("beijing", "beijing"),
+                                new Scope.ClusterSet(),
+                                new RecordVersion(9, 9),
+                                changed(BEIJING.admission(), BEIJING.podCidr(), true)));
         store(BEIJING.sign(SUZHOU.authority(), SUZHOU.profile(), 9));
         assertThat(view()).isEqualTo(before);
     }
 
     @Test
     void revocationAffectsOnlyTheClusterThatSignedIt() {
-        var trust = List.of(SUZHOU.bundle(1, SUZHOU.authority()), SUZHOU.revoke(BEIJING.authority().key()));
+        var trust =
+                List.of(
+                        SUZHOU.bundle(1, SUZHOU.authority()),
+                        SUZHOU.revoke(BEIJING.authority().key()));
         store(SUZHOU.sign(SUZHOU.authority(), SUZHOU.profile(trust, SUZHOU.pods(1)), 2));
         store(BEIJING.sign(SUZHOU.authority(), SUZHOU.profile(trust, SUZHOU.pods(1)), 2));
         assertThat(cluster("beijing").authorities()).contains(BEIJING.authority().key());
@@ -99,10 +123,14 @@ class ClusterSetViewTest {
     @Test
     void revokedAuthorityCannotHideItsRevocation() {
         var next = TestKeys.signer(99);
-        var trust = List.of(SUZHOU.bundle(2, SUZHOU.authority(), next), SUZHOU.revoke(SUZHOU.authority().key()));
+        var trust =
+                List.of(
+                        SUZHOU.bundle(2, SUZHOU.authority(), next),
+                        SUZHOU.revoke(SUZHOU.authority().key()));
         store(SUZHOU.sign(next, SUZHOU.profile(trust, SUZHOU.pods(7)), 1));
         store(SUZHOU.sign(SUZHOU.authority(), SUZHOU.profile(), 9));
-        assertThat(cluster("suzhou").podCidrs("all")).containsExactly(SUZHOU.pods(0), SUZHOU.pods(7));
+        assertThat(cluster("suzhou").podCidrs("all"))
+                .containsExactly(SUZHOU.pods(0), SUZHOU.pods(7));
     }
 
     @Test
@@ -119,7 +147,9 @@ class ClusterSetViewTest {
 
     @Test
     void hostCannotGiveLocalAddressesToAnotherCluster() {
-        store(BEIJING.admit(changed(SUZHOU.admission("all"), Cidr.parse("10.96.4.0/24"), false), 2));
+        store(
+                BEIJING.admit(
+                        changed(SUZHOU.admission("all"), Cidr.parse("10.96.4.0/24"), false), 2));
         assertThat(view().clusters()).containsOnlyKeys("beijing", "shanghai");
         assertThat(view().remoteCidrs()).containsExactly(BEIJING.podCidr());
         assertThat(view().problems().get("suzhou")).contains("shanghai", "10.96.4.0/24");
@@ -129,11 +159,24 @@ class ClusterSetViewTest {
     void hostCannotCutOffConnectorsOrSpecialAddresses() {
         var old = SUZHOU.admission("all");
         long version = 2;
-        for (var cidr : List.of(Cidr.of(SHANGHAI.publicAddress(), 24), Cidr.parse("169.254.169.0/24"), Cidr.parse("fe80::/64"))) {
+        for (var cidr :
+                List.of(
+                        Cidr.of(SHANGHAI.publicAddress(), 24),
+                        Cidr.parse("169.254.169.0/24"),
+                        Cidr.parse("fe80::/64"))) {
             var pods = new TreeSet<>(List.of(SUZHOU.podCidr(), cidr));
-            store(BEIJING.admit(
-                    new ClusterAdmission(old.name(), old.root(), pods, old.reservedCidrs(), old.controlCidr(), old.exportNamespaces(), old.communities(), false),
-                    version++));
+            store(
+                    BEIJING.admit(
+                            new ClusterAdmission(
+                                    old.name(),
+                                    old.root(),
+                                    pods,
+                                    old.reservedCidrs(),
+                                    old.controlCidr(),
+                                    old.exportNamespaces(),
+                                    old.communities(),
+                                    false),
+                            version++));
 
             assertThat(view().clusters()).containsOnlyKeys("beijing", "shanghai");
             assertThat(view().remoteCidrs()).containsExactly(BEIJING.podCidr(), SUZHOU.podCidr());
@@ -146,9 +189,18 @@ class ClusterSetViewTest {
         var pods = new TreeSet<Cidr>();
         for (int count = 1; count <= 17; count++) {
             pods.add(Cidr.parse("172.20.%d.0/24".formatted(2 * count)));
-            store(BEIJING.admit(
-                    new ClusterAdmission(old.name(), old.root(), pods, old.reservedCidrs(), old.controlCidr(), old.exportNamespaces(), old.communities(), false),
-                    1 + count));
+            store(
+                    BEIJING.admit(
+                            new ClusterAdmission(
+                                    old.name(),
+                                    old.root(),
+                                    pods,
+                                    old.reservedCidrs(),
+                                    old.controlCidr(),
+                                    old.exportNamespaces(),
+                                    old.communities(),
+                                    false),
+                            1 + count));
 
             assertThat(view().clusters().containsKey("suzhou")).isEqualTo(count <= 16);
         }
@@ -159,17 +211,37 @@ class ClusterSetViewTest {
     @Test
     void ignoresZoneWithControlCharacters() {
         var old = SUZHOU.profile();
-        store(SUZHOU.sign(SUZHOU.authority(), new ClusterProfile("a\nb", "china", old.trust(), old.connectors(), old.members(), false), 2));
+        store(
+                SUZHOU.sign(
+                        SUZHOU.authority(),
+                        new ClusterProfile(
+                                "a\nb",
+                                "china",
+                                old.trust(),
+                                old.connectors(),
+                                old.members(),
+                                false),
+                        2));
 
-        assertThat(cluster("suzhou").profile()).extracting(ClusterProfile::zone, ClusterProfile::region).containsExactly("", "china");
+        assertThat(cluster("suzhou").profile())
+                .extracting(ClusterProfile::zone, ClusterProfile::region)
+                .containsExactly("", "china");
     }
 
     @Test
     void rejectsProfileWithForgedTrustBundle() {
         var bundle = SUZHOU.bundle(1, SUZHOU.authority());
-        var forged = new SignedRecord(bundle.header(), bundle.body(), BEIJING.root().sign(bundle.body()));
+        var forged =
+                new SignedRecord(
+                        bundle.header(), bundle.body(), BEIJING.root().sign(bundle.body()));
         var verifier = new RecordVerifier();
         assertThat(verifier.verify(SUZHOU.sign(SUZHOU.authority(), SUZHOU.profile(), 2))).isTrue();
-        assertThat(verifier.verify(SUZHOU.sign(SUZHOU.authority(), SUZHOU.profile(List.of(forged), SUZHOU.pods(1)), 2))).isFalse();
+        assertThat(
+                        verifier.verify(
+                                SUZHOU.sign(
+                                        SUZHOU.authority(),
+                                        SUZHOU.profile(List.of(forged), SUZHOU.pods(1)),
+                                        2)))
+                .isFalse();
     }
 }

@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Answers DNS queries for the FabEdge-compatible zone {@code global}. A Service that only the own
  * cluster exports resolves as in the cluster domain, with nearby endpoints first. A ClusterIP
- * Service of other clusters resolves to a derived Service, whose backends change without any
- * change in DNS. A headless Service resolves to the working endpoints of the nearest clusters.
+ * Service of other clusters resolves to a derived Service, whose backends change without any change
+ * in DNS. A headless Service resolves to the working endpoints of the nearest clusters.
  */
 record GlobalDnsZone(ServiceDirectory directory) {
     /**
@@ -65,11 +65,16 @@ record GlobalDnsZone(ServiceDirectory directory) {
                     : query.nxDomain("there is no Service in this namespace");
         }
         var hostname = path.size() == 5 ? path.getLast() : null;
-        var imported = cluster != null && isLocalCluster(cluster) ? null : directory.findImported(path.get(1), path.get(2));
+        var imported =
+                cluster != null && isLocalCluster(cluster)
+                        ? null
+                        : directory.findImported(path.get(1), path.get(2));
         if (cluster != null && !isLocalCluster(cluster)) {
             var exported = imported == null ? null : imported.inCluster(cluster);
             return exported == null
-                    ? query.nxDomain("cluster %s does not export this Service, or shares no Community with this node".formatted(cluster))
+                    ? query.nxDomain(
+                            "cluster %s does not export this Service, or shares no Community with this node"
+                                    .formatted(cluster))
                     : answerInCluster(stable, exported, cluster, hostname);
         }
         return imported == null || !imported.service().merged().getLast().isRemote()
@@ -79,35 +84,58 @@ record GlobalDnsZone(ServiceDirectory directory) {
 
     private DnsZoneAnswer answerNearest(DnsZoneQuestion stable, GlobalServicePlanner global) {
         var service = global.service();
-        var derived = answerDerived(stable, service, DerivedServiceNames.nearest(service.name()), "the nearest working endpoints");
+        var derived =
+                answerDerived(
+                        stable,
+                        service,
+                        DerivedServiceNames.nearest(service.name()),
+                        "the nearest working endpoints");
         if (derived != null) {
             return derived;
         }
         var query = stable.withMaxTtl(SHORT_TTL);
         var endpoints = global.nearestDnsEndpoints();
-        boolean ownIsNearest = endpoints.stream().noneMatch(each -> each.isPublished() && each.candidate().isRemote());
+        boolean ownIsNearest =
+                endpoints.stream()
+                        .noneMatch(each -> each.isPublished() && each.candidate().isRemote());
         if (!service.isHeadless() && ownIsNearest && !service.exporters().getFirst().isRemote()) {
             return answerLocal(query, directory.find(service.namespace(), service.name()), null);
         }
         return query.endpoints(podsRule(service, "of the nearest clusters"), endpoints);
     }
 
-    private DnsZoneAnswer answerInCluster(DnsZoneQuestion stable, GlobalServicePlanner exported, String cluster, @Nullable String hostname) {
+    private DnsZoneAnswer answerInCluster(
+            DnsZoneQuestion stable,
+            GlobalServicePlanner exported,
+            String cluster,
+            @Nullable String hostname) {
         var service = exported.service();
         var query = stable.withMaxTtl(SHORT_TTL);
         if (hostname != null) {
             return query.endpoints(
-                    "the name resolves to the ready endpoints with this hostname in cluster " + cluster,
+                    "the name resolves to the ready endpoints with this hostname in cluster "
+                            + cluster,
                     exported.dnsEndpoints().stream()
-                            .filter(each -> service.isHeadless() && ServiceDirectory.hostname(each).equals(hostname))
+                            .filter(each ->
+                                    service.isHeadless()
+                                            && ServiceDirectory.hostname(each).equals(hostname))
                             .toList());
         }
-        var derived = answerDerived(stable, service, DerivedServiceNames.inCluster(service.name(), cluster), "the endpoints in cluster " + cluster);
-        return derived != null ? derived : query.endpoints(podsRule(service, "in cluster " + cluster), exported.dnsEndpoints());
+        var derived =
+                answerDerived(
+                        stable,
+                        service,
+                        DerivedServiceNames.inCluster(service.name(), cluster),
+                        "the endpoints in cluster " + cluster);
+        return derived != null
+                ? derived
+                : query.endpoints(
+                        podsRule(service, "in cluster " + cluster), exported.dnsEndpoints());
     }
 
     /** Returns the ClusterIPs of a derived Service, or null if it has none or none is needed. */
-    private @Nullable DnsZoneAnswer answerDerived(DnsZoneQuestion query, GlobalService service, String name, String target) {
+    private @Nullable DnsZoneAnswer answerDerived(
+            DnsZoneQuestion query, GlobalService service, String name, String target) {
         var derived = service.isHeadless() ? null : directory.find(service.namespace(), name);
         return derived == null || derived.isHeadless()
                 ? null
@@ -123,7 +151,10 @@ record GlobalDnsZone(ServiceDirectory directory) {
                 + where;
     }
 
-    private static DnsZoneAnswer answerLocal(DnsZoneQuestion query, ServiceDirectory.@Nullable Entry service, @Nullable String hostname) {
+    private static DnsZoneAnswer answerLocal(
+            DnsZoneQuestion query,
+            ServiceDirectory.@Nullable Entry service,
+            @Nullable String hostname) {
         if (service == null) {
             return query.nxDomain("this node has no record of this Service");
         }

@@ -145,10 +145,17 @@ final class ServiceDirectory {
     boolean hasGlobalNamespace(String namespace) {
         var all = facts.exports().isEmpty() ? null : frontendTable();
         return hasNamespace(namespace)
-                || (all != null && all.locality().imports().namesWithPrefix(namespace + "/").findAny().isPresent());
+                || (all != null
+                        && all.locality()
+                                .imports()
+                                .namesWithPrefix(namespace + "/")
+                                .findAny()
+                                .isPresent());
     }
 
-    /** Returns the global Service of this name if another cluster exports it, and otherwise null. */
+    /**
+     * Returns the global Service of this name if another cluster exports it, and otherwise null.
+     */
     @Nullable GlobalServicePlanner findImported(String namespace, String name) {
         var all = facts.exports().isEmpty() ? null : frontendTable();
         if (all == null) {
@@ -161,7 +168,9 @@ final class ServiceDirectory {
                 namespace + "/" + name,
                 id -> {
                     var global = all.global(id);
-                    return global != null && global.service().exporters().getLast().isRemote() ? global : null;
+                    return global != null && global.service().exporters().getLast().isRemote()
+                            ? global
+                            : null;
                 });
     }
 
@@ -171,7 +180,8 @@ final class ServiceDirectory {
 
     /** Returns whether the name is that of this node's cluster or of an admitted cluster. */
     boolean isCluster(String name) {
-        return cluster().equalsIgnoreCase(name) || facts.view().clusterSet().clusters().containsKey(name);
+        return cluster().equalsIgnoreCase(name)
+                || facts.view().clusterSet().clusters().containsKey(name);
     }
 
     /**

@@ -128,14 +128,34 @@ class DnsServerTest {
         var host = TestCluster.BEIJING;
         var old = TestCluster.SHANGHAI.admission();
         var loopback = new TreeSet<>(List.of(Cidr.parse("127.0.1.0/24")));
-        var member = new ClusterAdmission(old.name(), old.root(), loopback, old.reservedCidrs(), old.controlCidr(), old.exportNamespaces(), old.communities(), false);
-        var records = Stream.concat(host.localRecords(host).stream(), Stream.of(host.sign(host.authority(), host.profile(), 1), host.admit(host.admission(), 1), host.admit(member, 1)));
-        var view = View.of(records.flatMap(each -> each.decode().stream()).toList(), host.root().key());
+        var member =
+                new ClusterAdmission(
+                        old.name(),
+                        old.root(),
+                        loopback,
+                        old.reservedCidrs(),
+                        old.controlCidr(),
+                        old.exportNamespaces(),
+                        old.communities(),
+                        false);
+        var records =
+                Stream.concat(
+                        host.localRecords(host).stream(),
+                        Stream.of(
+                                host.sign(host.authority(), host.profile(), 1),
+                                host.admit(host.admission(), 1),
+                                host.admit(member, 1)));
+        var view =
+                View.of(
+                        records.flatMap(each -> each.decode().stream()).toList(),
+                        host.root().key());
         start(Map.of(), Duration.ofMinutes(1));
         var server = (DnsServer) opened.getFirst();
-        var external = new InetSocketAddress(InetAddress.ofLiteral("127.0.53.2"), serverAddress.getPort());
+        var external =
+                new InetSocketAddress(InetAddress.ofLiteral("127.0.53.2"), serverAddress.getPort());
         server.serve(
-                new ServiceDnsSnapshot(plant.facts().services(), view, plant.facts().plan(), Map.of()),
+                new ServiceDnsSnapshot(
+                        plant.facts().services(), view, plant.facts().plan(), Map.of()),
                 Set.of(new DnsServer.ListenEndpoint(external, true)));
         assertThat(conditions.take().bindErrors()).isEmpty();
         var query = DnsJava.query(TILL, DnsType.A).toWire();

@@ -59,7 +59,9 @@ class GlobalDnsZoneTest {
         set.export(SHANGHAI, headless(pod(SHANGHAI, EDGE)));
         set.export(BERLIN, headless(pod(BERLIN, CONNECTOR), pod(BERLIN, EDGE)));
 
-        assertThat(records("berlin." + NAME)).containsExactly("1 10.103.0.7", "1 10.103.1.7").isEqualTo(records("till.shop.BERLIN.global"));
+        assertThat(records("berlin." + NAME))
+                .containsExactly("1 10.103.0.7", "1 10.103.1.7")
+                .isEqualTo(records("till.shop.BERLIN.global"));
         assertThat(records("till-1.berlin." + NAME)).containsExactly("1 10.103.1.7");
     }
 
@@ -67,14 +69,21 @@ class GlobalDnsZoneTest {
     void distinguishesMissingNamesFromMissingRecords() {
         set.export(BERLIN, headless(pod(BERLIN, EDGE)));
 
-        for (var name : List.of(NAME, "berlin." + NAME, "till-1.berlin." + NAME, "shop.svc.global")) {
+        for (var name :
+                List.of(NAME, "berlin." + NAME, "till-1.berlin." + NAME, "shop.svc.global")) {
             assertThat(ask(name, DnsType.AAAA).rcode()).as(name).isEqualTo(Rcode.NOERROR);
             assertThat(ask(name, DnsType.AAAA).answers()).isEmpty();
         }
-        for (var name : List.of("suzhou.", "beijing.", "paris.", "till-9.berlin.", "a.till-1.berlin.")) {
+        for (var name :
+                List.of("suzhou.", "beijing.", "paris.", "till-9.berlin.", "a.till-1.berlin.")) {
             assertThat(ask(name + NAME, DnsType.A).rcode()).as(name).isEqualTo(Rcode.NXDOMAIN);
         }
-        assertThat(zones().answer(new DnsQuestion(DomainName.parse("www.shop.berlin.global"), DnsType.A))).isNull();
+        assertThat(
+                        zones().answer(
+                                        new DnsQuestion(
+                                                DomainName.parse("www.shop.berlin.global"),
+                                                DnsType.A)))
+                .isNull();
     }
 
     @Test
@@ -87,7 +96,9 @@ class GlobalDnsZoneTest {
         set.put(service("shop", DerivedServiceNames.nearest("till"), "10.96.0.9"));
         set.put(service("shop", DerivedServiceNames.inCluster("till", "suzhou"), "10.96.0.10"));
         assertThat(records(NAME)).containsExactly("30 10.96.0.9");
-        assertThat(records("suzhou." + NAME)).containsExactly("30 10.96.0.10").isEqualTo(records("till.shop.suzhou.global"));
+        assertThat(records("suzhou." + NAME))
+                .containsExactly("30 10.96.0.10")
+                .isEqualTo(records("till.shop.suzhou.global"));
         assertThat(records("beijing." + NAME)).containsExactly("1 10.96.0.5");
         assertThat(ask("till-1.suzhou." + NAME, DnsType.A).rcode()).isEqualTo(Rcode.NXDOMAIN);
 
@@ -109,10 +120,27 @@ class GlobalDnsZoneTest {
     void answersOnConnectorWithAnotherCni() {
         set.export(SUZHOU, headless(pod(SUZHOU, EDGE)));
         var plan = set.snapshot(CONNECTOR).plan();
-        var withoutCni = new Plan(plan.self(), plan.ownAddress(), plan.ip(), plan.filter(), new TreeMap<>(), plan.relay(), plan.direct(), plan.peers(), plan.cloud());
-        var zones = new LocalDnsZones(DnsFixtures.ZONES, new ServiceDnsSnapshot(set.services, set.view, withoutCni, Map.of(), set.exports));
+        var withoutCni =
+                new Plan(
+                        plan.self(),
+                        plan.ownAddress(),
+                        plan.ip(),
+                        plan.filter(),
+                        new TreeMap<>(),
+                        plan.relay(),
+                        plan.direct(),
+                        plan.peers(),
+                        plan.cloud());
+        var zones =
+                new LocalDnsZones(
+                        DnsFixtures.ZONES,
+                        new ServiceDnsSnapshot(
+                                set.services, set.view, withoutCni, Map.of(), set.exports));
 
-        assertThat(zones.answerGlobal(new DnsQuestion(DomainName.parse(NAME), DnsType.A)).sections().answers())
+        assertThat(
+                        zones.answerGlobal(new DnsQuestion(DomainName.parse(NAME), DnsType.A))
+                                .sections()
+                                .answers())
                 .extracting(ResourceRecord::value)
                 .containsExactly("10.102.1.7");
     }
@@ -122,7 +150,15 @@ class GlobalDnsZoneTest {
         var before = set.snapshot(EDGE);
         set.export(SUZHOU, headless());
 
-        assertThat(before.isSameAs(new ServiceDnsSnapshot(before.services(), before.view(), before.plan(), before.links(), set.exports))).isFalse();
+        assertThat(
+                        before.isSameAs(
+                                new ServiceDnsSnapshot(
+                                        before.services(),
+                                        before.view(),
+                                        before.plan(),
+                                        before.links(),
+                                        set.exports)))
+                .isFalse();
     }
 
     private LocalDnsZones zones() {
@@ -130,10 +166,13 @@ class GlobalDnsZoneTest {
     }
 
     private DnsSections ask(String name, int type) {
-        return Objects.requireNonNull(zones().answer(new DnsQuestion(DomainName.parse(name), type))).sections();
+        return Objects.requireNonNull(zones().answer(new DnsQuestion(DomainName.parse(name), type)))
+                .sections();
     }
 
     private List<String> records(String name) {
-        return ask(name, DnsType.A).answers().stream().map(each -> each.ttl() + " " + each.value()).toList();
+        return ask(name, DnsType.A).answers().stream()
+                .map(each -> each.ttl() + " " + each.value())
+                .toList();
     }
 }

@@ -15,7 +15,13 @@ import org.junit.jupiter.api.Test;
 @Tag("lab")
 class AlertRulesIT {
     static final Set<String> TESTED_ALERTS =
-            Set.of("SelvedgeConfirmationRequired", "SelvedgeIntentUnreadable", "SelvedgeClusterUnreachable", "SelvedgeClusterRelayed", "SelvedgeClusterNotAdmitted", "SelvedgeClusterRecordsRejected");
+            Set.of(
+                    "SelvedgeConfirmationRequired",
+                    "SelvedgeIntentUnreadable",
+                    "SelvedgeClusterUnreachable",
+                    "SelvedgeClusterRelayed",
+                    "SelvedgeClusterNotAdmitted",
+                    "SelvedgeClusterRecordsRejected");
 
     @Test
     void alertsFireOnlyWhileTheirConditionPersists() throws Exception {

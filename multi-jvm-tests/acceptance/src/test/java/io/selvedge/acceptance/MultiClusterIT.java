@@ -252,7 +252,9 @@ class MultiClusterIT {
                         """
                                 .formatted(address(from)));
         netns(from).run("ping", "-n", "-c", "3", "-i", "0.2", "-W", "1", address(to));
-        return !netns(to).runOrThrow("nft", "list", "table", "ip", "arrivals").contains("packets 0");
+        return !netns(to)
+                .runOrThrow("nft", "list", "table", "ip", "arrivals")
+                .contains("packets 0");
     }
 
     private static void awaitDisconnected(String pod, String... others) {

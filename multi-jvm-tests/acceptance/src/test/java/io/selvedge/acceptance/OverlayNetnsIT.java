@@ -152,7 +152,8 @@ class OverlayNetnsIT {
     void serviceReachesARemotePodFromPodsAndHosts() throws Exception {
         var service = IpAddress.parse("10.96.0.10");
         for (var cloud : List.of(agent, sending)) {
-            assertThat(transfer(cloud.pod, service, hostEdge.pod)).isEqualTo(cloud.podAddress(false));
+            assertThat(transfer(cloud.pod, service, hostEdge.pod))
+                    .isEqualTo(cloud.podAddress(false));
             assertThat(transfer(cloud.host, service, hostEdge.pod)).isEqualTo(cloud.gateway(false));
         }
         edge.host.exec(
@@ -164,14 +165,16 @@ class OverlayNetnsIT {
 
     @Test
     void podsLearnTheMtuAndSmallerTunnelsFragment() {
-        hostConnector.host.exec("ip route add %s dev ipsec1 mtu 1280 table 219".formatted(connector.control()));
+        hostConnector.host.exec(
+                "ip route add %s dev ipsec1 mtu 1280 table 219".formatted(connector.control()));
         for (boolean v6 : List.of(false, true)) {
             var to = edge.podAddress(v6);
             int fitting = HostNetworkSettings.OVERLAY_MTU - (v6 ? 48 : 28);
             var ping = "ping -c 1 -W 1 -M do -s %d " + to;
 
             assertThat(hostEdge.pod.succeeds(ping.formatted(fitting + 1))).isFalse();
-            assertThat(hostEdge.pod.exec("ip route get " + to)).contains("mtu " + HostNetworkSettings.OVERLAY_MTU);
+            assertThat(hostEdge.pod.exec("ip route get " + to))
+                    .contains("mtu " + HostNetworkSettings.OVERLAY_MTU);
             assertThat(hostEdge.pod.succeeds(ping.formatted(fitting))).isTrue();
             assertThat(hostEdge.pod.succeeds(ping.formatted(fitting))).isTrue();
         }
@@ -182,10 +185,13 @@ class OverlayNetnsIT {
     void edgeOutsideTheCommunityIsDeniedInBothDirections() throws IOException {
         long dropped = hostEdge.dropped("pair_dropped");
 
-        assertThat(hostEdge.pod.succeeds("ping -c 1 -W 0.3 " + otherEdge.podAddress(false))).isFalse();
+        assertThat(hostEdge.pod.succeeds("ping -c 1 -W 0.3 " + otherEdge.podAddress(false)))
+                .isFalse();
         assertThat(hostEdge.dropped("pair_dropped")).isEqualTo(dropped + 1);
-        assertThat(otherEdge.pod.succeeds("ping -c 1 -W 0.3 " + hostEdge.podAddress(false))).isFalse();
-        assertThat(otherEdge.host.succeeds("ip link show " + HostNetworkSettings.OVERLAY_DEVICE)).isFalse();
+        assertThat(otherEdge.pod.succeeds("ping -c 1 -W 0.3 " + hostEdge.podAddress(false)))
+                .isFalse();
+        assertThat(otherEdge.host.succeeds("ip link show " + HostNetworkSettings.OVERLAY_DEVICE))
+                .isFalse();
     }
 
     /** The senders have no filter here, as on a stolen edge or in a hostile cluster. */
@@ -199,21 +205,48 @@ class OverlayNetnsIT {
             otherEdge.host.exec("nft delete table inet selvedge");
             var to = connector.fabric();
             assertThat(injects(edge.host, edge.fabric(), to, own, hostEdge)).isTrue();
-            assertThat(injects(edge.host, edge.fabric(), to, connector.podAddress(false), hostEdge)).isFalse();
-            assertThat(injects(edge.host, edge.fabric(), to, MEMBER.pods(AGENT, false).address(9), hostEdge)).isFalse();
-            assertThat(injects(edge.host, edge.fabric(), to, own, connector)).as("local traffic").isFalse();
+            assertThat(injects(edge.host, edge.fabric(), to, connector.podAddress(false), hostEdge))
+                    .isFalse();
+            assertThat(
+                            injects(
+                                    edge.host,
+                                    edge.fabric(),
+                                    to,
+                                    MEMBER.pods(AGENT, false).address(9),
+                                    hostEdge))
+                    .isFalse();
+            assertThat(injects(edge.host, edge.fabric(), to, own, connector))
+                    .as("local traffic")
+                    .isFalse();
             assertThat(injects(otherEdge.host, otherEdge.fabric(), to, own, hostEdge)).isFalse();
-            assertThat(injects(hostEdge.pod, target, hostEdge.gateway(false), own, hostEdge)).as("from a pod").isFalse();
+            assertThat(injects(hostEdge.pod, target, hostEdge.gateway(false), own, hostEdge))
+                    .as("from a pod")
+                    .isFalse();
             var loopback = IpAddress.parse("127.0.0.1");
-            assertThat(injects(hostEdge.host, loopback, loopback, own, hostEdge)).as("from the host").isFalse();
+            assertThat(injects(hostEdge.host, loopback, loopback, own, hostEdge))
+                    .as("from the host")
+                    .isFalse();
 
             connector.host.exec("nft delete table inet selvedge");
             var from = connector.control();
-            assertThat(injects(connector.host, from, hostConnector.control(), own, hostEdge)).isTrue();
-            for (var forged : List.of(agent.podAddress(false), hostConnector.podAddress(false), otherEdge.podAddress(false))) {
-                assertThat(injects(connector.host, from, hostConnector.control(), forged, hostEdge)).as("%s", forged).isFalse();
+            assertThat(injects(connector.host, from, hostConnector.control(), own, hostEdge))
+                    .isTrue();
+            for (var forged :
+                    List.of(
+                            agent.podAddress(false),
+                            hostConnector.podAddress(false),
+                            otherEdge.podAddress(false))) {
+                assertThat(injects(connector.host, from, hostConnector.control(), forged, hostEdge))
+                        .as("%s", forged)
+                        .isFalse();
             }
-            assertThat(injects(connector.host, from, hostConnector.control(), otherEdge.podAddress(false), agent))
+            assertThat(
+                            injects(
+                                    connector.host,
+                                    from,
+                                    hostConnector.control(),
+                                    otherEdge.podAddress(false),
+                                    agent))
                     .as("relayed")
                     .isFalse();
         } finally {
@@ -226,13 +259,51 @@ class OverlayNetnsIT {
     @Test
     void controlAddressesExchangeOnlyGossipAndEchoes() throws Exception {
         assertThat(connector.host.succeeds("ping -c 1 -W 2 " + hostConnector.control())).isTrue();
-        assertThat(delivers(connector.host, connector.control(), hostConnector.control(), 7946, new byte[1], hostConnector.host, 7946)).isTrue();
+        assertThat(
+                        delivers(
+                                connector.host,
+                                connector.control(),
+                                hostConnector.control(),
+                                7946,
+                                new byte[1],
+                                hostConnector.host,
+                                7946))
+                .isTrue();
         try {
             sending.host.exec("nft delete table inet selvedge");
-            sending.host.exec("ip route replace %s via %s dev ipsec1 onlink table 219".formatted(hostEdge.fabric(), hostConnector.control()));
-            assertThat(delivers(sending.host, sending.control(), hostConnector.control(), 7948, new byte[1], hostConnector.host, 7948)).isFalse();
-            assertThat(delivers(sending.host, sending.fabric(), hostConnector.control(), 7946, new byte[1], hostConnector.host, 7946)).isFalse();
-            assertThat(delivers(sending.host, sending.control(), hostEdge.fabric(), 7946, new byte[1], hostEdge.host, 7946)).isFalse();
+            sending.host.exec(
+                    "ip route replace %s via %s dev ipsec1 onlink table 219"
+                            .formatted(hostEdge.fabric(), hostConnector.control()));
+            assertThat(
+                            delivers(
+                                    sending.host,
+                                    sending.control(),
+                                    hostConnector.control(),
+                                    7948,
+                                    new byte[1],
+                                    hostConnector.host,
+                                    7948))
+                    .isFalse();
+            assertThat(
+                            delivers(
+                                    sending.host,
+                                    sending.fabric(),
+                                    hostConnector.control(),
+                                    7946,
+                                    new byte[1],
+                                    hostConnector.host,
+                                    7946))
+                    .isFalse();
+            assertThat(
+                            delivers(
+                                    sending.host,
+                                    sending.control(),
+                                    hostEdge.fabric(),
+                                    7946,
+                                    new byte[1],
+                                    hostEdge.host,
+                                    7946))
+                    .isFalse();
         } finally {
             sending.apply(sending.plan);
         }
@@ -265,12 +336,16 @@ class OverlayNetnsIT {
         node.route(Map.of(MEMBER, hostConnector));
         node.route(Map.of(MEMBER, connector));
         node.route(Map.of());
-        node.host.exec("nft -f -", BootFilter.of(node.plan).firstEntry().getValue().resource().script());
+        node.host.exec(
+                "nft -f -", BootFilter.of(node.plan).firstEntry().getValue().resource().script());
         assertThat(node.host.exec("nft list set inet selvedge remote4")).contains("10.101.0.0/16");
 
         node.apply(HOST.plan(STANDBY, HOST.standalone()));
 
-        assertThat(node.host.exec("ip -o link") + node.host.exec("ip rule") + node.host.exec("nft list ruleset"))
+        assertThat(
+                        node.host.exec("ip -o link")
+                                + node.host.exec("ip rule")
+                                + node.host.exec("nft list ruleset"))
                 .doesNotContain(HostNetworkSettings.OVERLAY_DEVICE, "244.0.0.0/6");
     }
 
@@ -279,15 +354,26 @@ class OverlayNetnsIT {
         var host = namespace();
         var script =
                 "if [ \"$*\" = 'ip -batch -' ]; then sed 's/type vxlan.*/type missing/' | \"$@\"; else exec \"$@\"; fi";
-        var commands = new CommandRunner(List.of("nsenter", "--net=" + host.path(), "sh", "-c", script, "sh"));
-        var driver = new IpDriver(commands, new TreeSet<>(), new TreeSet<>(), new ProbeNamespace(commands, "none"));
+        var commands =
+                new CommandRunner(
+                        List.of("nsenter", "--net=" + host.path(), "sh", "-c", script, "sh"));
+        var driver =
+                new IpDriver(
+                        commands,
+                        new TreeSet<>(),
+                        new TreeSet<>(),
+                        new ProbeNamespace(commands, "none"));
 
-        driver.apply(HostResourceDiff.between(driver.observe(), FLANNEL.plan(CONNECTOR, FLANNEL.joined()).ip()));
+        driver.apply(
+                HostResourceDiff.between(
+                        driver.observe(), FLANNEL.plan(CONNECTOR, FLANNEL.joined()).ip()));
 
         assertThat(driver.findConflict()).contains("modprobe vxlan");
         assertThat(host.exec("ip route")).contains("unreachable 244.0.0.0/6");
 
-        var route = new IpResource.OverlayRoute(HOST.range(false), sending.control(), hostConnector.control(), null);
+        var route =
+                new IpResource.OverlayRoute(
+                        HOST.range(false), sending.control(), hostConnector.control(), null);
         var planned = new PlannedResource<IpResource>(route, new PlanReason("test", List.of()));
         var paths = new PathRouteDriver(commands);
         paths.apply(new HostResourceDiff<>(new TreeSet<>(), List.of(planned)));
@@ -299,13 +385,14 @@ class OverlayNetnsIT {
     }
 
     /** Transfers data over TCP, and returns the client's address as the server sees it. */
-    private static IpAddress transfer(NetworkNamespace client, IpAddress to, NetworkNamespace server)
-            throws Exception {
+    private static IpAddress transfer(
+            NetworkNamespace client, IpAddress to, NetworkNamespace server) throws Exception {
         try (var listener = inside(server, () -> new ServerSocket(PORT))) {
             listener.setSoTimeout(5_000);
             var sent =
                     new FutureTask<>(() -> {
-                        try (var socket = inside(client, () -> new Socket(to.toInetAddress(), PORT))) {
+                        try (var socket =
+                                inside(client, () -> new Socket(to.toInetAddress(), PORT))) {
                             socket.getOutputStream().write(new byte[TRANSFER_BYTES]);
                         }
                         return true;
@@ -313,14 +400,17 @@ class OverlayNetnsIT {
             Thread.ofPlatform().daemon().start(sent);
             try (var accepted = listener.accept()) {
                 accepted.setSoTimeout(10_000);
-                assertThat(accepted.getInputStream().readAllBytes().length).isEqualTo(TRANSFER_BYTES);
+                assertThat(accepted.getInputStream().readAllBytes().length)
+                        .isEqualTo(TRANSFER_BYTES);
                 assertThat(sent.get()).isTrue();
                 return IpAddress.of(accepted.getInetAddress().getAddress());
             }
         }
     }
 
-    /** Sends an encapsulated UDP packet with any inner source, and returns whether a pod gets it. */
+    /**
+     * Sends an encapsulated UDP packet with any inner source, and returns whether a pod gets it.
+     */
     private static boolean injects(
             NetworkNamespace sender, IpAddress from, IpAddress to, IpAddress source, Node target)
             throws IOException {
@@ -333,16 +423,30 @@ class OverlayNetnsIT {
         }
         packet.putShort(18, (short) ~(sum % 0xffff));
         packet.putShort((short) PORT).putShort((short) PORT).putInt(8 << 16);
-        return delivers(sender, from, to, HostNetworkSettings.OVERLAY_PORT, packet.array(), target.pod, PORT);
+        return delivers(
+                sender,
+                from,
+                to,
+                HostNetworkSettings.OVERLAY_PORT,
+                packet.array(),
+                target.pod,
+                PORT);
     }
 
     private static boolean delivers(
-            NetworkNamespace sender, IpAddress from, IpAddress to, int port, byte[] data,
-            NetworkNamespace receiver, int receiverPort)
+            NetworkNamespace sender,
+            IpAddress from,
+            IpAddress to,
+            int port,
+            byte[] data,
+            NetworkNamespace receiver,
+            int receiverPort)
             throws IOException {
         try (var in = inside(receiver, () -> new DatagramSocket(receiverPort));
                 var out = inside(sender, () -> new DatagramSocket(0, from.toInetAddress()))) {
-            out.send(new DatagramPacket(data, data.length, new InetSocketAddress(to.toInetAddress(), port)));
+            out.send(
+                    new DatagramPacket(
+                            data, data.length, new InetSocketAddress(to.toInetAddress(), port)));
             in.setSoTimeout(500);
             in.receive(new DatagramPacket(new byte[1], 1));
             return true;
@@ -390,21 +494,34 @@ class OverlayNetnsIT {
             this.cluster = cluster;
             this.number = number;
             directory = Files.createDirectory(state.resolve(host.name()));
-            ip = new IpDriver(host.commands(), HostNetworkSettings.sysctls(), new TreeSet<>(), new ProbeNamespace(host.commands(), "none"));
+            ip =
+                    new IpDriver(
+                            host.commands(),
+                            HostNetworkSettings.sysctls(),
+                            new TreeSet<>(),
+                            new ProbeNamespace(host.commands(), "none"));
             plug("ipsec0", cluster.keys().name());
             plug("ipsec1", "wan");
-            var lines = new ArrayList<>(List.of("address add fe80::%d/64 dev ipsec0".formatted(number + 1)));
+            var lines =
+                    new ArrayList<>(
+                            List.of("address add fe80::%d/64 dev ipsec0".formatted(number + 1)));
             if (cluster.equals(FLANNEL)) {
                 addFlannel();
                 var view =
                         cluster.joined()
                                 .with(cluster.route(STANDBY, HOST, ClusterRoutes.State.DIRECT))
-                                .with(cluster.route(CONNECTOR, MEMBER, ClusterRoutes.State.RELAYED));
+                                .with(
+                                        cluster.route(
+                                                CONNECTOR, MEMBER, ClusterRoutes.State.RELAYED));
                 var routers = new TreeMap<Cidr, HostNetwork.Router>();
                 for (int other : List.of(CONNECTOR, STANDBY)) {
-                    routers.put(cluster.pods(other, false), new HostNetwork.Router(cloudAddress(other), "eth0"));
+                    routers.put(
+                            cluster.pods(other, false),
+                            new HostNetwork.Router(cloudAddress(other), "eth0"));
                 }
-                plan = new HostNetwork(new TreeSet<>(), routers).withEdgeRoutes(cluster.plan(number, view), Set.of());
+                plan =
+                        new HostNetwork(new TreeSet<>(), routers)
+                                .withEdgeRoutes(cluster.plan(number, view), Set.of());
             } else {
                 plan = cluster.plan(number, cluster.joined());
             }
@@ -431,7 +548,11 @@ class OverlayNetnsIT {
                     route add default via %s
                     route add ::/0 via %s
                     """
-                            .formatted(podAddress(false), podAddress(true), gateway(false), gateway(true)));
+                            .formatted(
+                                    podAddress(false),
+                                    podAddress(true),
+                                    gateway(false),
+                                    gateway(true)));
         }
 
         private void addFlannel() {
@@ -442,7 +563,9 @@ class OverlayNetnsIT {
             host.exec("ip route add default via 192.0.2.254");
             for (int other : List.of(CONNECTOR, AGENT, STANDBY)) {
                 if (other != number) {
-                    host.exec("ip route add %s via %s".formatted(cluster.pods(other, false), cloudAddress(other)));
+                    host.exec(
+                            "ip route add %s via %s"
+                                    .formatted(cluster.pods(other, false), cloudAddress(other)));
                 }
             }
             host.exec("nft -f -", CLOUD_RULES);
@@ -464,7 +587,9 @@ class OverlayNetnsIT {
             resources.values().removeIf(each -> each.resource() instanceof IpResource.ProbePod);
             reconcile(ip, resources);
             reconcile(new NftDriver(host.commands(), directory), desired.filter());
-            reconcile(new HostNatRulesDriver(host.commands(), directory), NodeAddressNatRules.of(desired));
+            reconcile(
+                    new HostNatRulesDriver(host.commands(), directory),
+                    NodeAddressNatRules.of(desired));
         }
 
         /** Installs the overlay routes, given the next node for each cluster. */
@@ -479,14 +604,18 @@ class OverlayNetnsIT {
                                     local ? fabric() : control(),
                                     local ? node.fabric() : node.control(),
                                     gateway(v6));
-                    routes.put(route.key(), new PlannedResource<>(route, new PlanReason("test", List.of())));
+                    routes.put(
+                            route.key(),
+                            new PlannedResource<>(route, new PlanReason("test", List.of())));
                 }
             });
             reconcile(new PathRouteDriver(host.commands()), routes);
         }
 
         long dropped(String counter) throws IOException {
-            return Objects.requireNonNull(new NftDriver(host.commands(), directory).read().get(counter)).packets();
+            return Objects.requireNonNull(
+                            new NftDriver(host.commands(), directory).read().get(counter))
+                    .packets();
         }
 
         private boolean isConnector() {

@@ -17,13 +17,15 @@ final class ClusterSetBenchCommand extends AbstractBenchCommand {
     @Option(
             names = "--changes",
             paramLabel = "N",
-            description = "Number of times to give a pod a new address (default: ${DEFAULT-VALUE}).")
+            description =
+                    "Number of times to give a pod a new address (default: ${DEFAULT-VALUE}).")
     private int changes = 100;
 
     @Option(
             names = "--failovers",
             paramLabel = "N",
-            description = "Number of times to disconnect the nearest cluster (default: ${DEFAULT-VALUE}).")
+            description =
+                    "Number of times to disconnect the nearest cluster (default: ${DEFAULT-VALUE}).")
     private int failovers = 10;
 
     ClusterSetBenchCommand() {
@@ -33,6 +35,9 @@ final class ClusterSetBenchCommand extends AbstractBenchCommand {
     @Override
     Benchmark benchmark(GitCheckout current, ProgressPrinter progress) {
         return new ClusterSetBenchmark(
-                current.file("examples/multi-cluster"), Math.max(1, changes), Math.max(1, failovers), progress);
+                current.file("examples/multi-cluster"),
+                Math.max(1, changes),
+                Math.max(1, failovers),
+                progress);
     }
 }

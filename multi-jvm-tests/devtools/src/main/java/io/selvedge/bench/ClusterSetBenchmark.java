@@ -34,14 +34,17 @@ import java.util.stream.Stream;
  * Measures a cluster set in {@code examples/multi-cluster}. Memory and latency are measured in
  * separate labs, so that neither measurement affects the other.
  */
-record ClusterSetBenchmark(Path manifests, int changes, int failovers, ProgressPrinter progress) implements Benchmark {
+record ClusterSetBenchmark(Path manifests, int changes, int failovers, ProgressPrinter progress)
+        implements Benchmark {
     private static final Duration TIMEOUT = Duration.ofMinutes(3);
     private static final Duration SETTLE_TIME = Duration.ofMinutes(1);
     private static final Duration CONNECT_INTERVAL = Duration.ofMillis(50);
     private static final int CONNECT_TIMEOUT_MILLIS = 1_000;
     private static final int CLUSTERS = 100;
 
-    /** The wait before each outage. A cluster that failed again sooner would be treated as flapping. */
+    /**
+     * The wait before each outage. A cluster that failed again sooner would be treated as flapping.
+     */
     private static final Duration FLAP_WINDOW = Duration.ofSeconds(35);
 
     private static final String HOST = "beijing";
@@ -58,9 +61,14 @@ record ClusterSetBenchmark(Path manifests, int changes, int failovers, ProgressP
         return results;
     }
 
-    private List<Measurement> inLab(GitCheckout build, Function<MultiClusterLab, List<Measurement>> measure, String... options) {
+    private List<Measurement> inLab(
+            GitCheckout build,
+            Function<MultiClusterLab, List<Measurement>> measure,
+            String... options) {
         try {
-            build.lab(Stream.concat(Stream.of("up", "-f", manifests.toString()), Stream.of(options)).toArray(String[]::new));
+            build.lab(
+                    Stream.concat(Stream.of("up", "-f", manifests.toString()), Stream.of(options))
+                            .toArray(String[]::new));
             return measure.apply(LabSession.of(GitCheckout.LAB, progress).openClusters());
         } finally {
             build.removeLab();
@@ -69,22 +77,44 @@ record ClusterSetBenchmark(Path manifests, int changes, int failovers, ProgressP
 
     private List<Measurement> measureLatency(MultiClusterLab lab) {
         var wan = lab.host().netns("wan");
-        wan.nft("table ip loss { chain forward { type filter hook forward priority -10; numgen random mod 100 0 drop; }; }\n");
+        wan.nft(
+                "table ip loss { chain forward { type filter hook forward priority -10; numgen random mod 100 0 drop; }; }\n");
         var answers = Stream.generate(() -> changeEndpoint(lab)).limit(changes).toList();
         wan.nft("delete table ip loss\n");
         var outages = Stream.generate(() -> failOver(lab)).limit(failovers).toList();
         return List.of(
-                new Measurement("endpointChanges", "endpoint changes with 1% loss", Unit.COUNT, changes),
-                new Measurement("exportToAnswerMedianSeconds", "  until the DNS answer, median", Unit.SECONDS, percentile(answers, 50)),
-                new Measurement("exportToAnswerP99Seconds", "  until the DNS answer, p99", Unit.SECONDS, percentile(answers, 99)),
-                new Measurement("failovers", "outages of the nearest cluster", Unit.COUNT, failovers),
-                new Measurement("failoverMedianSeconds", "  until the next cluster responds, median", Unit.SECONDS, percentile(outages, 50)),
-                new Measurement("failoverP99Seconds", "  until the next cluster responds, p99", Unit.SECONDS, percentile(outages, 99)));
+                new Measurement(
+                        "endpointChanges", "endpoint changes with 1% loss", Unit.COUNT, changes),
+                new Measurement(
+                        "exportToAnswerMedianSeconds",
+                        "  until the DNS answer, median",
+                        Unit.SECONDS,
+                        percentile(answers, 50)),
+                new Measurement(
+                        "exportToAnswerP99Seconds",
+                        "  until the DNS answer, p99",
+                        Unit.SECONDS,
+                        percentile(answers, 99)),
+                new Measurement(
+                        "failovers", "outages of the nearest cluster", Unit.COUNT, failovers),
+                new Measurement(
+                        "failoverMedianSeconds",
+                        "  until the next cluster responds, median",
+                        Unit.SECONDS,
+                        percentile(outages, 50)),
+                new Measurement(
+                        "failoverP99Seconds",
+                        "  until the next cluster responds, p99",
+                        Unit.SECONDS,
+                        percentile(outages, 99)));
     }
 
     /** Returns a percentile by the nearest-rank method. */
     static double percentile(List<Double> samples, int percent) {
-        return samples.stream().sorted().toList().get(Math.ceilDiv(samples.size() * percent, 100) - 1);
+        return samples.stream()
+                .sorted()
+                .toList()
+                .get(Math.ceilDiv(samples.size() * percent, 100) - 1);
     }
 
     /**
@@ -109,8 +139,10 @@ record ClusterSetBenchmark(Path manifests, int changes, int failovers, ProgressP
     }
 
     private static void awaitAnswers(MultiClusterLab lab, String address) {
-        new GlobalServiceClient(lab.host(), "bj-edge").awaitFirstAddress(MEMBER + "." + STOCK, address);
-        new GlobalServiceClient(lab.cluster(NEAREST), "sz-cloud").awaitFirstAddress(MEMBER + "." + STOCK, address);
+        new GlobalServiceClient(lab.host(), "bj-edge")
+                .awaitFirstAddress(MEMBER + "." + STOCK, address);
+        new GlobalServiceClient(lab.cluster(NEAREST), "sz-cloud")
+                .awaitFirstAddress(MEMBER + "." + STOCK, address);
     }
 
     /** Disconnects the nearest cluster, and returns the seconds until the next cluster responds. */
@@ -122,7 +154,8 @@ record ClusterSetBenchmark(Path manifests, int changes, int failovers, ProgressP
         var clusterIp = client.awaitServedBy(WEB, "sz-cloud");
         long start = System.nanoTime();
         lab.host().cut(NetworkPartition.of(NEAREST, null));
-        double seconds = (firstResponse(importer.netns("sh-edge"), clusterIp, "bj-cloud") - start) / 1e9;
+        double seconds =
+                (firstResponse(importer.netns("sh-edge"), clusterIp, "bj-cloud") - start) / 1e9;
         lab.host().healAll();
         progress.print("the next cluster responded after %.2f s".formatted(seconds));
         return seconds;
@@ -138,10 +171,13 @@ record ClusterSetBenchmark(Path manifests, int changes, int failovers, ProgressP
             var respondedAt = new CompletableFuture<Long>();
             long start = System.nanoTime();
             // Platform threads inherit the network namespace of the thread that starts them.
-            try (var callers = Executors.newThreadPerTaskExecutor(Thread.ofPlatform().daemon().factory())) {
+            try (var callers =
+                    Executors.newThreadPerTaskExecutor(Thread.ofPlatform().daemon().factory())) {
                 while (!respondedAt.isDone()) {
                     if (System.nanoTime() - start > TIMEOUT.toNanos()) {
-                        throw new LabException("%s did not respond at %s within %d s".formatted(pod, clusterIp, TIMEOUT.toSeconds()));
+                        throw new LabException(
+                                "%s did not respond at %s within %d s"
+                                        .formatted(pod, clusterIp, TIMEOUT.toSeconds()));
                     }
                     callers.execute(() -> {
                         if (respondsAs(service, pod)) {
@@ -159,7 +195,10 @@ record ClusterSetBenchmark(Path manifests, int changes, int failovers, ProgressP
         try (var socket = new Socket()) {
             socket.connect(service, CONNECT_TIMEOUT_MILLIS);
             socket.setSoTimeout(CONNECT_TIMEOUT_MILLIS);
-            return new String(socket.getInputStream().readNBytes(pod.length()), StandardCharsets.UTF_8).equals(pod);
+            return new String(
+                            socket.getInputStream().readNBytes(pod.length()),
+                            StandardCharsets.UTF_8)
+                    .equals(pod);
         } catch (IOException unreachable) {
             return false;
         }
@@ -179,8 +218,12 @@ record ClusterSetBenchmark(Path manifests, int changes, int failovers, ProgressP
         long memberBefore = connectorRss(member);
         var synthetic = new SyntheticClusters(CLUSTERS - 2);
         try {
-            Files.writeString(host.intentDirectory().resolve("synthetic.yaml"), synthetic.manifests(List.of(HOST, MEMBER)));
-            ClusterSetStore.in(LabSession.authorityConfig(GitCheckout.LAB).resolveSibling("authority")).update(synthetic::admit);
+            Files.writeString(
+                    host.intentDirectory().resolve("synthetic.yaml"),
+                    synthetic.manifests(List.of(HOST, MEMBER)));
+            ClusterSetStore.in(
+                            LabSession.authorityConfig(GitCheckout.LAB).resolveSibling("authority"))
+                    .update(synthetic::admit);
         } catch (IOException failure) {
             throw new LabException("failed to add the synthetic clusters: " + failure, failure);
         }
@@ -188,38 +231,59 @@ record ClusterSetBenchmark(Path manifests, int changes, int failovers, ProgressP
         long hostAfter = connectorRss(host);
         long memberAfter = connectorRss(member);
         return List.of(
-                new Measurement("hostRssWith2", "RSS of the host's connector, 2 clusters", Unit.BYTES, (double) hostBefore),
+                new Measurement(
+                        "hostRssWith2",
+                        "RSS of the host's connector, 2 clusters",
+                        Unit.BYTES,
+                        (double) hostBefore),
                 new Measurement("hostRssWith100", "  100 clusters", Unit.BYTES, (double) hostAfter),
-                new Measurement("memberRssWith2", "RSS of a member's connector, 2 clusters", Unit.BYTES, (double) memberBefore),
-                new Measurement("memberRssWith100", "  100 clusters", Unit.BYTES, (double) memberAfter),
+                new Measurement(
+                        "memberRssWith2",
+                        "RSS of a member's connector, 2 clusters",
+                        Unit.BYTES,
+                        (double) memberBefore),
+                new Measurement(
+                        "memberRssWith100", "  100 clusters", Unit.BYTES, (double) memberAfter),
                 new Measurement(
                         "connectorRssRatio",
                         "larger ratio of the two connectors",
                         Unit.RATIO,
-                        Math.max((double) hostAfter / hostBefore, (double) memberAfter / memberBefore)));
+                        Math.max(
+                                (double) hostAfter / hostBefore,
+                                (double) memberAfter / memberBefore)));
     }
 
-    /** Waits until both connectors know each other and the other clusters, and then lets them idle. */
+    /**
+     * Waits until both connectors know each other and the other clusters, and then lets them idle.
+     */
     private void settle(MultiClusterLab lab, List<String> others) {
-        Map.of(HOST, MEMBER, MEMBER, HOST).forEach((cluster, partner) -> Await.require(
-                TIMEOUT,
-                "the connector of %s did not learn the connectors of %d clusters within %d s"
-                        .formatted(cluster, others.size() + 1, TIMEOUT.toSeconds()),
-                () -> {
-                    var known = knownClusters(lab.cluster(cluster));
-                    return known.contains(partner) && known.containsAll(others);
-                }));
-        progress.print("the connectors know %d clusters; waiting %d s".formatted(others.size() + 2, SETTLE_TIME.toSeconds()));
+        Map.of(HOST, MEMBER, MEMBER, HOST)
+                .forEach((cluster, partner) ->
+                        Await.require(
+                                TIMEOUT,
+                                "the connector of %s did not learn the connectors of %d clusters within %d s"
+                                        .formatted(cluster, others.size() + 1, TIMEOUT.toSeconds()),
+                                () -> {
+                                    var known = knownClusters(lab.cluster(cluster));
+                                    return known.contains(partner) && known.containsAll(others);
+                                }));
+        progress.print(
+                "the connectors know %d clusters; waiting %d s"
+                        .formatted(others.size() + 2, SETTLE_TIME.toSeconds()));
         Await.sleep(SETTLE_TIME);
     }
 
-    /** Returns the clusters to which a connector plans tunnels, which requires a trusted profile. */
+    /**
+     * Returns the clusters to which a connector plans tunnels, which requires a trusted profile.
+     */
     private static List<String> knownClusters(Lab lab) {
         var status = lab.status(CONNECTOR);
         var names = new ArrayList<String>();
         if (status != null && status.document().get("clusters") instanceof List<?> clusters) {
             for (var each : clusters) {
-                if (each instanceof Map<?, ?> cluster && cluster.get("tunnels") instanceof List<?> tunnels && !tunnels.isEmpty()) {
+                if (each instanceof Map<?, ?> cluster
+                        && cluster.get("tunnels") instanceof List<?> tunnels
+                        && !tunnels.isEmpty()) {
                     names.add(String.valueOf(cluster.get("name")));
                 }
             }

@@ -36,14 +36,20 @@ record SyntheticClusters(int size) {
         return IntStream.range(0, size).mapToObj(SyntheticClusters::name).toList();
     }
 
-    /** Returns a Cluster for each member, and a Community that they share with the real clusters. */
+    /**
+     * Returns a Cluster for each member, and a Community that they share with the real clusters.
+     */
     String manifests(List<String> realClusters) {
-        var clusters = names().stream()
-                .map("apiVersion: fabedge.io/v1alpha1\nkind: Cluster\nmetadata: { name: %s }\n---\n"::formatted)
-                .collect(Collectors.joining());
-        var members = Stream.concat(realClusters.stream(), names().stream())
-                .map(cluster -> cluster + "." + ClusterAdmission.CLOUD_MEMBER)
-                .collect(Collectors.joining(", "));
+        var clusters =
+                names().stream()
+                        .map(
+                                "apiVersion: fabedge.io/v1alpha1\nkind: Cluster\nmetadata: { name: %s }\n---\n"
+                                        ::formatted)
+                        .collect(Collectors.joining());
+        var members =
+                Stream.concat(realClusters.stream(), names().stream())
+                        .map(cluster -> cluster + "." + ClusterAdmission.CLOUD_MEMBER)
+                        .collect(Collectors.joining(", "));
         return clusters
                 + """
                 apiVersion: fabedge.io/v1alpha1
@@ -63,26 +69,46 @@ record SyntheticClusters(int size) {
             var root = signer(random);
             var authority = signer(random);
             var pods = Cidr.parse("10.%d.0.0/16".formatted(100 + i));
-            var bundle = root.sign(
-                    new Subject(name, "trust"),
-                    new Scope.Fabric(),
-                    VERSION,
-                    new Payload.TrustBundle(List.of(
-                            new Payload.TrustBundle.Authority(authority.key(), new AuthorityConstraints.Unconstrained()))));
-            var connector = new ClusterProfile.Connector(
-                    "cloud1",
-                    signer(random).key(),
-                    IkeKeys.generate(random).ikeKey(),
-                    1,
-                    List.of(IpAddress.parse("192.0.2." + (1 + i))),
-                    0);
+            var bundle =
+                    root.sign(
+                            new Subject(name, "trust"),
+                            new Scope.Fabric(),
+                            VERSION,
+                            new Payload.TrustBundle(
+                                    List.of(
+                                            new Payload.TrustBundle.Authority(
+                                                    authority.key(),
+                                                    new AuthorityConstraints.Unconstrained()))));
+            var connector =
+                    new ClusterProfile.Connector(
+                            "cloud1",
+                            signer(random).key(),
+                            IkeKeys.generate(random).ikeKey(),
+                            1,
+                            List.of(IpAddress.parse("192.0.2." + (1 + i))),
+                            0);
             var members = new TreeMap<String, SortedSet<Cidr>>();
             members.put(ClusterAdmission.CLOUD_MEMBER, new TreeSet<>(List.of(pods.block(24, 0))));
-            var profile = new ClusterProfile(name, "synthetic", List.of(bundle.bytes()), List.of(connector), members, false);
-            state = state.admit(
-                    new ClusterRanges(name, new TreeSet<>(List.of(pods)), new TreeSet<>(List.of(Cidr.parse("10.96.0.0/16")))),
-                    root.key(),
-                    authority.sign(ClusterProfile.subject(name), new Scope.OfCluster(name), VERSION, profile));
+            var profile =
+                    new ClusterProfile(
+                            name,
+                            "synthetic",
+                            List.of(bundle.bytes()),
+                            List.of(connector),
+                            members,
+                            false);
+            state =
+                    state.admit(
+                            new ClusterRanges(
+                                    name,
+                                    new TreeSet<>(List.of(pods)),
+                                    new TreeSet<>(List.of(Cidr.parse("10.96.0.0/16")))),
+                            root.key(),
+                            authority.sign(
+                                    ClusterProfile.subject(name),
+                                    new Scope.OfCluster(name),
+                                    VERSION,
+                                    profile));
         }
         return state;
     }

@@ -30,8 +30,11 @@ class ClusterSetBenchmarkTest {
         store.update(synthetic::admit);
         ClusterSetState state = store.read().state();
         assertThat(state.members()).containsOnlyKeys(synthetic.names());
-        assertThat(state.remoteRecords()).hasSize(3).allSatisfy(profile -> assertThat(profile.decode()).isPresent());
+        assertThat(state.remoteRecords())
+                .hasSize(3)
+                .allSatisfy(profile -> assertThat(profile.decode()).isPresent());
         assertThat(state.activeMembers())
-                .allSatisfy(member -> assertThat(state.overlaps(member.ranges(), member.ranges())).isEmpty());
+                .allSatisfy(member ->
+                        assertThat(state.overlaps(member.ranges(), member.ranges())).isEmpty());
     }
 }

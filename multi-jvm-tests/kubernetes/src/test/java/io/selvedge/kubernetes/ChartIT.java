@@ -164,8 +164,12 @@ class ChartIT {
                                 CHART,
                                 REQUIRED_VALUES,
                                 CIDR_VALUES,
-                                "--set=cluster.role=member,cluster.zone=pudong,cluster.region=east,cluster.initToken=" + token))
-                .contains("selvedge.io/cluster-token-secret: cluster-token", "zone: \"pudong\"", "region: \"east\"")
+                                "--set=cluster.role=member,cluster.zone=pudong,cluster.region=east,cluster.initToken="
+                                        + token))
+                .contains(
+                        "selvedge.io/cluster-token-secret: cluster-token",
+                        "zone: \"pudong\"",
+                        "region: \"east\"")
                 .containsOnlyOnce(encoded)
                 .doesNotContain(token);
     }

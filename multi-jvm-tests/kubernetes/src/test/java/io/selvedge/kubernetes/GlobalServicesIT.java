@@ -29,7 +29,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Tests the objects of global services, and the permissions to write them, on a real API server. */
+/**
+ * Tests the objects of global services, and the permissions to write them, on a real API server.
+ */
 @Tag("apiserver")
 class GlobalServicesIT {
     @RegisterExtension static final KubernetesServer KUBERNETES = new KubernetesServer();
@@ -51,7 +53,12 @@ class GlobalServicesIT {
     @AfterEach
     void stop() throws IOException {
         writer.close();
-        kubectl("delete", "services,endpointslices,globalservices", "--all-namespaces", "-l", "app.kubernetes.io/managed-by=selvedge-imports");
+        kubectl(
+                "delete",
+                "services,endpointslices,globalservices",
+                "--all-namespaces",
+                "-l",
+                "app.kubernetes.io/managed-by=selvedge-imports");
         kubectl("delete", "namespace", "shop", "--ignore-not-found", "--wait=false");
         kubectl("delete", "configmap", "coredns", "-n", "kube-system", "--ignore-not-found");
     }
@@ -61,7 +68,8 @@ class GlobalServicesIT {
     }
 
     private static String get(String object, String jsonPath) throws IOException {
-        return kubectl("get", object, "-n", "shop", "--ignore-not-found", "-o", "jsonpath=" + jsonPath);
+        return kubectl(
+                "get", object, "-n", "shop", "--ignore-not-found", "-o", "jsonpath=" + jsonPath);
     }
 
     /** Runs the writer until the assertion passes. Each round advances its clock by two seconds. */
@@ -81,19 +89,30 @@ class GlobalServicesIT {
 
     @Test
     void maintainsObjectsWithMinimalPermissions() throws IOException {
-        kubectl("create", "configmap", "coredns", "-n", "kube-system", "--from-literal=Corefile=.:53 {}");
+        kubectl(
+                "create",
+                "configmap",
+                "coredns",
+                "-n",
+                "kube-system",
+                "--from-literal=Corefile=.:53 {}");
         fixture.export(BEIJING, till(BEIJING, 0, 8080));
         reconcileUntil(() ->
-                assertThat(String.join("\n", writer.problems())).contains("kubectl create namespace shop", "CoreDNS does not forward"));
-        assertThat(kubectl("get", "endpointslices", "-n", "selvedge")).containsPattern("fabdns-v4-0 +IPv4 +1053,1053 +10.101.0.1");
+                assertThat(String.join("\n", writer.problems()))
+                        .contains("kubectl create namespace shop", "CoreDNS does not forward"));
+        assertThat(kubectl("get", "endpointslices", "-n", "selvedge"))
+                .containsPattern("fabdns-v4-0 +IPv4 +1053,1053 +10.101.0.1");
 
         kubectl("create", "namespace", "shop");
-        reconcileUntil(() -> assertThat(kubectl("get", "gsvc", "-n", "shop")).containsPattern("till +ClusterIP +True +Managed +True +False"));
+        reconcileUntil(() ->
+                assertThat(kubectl("get", "gsvc", "-n", "shop"))
+                        .containsPattern("till +ClusterIP +True +Managed +True +False"));
         var address = get("service/" + NEAREST, "{.spec.clusterIP}");
         assertThat(address).startsWith("10.96.");
 
         failOverToClusterWithMorePorts();
-        assertThat(get("service/" + NEAREST, "{.spec.clusterIP} {.spec.ports[*].port}")).isEqualTo(address + " 80 443");
+        assertThat(get("service/" + NEAREST, "{.spec.clusterIP} {.spec.ports[*].port}"))
+                .isEqualTo(address + " 80 443");
         assertRestartWritesNothing();
         assertIntentExcludesManagedObjects();
 
@@ -101,10 +120,18 @@ class GlobalServicesIT {
         var remote = till(SUZHOU, 0, 9090);
         fixture.export(SUZHOU, remote.withFrontend(List.of(), remote.ports()));
         reconcileUntil(() ->
-                assertThat(get("gsvc/till", "{.spec.type} {.spec.endpoints[*].addresses[*]} {.spec.endpoints[*].targetRef.name}"))
+                assertThat(
+                                get(
+                                        "gsvc/till",
+                                        "{.spec.type} {.spec.endpoints[*].addresses[*]} {.spec.endpoints[*].targetRef.name}"))
                         .isEqualTo("Headless 10.102.0.7 till-0"));
         fixture.withdraw(SUZHOU);
-        reconcileUntil(() -> assertThat(get("services,endpointslices,globalservices", "{.items[*].metadata.name}")).isEmpty());
+        reconcileUntil(() ->
+                assertThat(
+                                get(
+                                        "services,endpointslices,globalservices",
+                                        "{.items[*].metadata.name}"))
+                        .isEmpty());
         assertThat(writer.problems()).isEmpty();
         RbacAssertions.assertLeastPrivilege(KUBERNETES.get(), "selvedge-imports");
     }
@@ -116,10 +143,15 @@ class GlobalServicesIT {
         fixture.export(SUZHOU, remote.withFrontend(remote.clusterIps(), ports));
         fixture.down(BEIJING);
         reconcileUntil(() ->
-                assertThat(get("endpointslice/" + NEAREST + "-v4-0", "{.endpoints[*].addresses[*]} {.ports[*].port}"))
+                assertThat(
+                                get(
+                                        "endpointslice/" + NEAREST + "-v4-0",
+                                        "{.endpoints[*].addresses[*]} {.ports[*].port}"))
                         .isEqualTo("10.102.0.7 9090 8443"));
         assertThat(get("gsvc/till", "{.status}"))
-                .contains("PortConflict", "cluster beijing is unreachable, and its data is from 2026-01-01T00:00:00Z");
+                .contains(
+                        "PortConflict",
+                        "cluster beijing is unreachable, and its data is from 2026-01-01T00:00:00Z");
     }
 
     private void assertRestartWritesNothing() throws IOException {
@@ -128,12 +160,15 @@ class GlobalServicesIT {
         writer = new KubeImportWriter(access);
         writer.update(ImportFixture.TILL, fixture.till());
         writer.markComplete();
-        reconcileUntil(() -> assertThat(writer.problems()).singleElement().asString().contains("CoreDNS"));
+        reconcileUntil(
+                () -> assertThat(writer.problems()).singleElement().asString().contains("CoreDNS"));
         assertThat(writes()).isEqualTo(before);
     }
 
     private static long writes() throws IOException {
-        return KUBERNETES.get().auditLog().stream().filter(line -> line.matches(".*\"verb\":\"(create|update|delete)\".*")).count();
+        return KUBERNETES.get().auditLog().stream()
+                .filter(line -> line.matches(".*\"verb\":\"(create|update|delete)\".*"))
+                .count();
     }
 
     private void assertIntentExcludesManagedObjects() throws IOException {
@@ -150,17 +185,29 @@ class GlobalServicesIT {
     void admissionPolicyProtectsOtherServices() throws IOException {
         var label = "\"app.kubernetes.io/managed-by\":\"selvedge-imports\"";
         try (var client = new KubeApiClient(access)) {
-            await().atMost(Duration.ofMinutes(1)).untilAsserted(() ->
-                    assertThatThrownBy(() ->
-                                    client.send("DELETE", "/api/v1/namespaces/default/services/kubernetes?dryRun=All", null))
-                            .hasMessageContaining("may write only objects with the label"));
-            var slice = "{\"metadata\":{\"name\":\"a\",\"labels\":{%s,\"kubernetes.io/service-name\":\"kubernetes\"}},\"addressType\":\"IPv4\"}";
+            await().atMost(Duration.ofMinutes(1))
+                    .untilAsserted(() ->
+                            assertThatThrownBy(() ->
+                                            client.send(
+                                                    "DELETE",
+                                                    "/api/v1/namespaces/default/services/kubernetes?dryRun=All",
+                                                    null))
+                                    .hasMessageContaining("may write only objects with the label"));
+            var slice =
+                    "{\"metadata\":{\"name\":\"a\",\"labels\":{%s,\"kubernetes.io/service-name\":\"kubernetes\"}},\"addressType\":\"IPv4\"}";
             assertThatThrownBy(() ->
-                            client.send("POST", "/apis/discovery.k8s.io/v1/namespaces/default/endpointslices", KubeApiClient.JSON.readTree(slice.formatted(label))))
+                            client.send(
+                                    "POST",
+                                    "/apis/discovery.k8s.io/v1/namespaces/default/endpointslices",
+                                    KubeApiClient.JSON.readTree(slice.formatted(label))))
                     .hasMessageContaining("may write only derived Services");
-            var service = "{\"metadata\":{\"name\":\"%s\",\"labels\":{%s}},\"spec\":{\"ports\":[{\"port\":80}],\"externalIPs\":[\"192.0.2.1\"]}}";
+            var service =
+                    "{\"metadata\":{\"name\":\"%s\",\"labels\":{%s}},\"spec\":{\"ports\":[{\"port\":80}],\"externalIPs\":[\"192.0.2.1\"]}}";
             assertThatThrownBy(() ->
-                            client.send("POST", "/api/v1/namespaces/default/services", KubeApiClient.JSON.readTree(service.formatted(NEAREST, label))))
+                            client.send(
+                                    "POST",
+                                    "/api/v1/namespaces/default/services",
+                                    KubeApiClient.JSON.readTree(service.formatted(NEAREST, label))))
                     .hasMessageContaining("without a selector or external IPs");
         }
     }

@@ -158,7 +158,11 @@ class KubernetesStatusIT {
                                 },
                                 Map::of));
         status.leader(true);
-        var invited = Map.of("shanghai", new ClusterSetStatus.Condition(false, "AwaitingJoin", "the cluster has not joined"));
+        var invited =
+                Map.of(
+                        "shanghai",
+                        new ClusterSetStatus.Condition(
+                                false, "AwaitingJoin", "the cluster has not joined"));
         status.updateClusterSet(new ClusterSetStatus(invited, invited));
         var version = new ClusterVersionFile(state.resolve("version"));
         source =

@@ -70,7 +70,8 @@ public record GlobalServiceClient(Lab lab, String pod) {
         if (!Await.until(TIMEOUT, () -> expected.equals(actual.get()))) {
             throw new LabException(
                     "after %d s, %s expected %s to be %s, but got %s"
-                            .formatted(TIMEOUT.toSeconds(), pod, description, expected, actual.get()));
+                            .formatted(
+                                    TIMEOUT.toSeconds(), pod, description, expected, actual.get()));
         }
     }
 }

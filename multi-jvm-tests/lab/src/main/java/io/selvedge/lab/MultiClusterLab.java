@@ -142,7 +142,8 @@ public final class MultiClusterLab {
     }
 
     private String invite(String member) {
-        var output = selvedge(clusters.firstEntry().getKey(), "cluster", "invite", member, "-ojson");
+        var output =
+                selvedge(clusters.firstEntry().getKey(), "cluster", "invite", member, "-ojson");
         try {
             return String.valueOf(JSON.std.mapFrom(output).get("token"));
         } catch (IOException invalid) {

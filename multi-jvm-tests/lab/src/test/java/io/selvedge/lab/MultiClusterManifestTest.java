@@ -51,8 +51,7 @@ class MultiClusterManifestTest {
     }
 
     private void assertRejected(String spec, String message) throws IOException {
-        Files.writeString(
-                directory.resolve("lab.yaml"), document("MultiClusterLab", "test", spec));
+        Files.writeString(directory.resolve("lab.yaml"), document("MultiClusterLab", "test", spec));
         assertThatThrownBy(() -> MultiClusterManifest.read(directory))
                 .isInstanceOf(LabException.class)
                 .hasMessageContaining(message);

@@ -58,7 +58,9 @@ public final class ChaosCommand implements Callable<Integer> {
             description = "Reduce a failing scenario to the smallest one that still fails.")
     private boolean shrink;
 
-    @Option(names = "--cluster-set", description = "Simulate a host cluster and its members instead of a single fabric.")
+    @Option(
+            names = "--cluster-set",
+            description = "Simulate a host cluster and its members instead of a single fabric.")
     private boolean clusterSet;
 
     @Option(
@@ -92,7 +94,13 @@ public final class ChaosCommand implements Callable<Integer> {
                     spec.commandLine(),
                     "invalid --seeds value '" + seeds + "': FROM must not be greater than TO");
         }
-        var sweep = new MultiSeedSimulation(clusterSet ? ClusterSetGenerator::scenario : ScenarioGenerator::scenario, from, to, this::print, () -> false);
+        var sweep =
+                new MultiSeedSimulation(
+                        clusterSet ? ClusterSetGenerator::scenario : ScenarioGenerator::scenario,
+                        from,
+                        to,
+                        this::print,
+                        () -> false);
         var failed = sweep.run();
         if (failed == null) {
             var out = spec.commandLine().getOut();

@@ -50,7 +50,12 @@ public final class MultiSeedSimulation {
     }
 
     /** Creates a sweep that generates its scenarios with the given function. */
-    public MultiSeedSimulation(LongFunction<Scenario> scenarios, long from, long to, Consumer<String> progress, BooleanSupplier shouldStop) {
+    public MultiSeedSimulation(
+            LongFunction<Scenario> scenarios,
+            long from,
+            long to,
+            Consumer<String> progress,
+            BooleanSupplier shouldStop) {
         this.scenarios = scenarios;
         this.first = from;
         this.to = to;

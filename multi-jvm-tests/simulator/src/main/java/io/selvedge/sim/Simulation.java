@@ -185,8 +185,14 @@ public final class Simulation {
                 dnsChecks::checkAnswers);
         if (scenario.clusterCount() > 1) {
             var clusterSet = new ClusterSetConditions(world);
-            await("packets between clusters follow the shared Communities", REACHABLE_TIMEOUT_MILLIS, clusterSet::checkPackets);
-            await("global names lead to the nearest working pods", SERVICE_TIMEOUT_MILLIS, clusterSet::checkGlobalNames);
+            await(
+                    "packets between clusters follow the shared Communities",
+                    REACHABLE_TIMEOUT_MILLIS,
+                    clusterSet::checkPackets);
+            await(
+                    "global names lead to the nearest working pods",
+                    SERVICE_TIMEOUT_MILLIS,
+                    clusterSet::checkGlobalNames);
         }
         awaitSteadyState();
         return new SimulationResult.Passed(
@@ -229,7 +235,10 @@ public final class Simulation {
         long quietSince = from;
         long operations = liveness.operations();
         // Members that cannot reach each other directly retry their tunnels every 30 s.
-        long quiet = scenario.seed() % 10 == 0 && scenario.clusterCount() == 1 ? LONG_IDLE_MILLIS : SHORT_IDLE_MILLIS;
+        long quiet =
+                scenario.seed() % 10 == 0 && scenario.clusterCount() == 1
+                        ? LONG_IDLE_MILLIS
+                        : SHORT_IDLE_MILLIS;
         while (world.timeline().now() - quietSince < quiet) {
             if (quietSince - from > STEADY_TIMEOUT_MILLIS) {
                 throw new InvariantViolation(

@@ -36,7 +36,11 @@ public final class ViolationFormatter {
         lines.add("cause: " + traced.explanation());
         lines.add("at: %.3f s of virtual time".formatted(traced.at() / 1_000.0));
         lines.add("seed: %d, selvedge %s, commit %s".formatted(seed, version(), GitCommit.name()));
-        lines.add("to reproduce: ./selvedge simulate chaos --seed " + seed + (scenario.clusterCount() > 1 ? " --cluster-set" : "") + " --shrink");
+        lines.add(
+                "to reproduce: ./selvedge simulate chaos --seed "
+                        + seed
+                        + (scenario.clusterCount() > 1 ? " --cluster-set" : "")
+                        + " --shrink");
         lines.add("");
         lines.add(
                 "%d nodes (node 0 is the connector), Communities %s, links %s"

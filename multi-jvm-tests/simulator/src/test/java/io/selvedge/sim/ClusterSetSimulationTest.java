@@ -66,8 +66,17 @@ class ClusterSetSimulationTest {
 
     @Test
     void membersContinueWithoutTheHostAndAfterRestarts() {
-        var world = start(PUBLIC, PUBLIC, false, crash(READY, HOST), crash(READY, HOST_EDGE), crash(22_000, FIRST), crash(22_000, SECOND_EDGE),
-                new NodeStarted(24_000, FIRST), new NodeStarted(24_000, SECOND_EDGE));
+        var world =
+                start(
+                        PUBLIC,
+                        PUBLIC,
+                        false,
+                        crash(READY, HOST),
+                        crash(READY, HOST_EDGE),
+                        crash(22_000, FIRST),
+                        crash(22_000, SECOND_EDGE),
+                        new NodeStarted(24_000, FIRST),
+                        new NodeStarted(24_000, SECOND_EDGE));
         assertConvergedAt(world, 21_000);
         assertThat(world.nodes().get(HOST).host().isOn()).isFalse();
         assertConvergedAt(world, 45_000);
@@ -75,13 +84,20 @@ class ClusterSetSimulationTest {
 
     @Test
     void restartOfAllNodeAgentsLosesNoPacket() {
-        var events = IntStream.rangeClosed(HOST, SECOND_EDGE).boxed()
-                .flatMap(node -> Stream.of(new NodeCrashed(READY + 1, node, 1, false), new NodeStarted(17_000 + 200L * node, node)));
+        var events =
+                IntStream.rangeClosed(HOST, SECOND_EDGE)
+                        .boxed()
+                        .flatMap(node ->
+                                Stream.of(
+                                        new NodeCrashed(READY + 1, node, 1, false),
+                                        new NodeStarted(17_000 + 200L * node, node)));
         var world = start(NAT, NAT, false, events.toArray(ScenarioEvent[]::new));
         boolean allStopped = false;
         while (world.step(25_000)) {
             allStopped |= world.nodes().stream().noneMatch(SimNode::isRunning);
-            assertThat(send(world, FIRST_EDGE, SECOND_EDGE)).as("at %d ms", world.timeline().now()).isInstanceOf(PacketVerdict.Delivered.class);
+            assertThat(send(world, FIRST_EDGE, SECOND_EDGE))
+                    .as("at %d ms", world.timeline().now())
+                    .isInstanceOf(PacketVerdict.Delivered.class);
         }
         assertThat(allStopped).isTrue();
         assertConvergedAt(world, 25_000);
@@ -104,7 +120,15 @@ class ClusterSetSimulationTest {
 
     @Test
     void connectorChangesItsAddressWithoutTheHost() {
-        var world = start(PUBLIC, PUBLIC, true, crash(READY, HOST), crash(READY, HOST_EDGE), new AddressChanged(17_000, STANDBY), crash(35_000, SECOND));
+        var world =
+                start(
+                        PUBLIC,
+                        PUBLIC,
+                        true,
+                        crash(READY, HOST),
+                        crash(READY, HOST_EDGE),
+                        new AddressChanged(17_000, STANDBY),
+                        crash(35_000, SECOND));
         assertConvergedAt(world, 45_000);
         assertThat(route(world, STANDBY, FIRST)).isEqualTo(ClusterRoutes.State.DIRECT);
     }
@@ -120,8 +144,14 @@ class ClusterSetSimulationTest {
 
     @Test
     void namesFollowMovedPodWithoutTheApiServer() {
-        var world = start(PUBLIC, PUBLIC, false, new ClusterApiLost(READY, SECOND, 60_000), new GlobalPodsChanged(16_000, SECOND_EDGE, false),
-                new GlobalPodsChanged(20_000, SECOND, true));
+        var world =
+                start(
+                        PUBLIC,
+                        PUBLIC,
+                        false,
+                        new ClusterApiLost(READY, SECOND, 60_000),
+                        new GlobalPodsChanged(16_000, SECOND_EDGE, false),
+                        new GlobalPodsChanged(20_000, SECOND, true));
         assertConvergedAt(world, 19_000);
         // Without a readiness report from its kubelet, a node waits 10 s for the API server.
         assertConvergedAt(world, 32_000);
@@ -129,7 +159,13 @@ class ClusterSetSimulationTest {
 
     @Test
     void removedClusterIsCutOffAndCanJoinAgain() {
-        var world = start(PUBLIC, PUBLIC, false, new ClusterRemoved(READY + 1, SECOND), new ClusterJoined(25_000, SECOND));
+        var world =
+                start(
+                        PUBLIC,
+                        PUBLIC,
+                        false,
+                        new ClusterRemoved(READY + 1, SECOND),
+                        new ClusterJoined(25_000, SECOND));
         assertConvergedAt(world, 24_000);
         assertThat(send(world, FIRST_EDGE, SECOND_EDGE)).isInstanceOf(PacketVerdict.Dropped.class);
         assertConvergedAt(world, 42_000);
@@ -137,56 +173,86 @@ class ClusterSetSimulationTest {
 
     @Test
     void clusterLeavesAndJoinsAgain() {
-        var world = start(PUBLIC, NAT, false, new ClusterLeft(READY + 1, SECOND), new ClusterJoined(25_000, SECOND));
+        var world =
+                start(
+                        PUBLIC,
+                        NAT,
+                        false,
+                        new ClusterLeft(READY + 1, SECOND),
+                        new ClusterJoined(25_000, SECOND));
         assertConvergedAt(world, 24_000);
         assertConvergedAt(world, 42_000);
     }
 
     @Test
     void podCidrOutsideTheAdmissionDoesNotBlockLaterProfiles() {
-        var world = start(PUBLIC, PUBLIC, false, new ScenarioEvent.NodeCidrsChanged(READY + 1, SECOND_EDGE, true), new AddressChanged(17_000, SECOND));
+        var world =
+                start(
+                        PUBLIC,
+                        PUBLIC,
+                        false,
+                        new ScenarioEvent.NodeCidrsChanged(READY + 1, SECOND_EDGE, true),
+                        new AddressChanged(17_000, SECOND));
         while (world.step(30_000)) {
             // Each iteration runs one event.
         }
-        var member = Objects.requireNonNull(world.nodes().get(HOST).replica()).view().clusterSet().clusters().get(world.clusterOf(SECOND).name());
-        assertThat(Objects.requireNonNull(member).connectors().getFirst().publicAddresses()).containsExactly(world.underlay().addressOf(SECOND));
+        var member =
+                Objects.requireNonNull(world.nodes().get(HOST).replica())
+                        .view()
+                        .clusterSet()
+                        .clusters()
+                        .get(world.clusterOf(SECOND).name());
+        assertThat(Objects.requireNonNull(member).connectors().getFirst().publicAddresses())
+                .containsExactly(world.underlay().addressOf(SECOND));
     }
 
     @Test
     void claimsOutsideTheAdmissionHaveNoEffect() {
-        assertConvergedAt(start(PUBLIC, PUBLIC, false, new ClusterLimitsExceeded(READY + 1, SECOND)), 20_000);
+        assertConvergedAt(
+                start(PUBLIC, PUBLIC, false, new ClusterLimitsExceeded(READY + 1, SECOND)), 20_000);
     }
 
     @Test
     void detectsNodesThatIgnoreChangedCommunities() {
-        var ignoresChanges = new BugInjectionHooks() {
-            @Override
-            public Function<View, Plan> planner(SimNode node) {
-                var planner = BugInjectionHooks.super.planner(node);
-                var plans = new ArrayList<Plan>();
-                return view -> {
-                    if (node.world().timeline().now() <= READY) {
-                        plans.add(planner.apply(view));
+        var ignoresChanges =
+                new BugInjectionHooks() {
+                    @Override
+                    public Function<View, Plan> planner(SimNode node) {
+                        var planner = BugInjectionHooks.super.planner(node);
+                        var plans = new ArrayList<Plan>();
+                        return view -> {
+                            if (node.world().timeline().now() <= READY) {
+                                plans.add(planner.apply(view));
+                            }
+                            return plans.getLast();
+                        };
                     }
-                    return plans.getLast();
                 };
-            }
-        };
-        var world = start(scenario(PUBLIC, PUBLIC, false, new CommunityLeft(READY + 1, 0, FIRST_EDGE)), ignoresChanges);
-        assertThatThrownBy(() -> assertConvergedAt(world, 50_000)).isInstanceOfAny(InvariantViolation.class, AssertionError.class).hasMessageContaining("node 3");
+        var world =
+                start(
+                        scenario(
+                                PUBLIC, PUBLIC, false, new CommunityLeft(READY + 1, 0, FIRST_EDGE)),
+                        ignoresChanges);
+        assertThatThrownBy(() -> assertConvergedAt(world, 50_000))
+                .isInstanceOfAny(InvariantViolation.class, AssertionError.class)
+                .hasMessageContaining("node 3");
     }
 
     @Test
     void survivesRandomFaults() {
-        assertThat(Simulation.run(ClusterSetGenerator.scenario(1), BugInjectionHooks.PRODUCTION, 0)).isInstanceOf(SimulationResult.Passed.class);
+        assertThat(Simulation.run(ClusterSetGenerator.scenario(1), BugInjectionHooks.PRODUCTION, 0))
+                .isInstanceOf(SimulationResult.Passed.class);
     }
 
     private static ScenarioEvent crash(long at, int node) {
         return new NodeCrashed(at + 1, node, 1, true);
     }
 
-    /** Returns a cluster set in which the first member has no pod and the other clusters have one. */
-    private static Scenario scenario(SiteSpec first, SiteSpec second, boolean standby, ScenarioEvent... faults) {
+    /**
+     * Returns a cluster set in which the first member has no pod and the other clusters have one.
+     */
+    private static Scenario scenario(
+            SiteSpec first, SiteSpec second, boolean standby, ScenarioEvent... faults) {
         var nodes = new ArrayList<ScenarioNode>();
         for (int cluster = 0; cluster < 3; cluster++) {
             nodes.add(new ScenarioNode(cluster, true, 0, cluster, true));
@@ -195,15 +261,31 @@ class ClusterSetSimulationTest {
         if (standby) {
             nodes.add(new ScenarioNode(2, true, 0, 2, true));
         }
-        var events = new ArrayList<ScenarioEvent>(List.of(
-                new ClusterJoined(1_000, FIRST), new ClusterJoined(1_000, SECOND), new GlobalPodsChanged(0, HOST_EDGE, true), new GlobalPodsChanged(0, SECOND_EDGE, true)));
+        var events =
+                new ArrayList<ScenarioEvent>(
+                        List.of(
+                                new ClusterJoined(1_000, FIRST),
+                                new ClusterJoined(1_000, SECOND),
+                                new GlobalPodsChanged(0, HOST_EDGE, true),
+                                new GlobalPodsChanged(0, SECOND_EDGE, true)));
         events.addAll(List.of(faults));
-        List<SortedSet<Integer>> communities = List.of(
-                new TreeSet<>(List.of(HOST_EDGE, FIRST_EDGE, SECOND_EDGE)), new TreeSet<>(List.of(FIRST, FIRST_EDGE, SECOND)));
-        return new Scenario(1, List.of(PUBLIC, first, second), nodes, communities, LinkFaults.NONE, events, 0, 0);
+        List<SortedSet<Integer>> communities =
+                List.of(
+                        new TreeSet<>(List.of(HOST_EDGE, FIRST_EDGE, SECOND_EDGE)),
+                        new TreeSet<>(List.of(FIRST, FIRST_EDGE, SECOND)));
+        return new Scenario(
+                1,
+                List.of(PUBLIC, first, second),
+                nodes,
+                communities,
+                LinkFaults.NONE,
+                events,
+                0,
+                0);
     }
 
-    private static SimulatedFabric start(SiteSpec first, SiteSpec second, boolean standby, ScenarioEvent... faults) {
+    private static SimulatedFabric start(
+            SiteSpec first, SiteSpec second, boolean standby, ScenarioEvent... faults) {
         return start(scenario(first, second, standby, faults), BugInjectionHooks.PRODUCTION);
     }
 
@@ -227,12 +309,16 @@ class ClusterSetSimulationTest {
     private static PacketVerdict send(SimulatedFabric world, int from, int to) {
         var source = world.nodes().get(from).podCidr().address(5);
         var destination = world.nodes().get(to).podCidr().address(5);
-        return world.packetTracer().send(from, new OverlayPacket(source, destination, OverlayPacket.Kind.POD, 100, null));
+        return world.packetTracer()
+                .send(
+                        from,
+                        new OverlayPacket(source, destination, OverlayPacket.Kind.POD, 100, null));
     }
 
     private static ClusterRoutes.State route(SimulatedFabric world, int connector, int remote) {
         var node = world.nodes().get(connector);
         var routes = Objects.requireNonNull(node.replica()).view().clusterRoutes(node.subject());
-        return Objects.requireNonNull(routes.clusters().get(world.clusterOf(remote).name())).state();
+        return Objects.requireNonNull(routes.clusters().get(world.clusterOf(remote).name()))
+                .state();
     }
 }

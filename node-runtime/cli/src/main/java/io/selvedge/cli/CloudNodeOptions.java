@@ -38,7 +38,9 @@ final class CloudNodeOptions {
     static NodeEnrollment enrollment(LocalAuthorityPaths location) {
         var directories = location.directories();
         return new NodeEnrollment(
-                AuthorityDirectory.of(directories), directories.intent(), runningAuthority(location.node()));
+                AuthorityDirectory.of(directories),
+                directories.intent(),
+                runningAuthority(location.node()));
     }
 
     /**

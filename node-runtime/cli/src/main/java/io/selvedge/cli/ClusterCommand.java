@@ -59,7 +59,11 @@ import picocli.CommandLine.Spec;
             "Invite, join, list and remove other clusters.",
             "Run these commands on the cloud node that reads the manifests. See docs/how-to/connect-clusters.md."
         },
-        footer = {"  selvedge cluster invite shanghai", "  selvedge cluster join TOKEN", "  selvedge cluster list"},
+        footer = {
+            "  selvedge cluster invite shanghai",
+            "  selvedge cluster join TOKEN",
+            "  selvedge cluster list"
+        },
         subcommands = {
             ClusterCommand.Invite.class,
             ClusterCommand.Join.class,
@@ -76,7 +80,8 @@ final class ClusterCommand extends CommandGroup {
         @Mixin OutputOption output = new OutputOption();
         @Spec CommandSpec spec = CommandSpec.create();
 
-        abstract void run(LocalAuthorityPaths location, NodeEnrollment enrollment) throws IOException, InterruptedException;
+        abstract void run(LocalAuthorityPaths location, NodeEnrollment enrollment)
+                throws IOException, InterruptedException;
 
         @Override
         public final Integer call() throws IOException, InterruptedException {
@@ -85,22 +90,40 @@ final class ClusterCommand extends CommandGroup {
                 run(location, CloudNodeOptions.enrollment(location));
                 return ExitCode.DONE.code();
             } catch (JoinRejectedException rejected) {
-                throw new CommandException(ExitCode.REFUSED, String.valueOf(rejected.getMessage()), rejected);
+                throw new CommandException(
+                        ExitCode.REFUSED, String.valueOf(rejected.getMessage()), rejected);
             } catch (ConnectException unreachable) {
-                throw new CommandException(ExitCode.UNREACHABLE, String.valueOf(unreachable.getMessage()), unreachable);
+                throw new CommandException(
+                        ExitCode.UNREACHABLE,
+                        String.valueOf(unreachable.getMessage()),
+                        unreachable);
             }
         }
 
-        static SortedMap<String, ClusterInventoryEntry> inventory(LocalAuthorityPaths location, NodeEnrollment enrollment)
-                throws IOException {
-            return ClusterInventory.read(enrollment, CloudNodeOptions.runningAuthority(location.node()).storedRecords(), Instant.now());
+        static SortedMap<String, ClusterInventoryEntry> inventory(
+                LocalAuthorityPaths location, NodeEnrollment enrollment) throws IOException {
+            return ClusterInventory.read(
+                    enrollment,
+                    CloudNodeOptions.runningAuthority(location.node()).storedRecords(),
+                    Instant.now());
         }
 
         /** Prints the new state of a membership. */
         void print(String cluster, String host, Stage stage, String message, String... nextSteps) {
             var out = spec.commandLine().getOut();
             if (output.isJson()) {
-                output.print(out, () -> "", () -> new TreeMap<>(Map.of("cluster", cluster, "host", host, "state", stage.toString())));
+                output.print(
+                        out,
+                        () -> "",
+                        () ->
+                                new TreeMap<>(
+                                        Map.of(
+                                                "cluster",
+                                                cluster,
+                                                "host",
+                                                host,
+                                                "state",
+                                                stage.toString())));
             } else {
                 CommandResultPrinter.print(out, message, nextSteps);
             }
@@ -133,7 +156,10 @@ final class ClusterCommand extends CommandGroup {
                 "An unused token is printed again until it expires. With a directory of manifests, the command"
                         + " adds an empty Cluster if there is none. The running cloud node serves the join."
             },
-            footer = {"  selvedge cluster invite shanghai", "  selvedge cluster invite shanghai --valid 2d --address cloud.example.org"})
+            footer = {
+                "  selvedge cluster invite shanghai",
+                "  selvedge cluster invite shanghai --valid 2d --address cloud.example.org"
+            })
     static final class Invite extends Subcommand {
         private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
         private static final Duration TIMEOUT = Duration.ofSeconds(5);
@@ -144,13 +170,15 @@ final class ClusterCommand extends CommandGroup {
         @Option(
                 names = "--valid",
                 paramLabel = "TIME",
-                description = "Replace the token with a new token that is valid for this time, such as 30m or 2d (default: 12h).")
+                description =
+                        "Replace the token with a new token that is valid for this time, such as 30m or 2d (default: 12h).")
         private @Nullable String valid;
 
         @Option(
                 names = "--address",
                 paramLabel = "HOST",
-                description = "Address at which the other cluster reaches this node (default: its public addresses in the manifests).")
+                description =
+                        "Address at which the other cluster reaches this node (default: its public addresses in the manifests).")
         private List<String> addresses = List.of();
 
         /** A condition that the running cloud node is expected to satisfy within seconds. */
@@ -159,25 +187,33 @@ final class ClusterCommand extends CommandGroup {
         }
 
         @Override
-        void run(LocalAuthorityPaths location, NodeEnrollment enrollment) throws IOException, InterruptedException {
+        void run(LocalAuthorityPaths location, NodeEnrollment enrollment)
+                throws IOException, InterruptedException {
             var invitations = new ClusterInvitations(enrollment.authority());
             var validity = valid == null ? null : DurationArgument.parse(valid);
             invitations.requireInvitable(name, validity);
             // A member that has just left remains connected for a few seconds.
-            if (!await(() -> Stream.ofNullable(inventory(location, enrollment).get(name)).noneMatch(ClusterInventoryEntry::isConnected))) {
+            if (!await(
+                    () ->
+                            Stream.ofNullable(inventory(location, enrollment).get(name))
+                                    .noneMatch(ClusterInventoryEntry::isConnected))) {
                 throw new CommandException(
                         ExitCode.REFUSED,
-                        "cluster %s is already a member; to let it join again, first run 'selvedge cluster remove %s'".formatted(name, name));
+                        "cluster %s is already a member; to let it join again, first run 'selvedge cluster remove %s'"
+                                .formatted(name, name));
             }
             var server = server(location.node(), enrollment);
             declare(location, enrollment);
             var token = invitations.invite(name, server, validity, Instant.now());
             if (!await(invitations::isServed)) {
-                warn("the cloud node is not serving the join port yet; start the node, or run 'selvedge doctor'");
+                warn(
+                        "the cloud node is not serving the join port yet; start the node, or run 'selvedge doctor'");
             }
             var member = enrollment.authority().clusterSet().read().state().members().get(name);
             if (member != null && !member.removed()) {
-                warn("%s is a member that is not connected; the cluster that uses this token replaces it".formatted(name));
+                warn(
+                        "%s is a member that is not connected; the cluster that uses this token replaces it"
+                                .formatted(name));
             }
             var until = token.invitation().expiresAt();
             output.print(
@@ -185,11 +221,25 @@ final class ClusterCommand extends CommandGroup {
                     () ->
                             "the token for cluster %s is valid until %s; run this on its cloud node:%n%n  selvedge cluster join %s%n"
                                     .formatted(name, JsonFieldReader.time(until), token.text()),
-                    () -> new TreeMap<>(Map.of("cluster", name, "host", token.host(), "token", token.text(), "expiresAt", until.toString())));
+                    () ->
+                            new TreeMap<>(
+                                    Map.of(
+                                            "cluster",
+                                            name,
+                                            "host",
+                                            token.host(),
+                                            "token",
+                                            token.text(),
+                                            "expiresAt",
+                                            until.toString())));
         }
 
-        private JoinServerInfo server(NodeSettings node, NodeEnrollment enrollment) throws IOException {
-            var hosts = addresses.isEmpty() ? InvitationIssuer.hosts(node.name(), enrollment.effectiveIntent()) : addresses;
+        private JoinServerInfo server(NodeSettings node, NodeEnrollment enrollment)
+                throws IOException {
+            var hosts =
+                    addresses.isEmpty()
+                            ? InvitationIssuer.hosts(node.name(), enrollment.effectiveIntent())
+                            : addresses;
             if (hosts.isEmpty()) {
                 throw new CommandException(
                         ExitCode.USAGE,
@@ -204,9 +254,13 @@ final class ClusterCommand extends CommandGroup {
                     .endpoint();
         }
 
-        /** Adds the Cluster to a directory of manifests, or waits for it to arrive from Kubernetes. */
-        private void declare(LocalAuthorityPaths location, NodeEnrollment enrollment) throws IOException, InterruptedException {
-            Condition declared = () -> enrollment.effectiveIntent().clusterSet().clusters().containsKey(name);
+        /**
+         * Adds the Cluster to a directory of manifests, or waits for it to arrive from Kubernetes.
+         */
+        private void declare(LocalAuthorityPaths location, NodeEnrollment enrollment)
+                throws IOException, InterruptedException {
+            Condition declared =
+                    () -> enrollment.effectiveIntent().clusterSet().clusters().containsKey(name);
             if (location.directories().cluster() != null) {
                 if (!await(declared)) {
                     throw new CommandException(
@@ -219,9 +273,12 @@ final class ClusterCommand extends CommandGroup {
                 if (Files.exists(location.directories().intent().resolve(file))) {
                     throw new CommandException(
                             ExitCode.REFUSED,
-                            "%s exists, but declares no valid Cluster named %s; run 'selvedge get' to see its errors".formatted(file, name));
+                            "%s exists, but declares no valid Cluster named %s; run 'selvedge get' to see its errors"
+                                    .formatted(file, name));
                 }
-                var manifest = "apiVersion: fabedge.io/v1alpha1\nkind: Cluster\nmetadata:\n  name: \"%s\"\n".formatted(name);
+                var manifest =
+                        "apiVersion: fabedge.io/v1alpha1\nkind: Cluster\nmetadata:\n  name: \"%s\"\n"
+                                .formatted(name);
                 var change = ManifestChange.put(file, manifest.getBytes(StandardCharsets.UTF_8));
                 var _ = ProposedChange.of(location, change).desired();
                 change.applyTo(location.directories().intent());
@@ -255,12 +312,21 @@ final class ClusterCommand extends CommandGroup {
     static final class Join extends Subcommand {
         private static final int TOKEN_BYTES_MAX = 16 * 1024;
 
-        @Parameters(paramLabel = "TOKEN", description = "Token from 'selvedge cluster invite', or - to read it from standard input.")
+        @Parameters(
+                paramLabel = "TOKEN",
+                description =
+                        "Token from 'selvedge cluster invite', or - to read it from standard input.")
         private String text = "";
 
         @Override
         void run(LocalAuthorityPaths location, NodeEnrollment enrollment) throws IOException {
-            var token = ClusterToken.parse(text.equals("-") ? new String(System.in.readNBytes(TOKEN_BYTES_MAX), StandardCharsets.UTF_8) : text);
+            var token =
+                    ClusterToken.parse(
+                            text.equals("-")
+                                    ? new String(
+                                            System.in.readNBytes(TOKEN_BYTES_MAX),
+                                            StandardCharsets.UTF_8)
+                                    : text);
             source.requireLabNetwork();
             new ClusterJoin(enrollment, InstantSource.system()).join(token);
             print(
@@ -276,7 +342,8 @@ final class ClusterCommand extends CommandGroup {
 
     @Command(
             name = "list",
-            description = "List this cluster and the other known clusters with their membership and connection.",
+            description =
+                    "List this cluster and the other known clusters with their membership and connection.",
             footer = {"  selvedge cluster list", "  selvedge cluster list -o json"})
     static final class ListClusters extends Subcommand {
         @Override
@@ -289,7 +356,16 @@ final class ClusterCommand extends CommandGroup {
         }
 
         private static String text(Collection<ClusterInventoryEntry> clusters) {
-            var table = new TextTable("CLUSTER", "ROLE", "STATE", "CONNECTION", "POD CIDRS", "ZONE", "REGION", "COMMUNITIES");
+            var table =
+                    new TextTable(
+                            "CLUSTER",
+                            "ROLE",
+                            "STATE",
+                            "CONNECTION",
+                            "POD CIDRS",
+                            "ZONE",
+                            "REGION",
+                            "COMMUNITIES");
             var notes = new StringBuilder();
             for (var each : clusters) {
                 table.row(
@@ -297,7 +373,9 @@ final class ClusterCommand extends CommandGroup {
                         role(each),
                         each.stage().toString(),
                         connection(each),
-                        each.podCidrs().stream().map(Cidr::toString).collect(Collectors.joining(",")),
+                        each.podCidrs().stream()
+                                .map(Cidr::toString)
+                                .collect(Collectors.joining(",")),
                         each.zone(),
                         each.region(),
                         String.join(",", each.communities()));
@@ -306,19 +384,27 @@ final class ClusterCommand extends CommandGroup {
                 }
                 var expiry = each.tokenExpiresAt();
                 if (expiry != null) {
-                    notes.append("%s: the token is valid until %s%n".formatted(each.name(), JsonFieldReader.time(expiry)));
+                    notes.append(
+                            "%s: the token is valid until %s%n"
+                                    .formatted(each.name(), JsonFieldReader.time(expiry)));
                 }
             }
             return table + (notes.isEmpty() ? "" : "\n" + notes);
         }
 
         private static String role(ClusterInventoryEntry cluster) {
-            return cluster.isHost() ? "host" : cluster.stage() == Stage.JOINED || cluster.stage() == Stage.PENDING ? "member" : "";
+            return cluster.isHost()
+                    ? "host"
+                    : cluster.stage() == Stage.JOINED || cluster.stage() == Stage.PENDING
+                            ? "member"
+                            : "";
         }
 
         private static String connection(ClusterInventoryEntry cluster) {
             var route = cluster.route();
-            return cluster.isSelf() ? "local" : route == null ? "" : route.name().toLowerCase(Locale.ROOT);
+            return cluster.isSelf()
+                    ? "local"
+                    : route == null ? "" : route.name().toLowerCase(Locale.ROOT);
         }
 
         private static Map<String, @Nullable Object> fields(ClusterInventoryEntry cluster) {
@@ -358,7 +444,9 @@ final class ClusterCommand extends CommandGroup {
                 leave(enrollment);
             } else if (host != null) {
                 throw new CommandException(
-                        ExitCode.REFUSED, "only the host can remove another cluster; run this command on " + host.name());
+                        ExitCode.REFUSED,
+                        "only the host can remove another cluster; run this command on "
+                                + host.name());
             } else if (new ClusterInvitations(enrollment.authority()).remove(name)) {
                 print(
                         name,
@@ -367,11 +455,16 @@ final class ClusterCommand extends CommandGroup {
                         "removed cluster %s; its previous token is no longer valid".formatted(name),
                         "to let it join again, run: selvedge cluster invite " + name,
                         "to delete its Cluster object, remove its members from all Communities, then run: %s delete cluster/%s"
-                                .formatted(location.directories().cluster() == null ? "selvedge" : "kubectl", name));
+                                .formatted(
+                                        location.directories().cluster() == null
+                                                ? "selvedge"
+                                                : "kubectl",
+                                        name));
             } else {
                 throw new CommandException(
                         ExitCode.NOT_FOUND,
-                        "cluster %s is neither a member nor invited; run 'selvedge cluster list' to list the clusters".formatted(name));
+                        "cluster %s is neither a member nor invited; run 'selvedge cluster list' to list the clusters"
+                                .formatted(name));
             }
         }
     }
@@ -398,7 +491,8 @@ final class ClusterCommand extends CommandGroup {
         @Parameters(
                 paramLabel = "NAME",
                 arity = "0..1",
-                description = "On a host, the name of a removed cluster (default: the clusters of the cluster sets that this cluster has left).")
+                description =
+                        "On a host, the name of a removed cluster (default: the clusters of the cluster sets that this cluster has left).")
         private @Nullable String name;
 
         @Override
@@ -412,11 +506,14 @@ final class ClusterCommand extends CommandGroup {
                     if (member == null) {
                         throw new CommandException(
                                 ExitCode.NOT_FOUND,
-                                "cluster %s has never joined this cluster; on a cluster that has left, omit the name".formatted(cluster));
+                                "cluster %s has never joined this cluster; on a cluster that has left, omit the name"
+                                        .formatted(cluster));
                     }
                     if (!member.removed()) {
                         throw new CommandException(
-                                ExitCode.REFUSED, "cluster %s is still a member; first run 'selvedge cluster remove %s'".formatted(cluster, cluster));
+                                ExitCode.REFUSED,
+                                "cluster %s is still a member; first run 'selvedge cluster remove %s'"
+                                        .formatted(cluster, cluster));
                     }
                     return state.with(member.withCidrsReleased());
                 });
@@ -428,10 +525,15 @@ final class ClusterCommand extends CommandGroup {
             if (host == null || (!host.left() && state.retainedCidrs().isEmpty())) {
                 throw new CommandException(
                         ExitCode.NOT_FOUND,
-                        "%s retains no CIDRs of a cluster set that it has left; on a host, specify the name of a removed cluster".formatted(self));
+                        "%s retains no CIDRs of a cluster set that it has left; on a host, specify the name of a removed cluster"
+                                .formatted(self));
             }
             store.update(ClusterSetState::withCidrsReleased);
-            print(self, host.name(), host.left() ? Stage.LEFT : Stage.JOINED, "released the pod CIDRs of the cluster sets that %s has left".formatted(self));
+            print(
+                    self,
+                    host.name(),
+                    host.left() ? Stage.LEFT : Stage.JOINED,
+                    "released the pod CIDRs of the cluster sets that %s has left".formatted(self));
         }
     }
 }

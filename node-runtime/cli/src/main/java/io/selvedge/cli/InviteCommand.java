@@ -114,7 +114,8 @@ final class InviteCommand implements Callable<Integer> {
             port = configuredPort;
         } else if (port != configuredPort
                 && (settings.all().getBoolean("authority.tokens.accepted")
-                        || new ClusterInvitations(enrollment.authority()).isAnyPending(Instant.now()))) {
+                        || new ClusterInvitations(enrollment.authority())
+                                .isAnyPending(Instant.now()))) {
             throw new CommandException(
                     ExitCode.USAGE,
                     "the running node already serves join requests on port %d; omit --port"

@@ -65,12 +65,29 @@ final class TopologyCommand extends PointInTimeQueryCommand {
                 continue;
             }
             var name = cluster.text("name") + ".connector";
-            sites.add(Map.of("name", "cluster " + cluster.text("name"), "nodes", List.of(Map.of("name", name))));
+            sites.add(
+                    Map.of(
+                            "name",
+                            "cluster " + cluster.text("name"),
+                            "nodes",
+                            List.of(Map.of("name", name))));
             var state = cluster.text("state").replace("direct", "established");
             var since = cluster.text("since");
             var cause = since.isEmpty() ? "" : cluster.text("problem");
             if (!state.equals("unused")) {
-                connectors.forEach(node -> links.add(Map.of("low", node.text("name"), "high", name, "state", state, "since", since, "cause", cause)));
+                connectors.forEach(node ->
+                        links.add(
+                                Map.of(
+                                        "low",
+                                        node.text("name"),
+                                        "high",
+                                        name,
+                                        "state",
+                                        state,
+                                        "since",
+                                        since,
+                                        "cause",
+                                        cause)));
             }
         }
         return new JsonFieldReader(Map.of("sites", sites, "links", links));
@@ -137,9 +154,9 @@ final class TopologyCommand extends PointInTimeQueryCommand {
                         .toList();
         var clusters = ClusterTable.of(topology);
         return Stream.of(sites, unhealthyNodes(nodes), links)
-                .map(TextTable::toCompactString)
-                .filter(table -> !table.isEmpty())
-                .collect(Collectors.joining("\n"))
+                        .map(TextTable::toCompactString)
+                        .filter(table -> !table.isEmpty())
+                        .collect(Collectors.joining("\n"))
                 + clusters.table()
                 + clusters.findings();
     }

@@ -86,7 +86,12 @@ class AuthorityCommandTest {
         var file = directory.resolve("backup.jsonl.gz");
         rebuild("first", "connector");
         assertThat(output.toString()).contains("3 nodes", "epoch 2");
-        var joined = new JoinedHost("wuhan", root.recordKey(), Collections.nCopies(100, published.getFirst()), false);
+        var joined =
+                new JoinedHost(
+                        "wuhan",
+                        root.recordKey(),
+                        Collections.nCopies(100, published.getFirst()),
+                        false);
         ClusterSetStore.in(directory.resolve("first")).update(state -> state.with(joined));
         run(ExitCode.DONE, "export", "first", "--with-key", "--passphrase-file", passphrase, file);
 
@@ -97,7 +102,8 @@ class AuthorityCommandTest {
             assertThat(directory.resolve("second").resolve(secret))
                     .hasSameTextualContentAs(directory.resolve("first").resolve(secret));
         }
-        assertThat(ClusterSetStore.in(directory.resolve("second")).read().state().host()).isEqualTo(joined);
+        assertThat(ClusterSetStore.in(directory.resolve("second")).read().state().host())
+                .isEqualTo(joined);
         var again = directory.resolve("again.jsonl");
         run(ExitCode.DONE, "export", "second", again);
         assertThat(Files.readString(again))

@@ -29,7 +29,9 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests the output and the exit codes of {@code selvedge cluster} with a directory of manifests. */
+/**
+ * Tests the output and the exit codes of {@code selvedge cluster} with a directory of manifests.
+ */
 class ClusterCommandTest {
     @TempDir private Path temp;
 
@@ -38,30 +40,60 @@ class ClusterCommandTest {
         var host = createCluster("beijing");
         var member = createCluster("shanghai");
         String token;
-        try (var _ = DirectoryLock.tryAcquire(Files.createDirectories(temp.resolve("beijing/authority/invitations")))) {
-            var json = run(ExitCode.DONE, "cluster invite shanghai --address 127.0.0.1:1 -o json" + host);
+        try (var _ =
+                DirectoryLock.tryAcquire(
+                        Files.createDirectories(temp.resolve("beijing/authority/invitations")))) {
+            var json =
+                    run(
+                            ExitCode.DONE,
+                            "cluster invite shanghai --address 127.0.0.1:1 -o json" + host);
             assertThat(JsonSchemas.violations("cluster-token.schema.json", json)).isEmpty();
             token = json.replaceFirst("(?s).*(selvedge-cluster-[-\\w]+).*", "$1");
-            assertThat(run(ExitCode.DONE, "cluster invite shanghai --address 127.0.0.1:1" + host)).contains("selvedge cluster join " + token);
+            assertThat(run(ExitCode.DONE, "cluster invite shanghai --address 127.0.0.1:1" + host))
+                    .contains("selvedge cluster join " + token);
         }
-        assertThat(temp.resolve("beijing/intent/cluster-shanghai.yaml")).content().contains("kind: Cluster");
-        assertThat(run(ExitCode.DONE, "cluster list" + host)).containsPattern("shanghai .*invited").contains("the token is valid until");
-        assertThat(JsonSchemas.violations("clusters.schema.json", run(ExitCode.DONE, "cluster list -o json" + host))).isEmpty();
+        assertThat(temp.resolve("beijing/intent/cluster-shanghai.yaml"))
+                .content()
+                .contains("kind: Cluster");
+        assertThat(run(ExitCode.DONE, "cluster list" + host))
+                .containsPattern("shanghai .*invited")
+                .contains("the token is valid until");
+        assertThat(
+                        JsonSchemas.violations(
+                                "clusters.schema.json",
+                                run(ExitCode.DONE, "cluster list -o json" + host)))
+                .isEmpty();
 
-        assertThat(run(ExitCode.USAGE, "cluster invite beijing" + host)).contains("the name of this cluster");
-        assertThat(run(ExitCode.USAGE, "cluster invite ../Suzhou" + host)).contains("invalid cluster name");
-        assertThat(run(ExitCode.USAGE, "cluster invite suzhou --valid 31d" + host)).contains("at most 30 days");
+        assertThat(run(ExitCode.USAGE, "cluster invite beijing" + host))
+                .contains("the name of this cluster");
+        assertThat(run(ExitCode.USAGE, "cluster invite ../Suzhou" + host))
+                .contains("invalid cluster name");
+        assertThat(run(ExitCode.USAGE, "cluster invite suzhou --valid 31d" + host))
+                .contains("at most 30 days");
         assertThat(temp.resolve("beijing/intent/cluster-suzhou.yaml")).doesNotExist();
-        assertThat(run(ExitCode.USAGE, "cluster join nonsense" + member)).contains("incomplete or invalid").hasLineCount(1);
-        assertThat(run(ExitCode.REFUSED, "cluster join " + token + host)).contains("use the token on the invited cluster");
-        assertThat(run(ExitCode.UNREACHABLE, "cluster join " + token + member)).contains("cannot reach host cluster beijing").hasLineCount(1);
+        assertThat(run(ExitCode.USAGE, "cluster join nonsense" + member))
+                .contains("incomplete or invalid")
+                .hasLineCount(1);
+        assertThat(run(ExitCode.REFUSED, "cluster join " + token + host))
+                .contains("use the token on the invited cluster");
+        assertThat(run(ExitCode.UNREACHABLE, "cluster join " + token + member))
+                .contains("cannot reach host cluster beijing")
+                .hasLineCount(1);
         assertThat(run(ExitCode.NOT_FOUND, "cluster leave" + member)).contains("is not a member");
-        assertThat(run(ExitCode.NOT_FOUND, "cluster release" + member)).contains("retains no CIDRs");
-        assertThat(run(ExitCode.NOT_FOUND, "cluster release shanghai" + host)).contains("has never joined");
-        assertThat(run(ExitCode.DONE, "cluster list" + member)).containsPattern("shanghai .*standalone");
+        assertThat(run(ExitCode.NOT_FOUND, "cluster release" + member))
+                .contains("retains no CIDRs");
+        assertThat(run(ExitCode.NOT_FOUND, "cluster release shanghai" + host))
+                .contains("has never joined");
+        assertThat(run(ExitCode.DONE, "cluster list" + member))
+                .containsPattern("shanghai .*standalone");
 
-        assertThat(JsonSchemas.violations("cluster-membership.schema.json", run(ExitCode.DONE, "cluster remove shanghai -o json" + host))).isEmpty();
-        assertThat(run(ExitCode.NOT_FOUND, "cluster remove shanghai" + host)).contains("neither a member nor invited");
+        assertThat(
+                        JsonSchemas.violations(
+                                "cluster-membership.schema.json",
+                                run(ExitCode.DONE, "cluster remove shanghai -o json" + host)))
+                .isEmpty();
+        assertThat(run(ExitCode.NOT_FOUND, "cluster remove shanghai" + host))
+                .contains("neither a member nor invited");
     }
 
     @Test
@@ -70,16 +102,37 @@ class ClusterCommandTest {
         var store = ClusterSetStore.in(temp.resolve("beijing/authority"));
         var key = RecordPublicKey.ofHex("11".repeat(32));
         var pods = new TreeSet<>(List.of(Cidr.parse("10.101.0.0/16")));
-        var member = new JoinedMember(new ClusterRanges("shanghai", pods, new TreeSet<>()), key, 1, new TreeSet<>(), null, false, false);
-        store.update(_ -> new ClusterSetState(new TreeMap<>(), new JoinedHost("wuhan", key, List.of(), true), pods, false).with(member));
+        var member =
+                new JoinedMember(
+                        new ClusterRanges("shanghai", pods, new TreeSet<>()),
+                        key,
+                        1,
+                        new TreeSet<>(),
+                        null,
+                        false,
+                        false);
+        store.update(_ ->
+                new ClusterSetState(
+                                new TreeMap<>(),
+                                new JoinedHost("wuhan", key, List.of(), true),
+                                pods,
+                                false)
+                        .with(member));
 
-        assertThat(run(ExitCode.REFUSED, "cluster release shanghai" + config)).contains("is still a member");
+        assertThat(run(ExitCode.REFUSED, "cluster release shanghai" + config))
+                .contains("is still a member");
         run(ExitCode.DONE, "cluster remove shanghai" + config);
         run(ExitCode.DONE, "cluster release shanghai" + config);
-        assertThat(store.read().state().members().values()).singleElement().matches(each -> each.ranges().podCidrs().isEmpty());
+        assertThat(store.read().state().members().values())
+                .singleElement()
+                .matches(each -> each.ranges().podCidrs().isEmpty());
         assertThat(store.read().state().retainedCidrs()).isEqualTo(pods);
 
-        assertThat(JsonSchemas.violations("cluster-membership.schema.json", run(ExitCode.DONE, "cluster release -o json" + config))).isEmpty();
+        assertThat(
+                        JsonSchemas.violations(
+                                "cluster-membership.schema.json",
+                                run(ExitCode.DONE, "cluster release -o json" + config)))
+                .isEmpty();
         assertThat(store.read().state().retainedCidrs()).isEmpty();
     }
 
@@ -88,12 +141,25 @@ class ClusterCommandTest {
         var directory = temp.resolve(name);
         var manifests = Files.createDirectories(directory.resolve("intent"));
         for (var file : List.of("fabric.yaml", "nodes.yaml")) {
-            Files.writeString(manifests.resolve(file), Files.readString(Path.of("../../examples/demo", file)).replace("beijing", name));
+            Files.writeString(
+                    manifests.resolve(file),
+                    Files.readString(Path.of("../../examples/demo", file))
+                            .replace("beijing", name));
         }
         run(ExitCode.DONE, "enroll root --to %s/root".formatted(directory));
-        run(ExitCode.DONE, "enroll authority --fabric %2$s --root %1$s/root --to %1$s/authority".formatted(directory, name));
-        run(ExitCode.DONE, "enroll node cloud1 --authority %1$s/authority --manifests %1$s/intent --to %1$s".formatted(directory));
-        try (var store = FileRecordStore.open(directory.resolve("data/records"), new SecureRandom(), new RecordVerifier())) {
+        run(
+                ExitCode.DONE,
+                "enroll authority --fabric %2$s --root %1$s/root --to %1$s/authority"
+                        .formatted(directory, name));
+        run(
+                ExitCode.DONE,
+                "enroll node cloud1 --authority %1$s/authority --manifests %1$s/intent --to %1$s"
+                        .formatted(directory));
+        try (var store =
+                FileRecordStore.open(
+                        directory.resolve("data/records"),
+                        new SecureRandom(),
+                        new RecordVerifier())) {
             store.append(NodeIdentity.load(directory.resolve("cloud1")).records());
         }
         Files.writeString(
@@ -113,7 +179,9 @@ class ClusterCommandTest {
         var output = new StringWriter();
         var out = new PrintWriter(output);
         var arguments = line.split(" ", -1);
-        assertThat(Selvedge.commandLine(arguments).setOut(out).setErr(out).execute(arguments)).as("%s: %s", line, output).isEqualTo(expected.code());
+        assertThat(Selvedge.commandLine(arguments).setOut(out).setErr(out).execute(arguments))
+                .as("%s: %s", line, output)
+                .isEqualTo(expected.code());
         return output.toString();
     }
 }

@@ -14,11 +14,45 @@ class TopologyCommandTest {
     private static final JsonFieldReader TOPOLOGY =
             new JsonFieldReader(
                     Map.of(
-                            "sites", List.of(Map.of("name", "cloud", "nodes", List.of(Map.of("name", "cloud1", "roles", List.of("connector"))))),
-                            "clusters", List.of(
-                                    Map.of("name", "shanghai", "membership", "joined", "state", "relayed", "connector", "cloud2", "via", "cloud1@beijing"),
-                                    Map.of("name", "suzhou", "membership", "joined", "state", "unused"),
-                                    Map.of("name", "berlin", "membership", "left", "state", "down"))));
+                            "sites",
+                                    List.of(
+                                            Map.of(
+                                                    "name",
+                                                    "cloud",
+                                                    "nodes",
+                                                    List.of(
+                                                            Map.of(
+                                                                    "name",
+                                                                    "cloud1",
+                                                                    "roles",
+                                                                    List.of("connector"))))),
+                            "clusters",
+                                    List.of(
+                                            Map.of(
+                                                    "name",
+                                                    "shanghai",
+                                                    "membership",
+                                                    "joined",
+                                                    "state",
+                                                    "relayed",
+                                                    "connector",
+                                                    "cloud2",
+                                                    "via",
+                                                    "cloud1@beijing"),
+                                            Map.of(
+                                                    "name",
+                                                    "suzhou",
+                                                    "membership",
+                                                    "joined",
+                                                    "state",
+                                                    "unused"),
+                                            Map.of(
+                                                    "name",
+                                                    "berlin",
+                                                    "membership",
+                                                    "left",
+                                                    "state",
+                                                    "down"))));
 
     @Test
     void listsClusters() {

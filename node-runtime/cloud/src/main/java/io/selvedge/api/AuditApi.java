@@ -163,7 +163,9 @@ public final class AuditApi {
 
     /** Adds the current state of the remote clusters, if there are any. */
     private JsonNode withClusters(JsonNode body) {
-        var clusters = ApiJson.parse(diagnostics.apply(new Clusters()).getBytes(UTF_8)).at("/body/clusters");
+        var clusters =
+                ApiJson.parse(diagnostics.apply(new Clusters()).getBytes(UTF_8))
+                        .at("/body/clusters");
         return clusters.isEmpty() ? body : ((ObjectNode) body).set("clusters", clusters);
     }
 

@@ -153,7 +153,11 @@ public final class CloudAuthority implements NodeAuthority {
             Parameters parameters, RecordLookup lookup, Consumer<List<SignedRecord>> publish)
             throws IOException {
         var noRecords = View.of(List.of(), new RecordPublicKey(Bytes.of(new byte[32])));
-        return open(parameters, new ClusterSetRecords(() -> noRecords, lookup), publish, ObjectListener.NONE);
+        return open(
+                parameters,
+                new ClusterSetRecords(() -> noRecords, lookup),
+                publish,
+                ObjectListener.NONE);
     }
 
     /**

@@ -3,7 +3,7 @@
 package io.selvedge.authority;
 
 import io.selvedge.actors.behavior.IntentReconciler;
-import io.selvedge.authority.clusterset.ClusterSetPlanner;
+import io.selvedge.authority.clusterset.ClusterSetAssembler;
 import io.selvedge.authority.clusterset.ClusterSetState;
 import io.selvedge.authority.clusterset.JoinedHost;
 import io.selvedge.authority.files.ClusterSetStore;
@@ -31,7 +31,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Performs the I/O for the {@link ClusterSetPlanner}: maintains the {@link ClusterSetStore}, and
+ * Performs the I/O for the {@link ClusterSetAssembler}: maintains the {@link ClusterSetStore}, and
  * passes the stored records of other clusters to the local node agent. It needs no API server. Only
  * the thread of the {@link IntentController} uses it.
  */
@@ -39,7 +39,9 @@ final class ClusterSetController {
     /** The interval at which the node's view is compared with the view of the last plan. */
     static final Duration POLL_INTERVAL = Duration.ofMillis(250);
 
-    /** The time for which a cluster that has left retains its tunnels in order to notify the host. */
+    /**
+     * The time for which a cluster that has left retains its tunnels in order to notify the host.
+     */
     private static final Duration LEAVE_GRACE_PERIOD = Duration.ofSeconds(5);
 
     private final ClusterSetStore store;
@@ -56,7 +58,11 @@ final class ClusterSetController {
     private @Nullable Long leftAtNanos;
     private boolean notifyingHost;
 
-    ClusterSetController(ClusterSetStore store, IntentReconciler reconciler, ClusterSetRecords records, Consumer<List<SignedRecord>> publish) {
+    ClusterSetController(
+            ClusterSetStore store,
+            IntentReconciler reconciler,
+            ClusterSetRecords records,
+            Consumer<List<SignedRecord>> publish) {
         this.store = store;
         this.reconciler = reconciler;
         this.records = records;
@@ -72,36 +78,58 @@ final class ClusterSetController {
         return !inputs.isEmpty();
     }
 
-    /** Returns whether {@link #plan} must be called again although no file or object has changed. */
+    /**
+     * Returns whether {@link #plan} must be called again although no file or object has changed.
+     */
     boolean isOutdated() {
-        return followsView() && ((notifyingHost && !isInGracePeriod()) || !inputs.equals(inputs(view())));
+        return followsView()
+                && ((notifyingHost && !isInGracePeriod()) || !inputs.equals(inputs(view())));
     }
 
     private static List<Object> inputs(View view) {
-        return List.of(view.clusterSet(), view.trust(), Optional.ofNullable(view.settings()), view.grants());
+        return List.of(
+                view.clusterSet(),
+                view.trust(),
+                Optional.ofNullable(view.settings()),
+                view.grants());
     }
 
     /**
      * Updates the store and returns the desired state for the entities.
      *
-     * @param isAbsent see {@link ClusterSetPlanner#nextState}
+     * @param isAbsent see {@link ClusterSetAssembler#nextState}
      * @param onInvalidFile receives a message for each invalid file of the store
      */
-    ClusterSetPlanner.Result plan(Intent intent, Predicate<String> isAbsent, Consumer<String> onInvalidFile)
-            throws IOException, IntentReconciler.NoReplyException, InterruptedException, ExecutionException, TimeoutException {
+    ClusterSetAssembler.Result plan(
+            Intent intent, Predicate<String> isAbsent, Consumer<String> onInvalidFile)
+            throws IOException,
+                    IntentReconciler.NoReplyException,
+                    InterruptedException,
+                    ExecutionException,
+                    TimeoutException {
         var view = view();
         if (followsView()) {
-            inputs = inputs(view); // A failure below must not make every poll start another attempt.
+            inputs =
+                    inputs(view); // A failure below must not make every poll start another attempt.
         }
         var stored = store.read();
         stored.problems().forEach(onInvalidFile);
         var recovered = recover(intent.fabric().cluster(), stored.state());
-        inputs = ClusterSetPlanner.isStandalone(intent, recovered, view) ? List.of() : inputs(view);
+        inputs =
+                ClusterSetAssembler.isStandalone(intent, recovered, view)
+                        ? List.of()
+                        : inputs(view);
         if (inputs.isEmpty()) {
-            return new ClusterSetPlanner.Result(intent, List.of());
+            return new ClusterSetAssembler.Result(intent, List.of());
         }
-        var state = update(recovered, now -> ClusterSetPlanner.nextState(intent, now, view, isAbsent));
-        var missing = state.remoteRecords().stream().filter(record -> !ClusterSetPlanner.isStored(record, view)).toList();
+        var state =
+                update(
+                        recovered,
+                        now -> ClusterSetAssembler.nextState(intent, now, view, isAbsent));
+        var missing =
+                state.remoteRecords().stream()
+                        .filter(record -> !ClusterSetAssembler.isStored(record, view))
+                        .toList();
         if (!missing.isEmpty()) {
             publish.accept(missing);
         }
@@ -112,31 +140,41 @@ final class ClusterSetController {
             authorities = view.trust();
         }
         var host = state.host();
-        if (host == null || !host.left() || view.clusterSet().own() == null || view.clusterSet().isHost()) {
+        if (host == null
+                || !host.left()
+                || view.clusterSet().own() == null
+                || view.clusterSet().isHost()) {
             leftAtNanos = null;
         } else if (leftAtNanos == null) {
             leftAtNanos = System.nanoTime();
         }
         notifyingHost = isInGracePeriod();
-        return ClusterSetPlanner.plan(intent, state, view, trust, notifyingHost);
+        return ClusterSetAssembler.plan(intent, state, view, trust, notifyingHost);
     }
 
     private boolean isInGracePeriod() {
-        return leftAtNanos != null && System.nanoTime() - leftAtNanos < LEAVE_GRACE_PERIOD.toNanos();
+        return leftAtNanos != null
+                && System.nanoTime() - leftAtNanos < LEAVE_GRACE_PERIOD.toNanos();
     }
 
     /** Completes the store from the journal, after a file was lost or the store was restored. */
     private ClusterSetState recover(String self, ClusterSetState state)
             throws IOException, IntentReconciler.NoReplyException, InterruptedException {
         boolean restored = store.isRestored();
-        var published = SignedRecords.decoded(reconciler.publishedMemberships(id -> restored || !state.members().containsKey(id)));
-        var recovered = update(state, now -> {
-            var next = now;
-            for (var record : published) {
-                next = next.recovered(self, record.payload(), restored);
-            }
-            return next;
-        });
+        var published =
+                SignedRecords.decoded(
+                        reconciler.publishedMemberships(
+                                id -> restored || !state.members().containsKey(id)));
+        var recovered =
+                update(
+                        state,
+                        now -> {
+                            var next = now;
+                            for (var record : published) {
+                                next = next.recovered(self, record.payload(), restored);
+                            }
+                            return next;
+                        });
         if (restored) {
             store.finishRestore();
         }
@@ -151,21 +189,33 @@ final class ClusterSetController {
         if (!state.isMember() || own == null || host == null) {
             return;
         }
-        var versions = Stream.concat(host.records().stream(), own.records().stream().limit(1)).toList();
+        var versions =
+                Stream.concat(host.records().stream(), own.records().stream().limit(1)).toList();
         if (!versions.equals(savedHostRecords)) {
-            var needed = Set.of(
-                    ClusterProfile.subject(host.name()),
-                    ClusterAdmission.subject(host.name(), host.name()),
-                    ClusterAdmission.subject(host.name(), own.name()));
+            var needed =
+                    Set.of(
+                            ClusterProfile.subject(host.name()),
+                            ClusterAdmission.subject(host.name(), host.name()),
+                            ClusterAdmission.subject(host.name(), own.name()));
             var current = records.hostRecords();
-            update(state, now -> {
-                var joined = now.host();
-                if (joined == null || !joined.root().equals(host.admission().root())) {
-                    return now;
-                }
-                var all = Stream.concat(joined.records().stream(), current.stream()).filter(record -> needed.contains(record.header().subject()));
-                return now.with(new JoinedHost(joined.name(), joined.root(), SignedRecords.newest(all.toList()), joined.left()));
-            });
+            update(
+                    state,
+                    now -> {
+                        var joined = now.host();
+                        if (joined == null || !joined.root().equals(host.admission().root())) {
+                            return now;
+                        }
+                        var all =
+                                Stream.concat(joined.records().stream(), current.stream())
+                                        .filter(record ->
+                                                needed.contains(record.header().subject()));
+                        return now.with(
+                                new JoinedHost(
+                                        joined.name(),
+                                        joined.root(),
+                                        SignedRecords.newest(all.toList()),
+                                        joined.left()));
+                    });
             savedHostRecords = versions;
         }
     }
@@ -176,27 +226,39 @@ final class ClusterSetController {
         for (var member : state.activeMembers()) {
             var cluster = clusterSet.clusters().get(member.name());
             var saved = member.profile();
-            if (cluster == null || cluster.profile() == null || !cluster.admission().root().equals(member.root())
+            if (cluster == null
+                    || cluster.profile() == null
+                    || !cluster.admission().root().equals(member.root())
                     || (saved != null && hasConnectorsOf(cluster, saved))) {
                 continue;
             }
             for (var profile : records.profiles(cluster)) {
-                boolean isOlder = saved != null && saved.slot().equals(profile.slot()) && saved.version().compareTo(profile.version()) > 0;
+                boolean isOlder =
+                        saved != null
+                                && saved.slot().equals(profile.slot())
+                                && saved.version().compareTo(profile.version()) > 0;
                 if (!isOlder && hasConnectorsOf(cluster, profile)) {
-                    update(state, now -> member.equals(now.members().get(member.name())) ? now.with(member.withProfile(profile)) : now);
+                    update(
+                            state,
+                            now ->
+                                    member.equals(now.members().get(member.name()))
+                                            ? now.with(member.withProfile(profile))
+                                            : now);
                 }
             }
         }
     }
 
     private static boolean hasConnectorsOf(TrustedCluster cluster, SignedRecord record) {
-        return record.decode().map(DecodedRecord::payload).orElse(null) instanceof ClusterProfile profile
+        return record.decode().map(DecodedRecord::payload).orElse(null)
+                        instanceof ClusterProfile profile
                 && !profile.left()
                 && profile.connectors().equals(cluster.connectors());
     }
 
     /** Applies a change to the store, without locking it if the change has no effect. */
-    private ClusterSetState update(ClusterSetState known, UnaryOperator<ClusterSetState> change) throws IOException {
+    private ClusterSetState update(ClusterSetState known, UnaryOperator<ClusterSetState> change)
+            throws IOException {
         return change.apply(known).equals(known) ? known : store.update(change);
     }
 }

@@ -30,23 +30,27 @@ public record ClusterSetRecords(Supplier<View> view, RecordLookup lookup) {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
 
     /** Returns the trust bundle and the revocations that this cluster's profile embeds. */
-    public List<SignedRecord> trust(View current) throws InterruptedException, ExecutionException, TimeoutException {
-        return ClusterProfiles.trustRecords(current, signedBy(ClusterProfiles.trustWriters(current)));
+    public List<SignedRecord> trust(View current)
+            throws InterruptedException, ExecutionException, TimeoutException {
+        return ClusterProfiles.trustRecords(
+                current, signedBy(ClusterProfiles.trustWriters(current)));
     }
 
     /**
      * Returns the host's profiles and the current admissions of all clusters. The list is empty if
      * this cluster is not admitted.
      */
-    public List<SignedRecord> hostRecords() throws InterruptedException, ExecutionException, TimeoutException {
+    public List<SignedRecord> hostRecords()
+            throws InterruptedException, ExecutionException, TimeoutException {
         var clusterSet = view.get().clusterSet();
         var host = clusterSet.clusters().get(clusterSet.host());
         return host == null
                 ? List.of()
                 : signedBy(host.authorities()).stream()
                         .filter(record -> record.header().subject().cluster().equals(host.name()))
-                        .filter(record -> record.scope() instanceof Scope.ClusterSet
-                                || record.scope().equals(new Scope.OfCluster(host.name())))
+                        .filter(record ->
+                                record.scope() instanceof Scope.ClusterSet
+                                        || record.scope().equals(new Scope.OfCluster(host.name())))
                         .sorted(Comparator.comparing(SignedRecord::slot))
                         .toList();
     }
@@ -64,26 +68,36 @@ public record ClusterSetRecords(Supplier<View> view, RecordLookup lookup) {
             var clusterSet = view.get().clusterSet();
             var member = clusterSet.clusters().get(cluster);
             var host = clusterSet.own();
-            if (member != null && member.admission().root().equals(root) && host != null && !host.connectors().isEmpty()) {
+            if (member != null
+                    && member.admission().root().equals(root)
+                    && host != null
+                    && !host.connectors().isEmpty()) {
                 return hostRecords();
             }
             if (System.nanoTime() - deadline > 0) {
-                throw new TimeoutException("the host has not published the admission of cluster " + cluster + " yet");
+                throw new TimeoutException(
+                        "the host has not published the admission of cluster " + cluster + " yet");
             }
             Thread.sleep(POLL_INTERVAL);
         }
     }
 
     /** Returns the profiles that the authorities of an admitted cluster have signed. */
-    List<SignedRecord> profiles(TrustedCluster cluster) throws InterruptedException, ExecutionException, TimeoutException {
-        return signedBy(cluster.authorities()).stream().filter(record -> record.scope().equals(new Scope.OfCluster(cluster.name()))).toList();
+    List<SignedRecord> profiles(TrustedCluster cluster)
+            throws InterruptedException, ExecutionException, TimeoutException {
+        return signedBy(cluster.authorities()).stream()
+                .filter(record -> record.scope().equals(new Scope.OfCluster(cluster.name())))
+                .toList();
     }
 
     private List<SignedRecord> signedBy(Collection<RecordPublicKey> writers)
             throws InterruptedException, ExecutionException, TimeoutException {
         var records = new ArrayList<SignedRecord>();
         for (var writer : writers) {
-            records.addAll(lookup.of(writer).toCompletableFuture().get(LOOKUP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS));
+            records.addAll(
+                    lookup.of(writer)
+                            .toCompletableFuture()
+                            .get(LOOKUP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS));
         }
         return records;
     }

@@ -5,7 +5,7 @@ package io.selvedge.authority;
 import io.selvedge.actors.authority.EntityFactory;
 import io.selvedge.actors.behavior.EntityClient;
 import io.selvedge.actors.behavior.IntentReconciler;
-import io.selvedge.authority.clusterset.ClusterSetPlanner;
+import io.selvedge.authority.clusterset.ClusterSetAssembler;
 import io.selvedge.authority.clusterset.RemoteRangeCheck;
 import io.selvedge.authority.files.AuthorityDirectories;
 import io.selvedge.authority.files.RegistrationStore;
@@ -174,7 +174,8 @@ final class IntentController implements AutoCloseable {
         this.cores = cores;
         this.reconciler = new IntentReconciler(entities, cores.cluster(), new SecureRandom());
         this.lossCheck = new JournalLossCheck(reconciler, records.lookup(), cores.signer().key());
-        this.clusterSet = new ClusterSetController(directories.clusterSet(), reconciler, records, publish);
+        this.clusterSet =
+                new ClusterSetController(directories.clusterSet(), reconciler, records, publish);
         this.effectiveIntent =
                 new EffectiveIntentBuilder(directories.lastGood(), HostResolver.system());
         var cluster = directories.cluster();
@@ -352,10 +353,16 @@ final class IntentController implements AutoCloseable {
     /** Waits for a change of an input, which in a cluster set includes the node's view. */
     private void awaitChange(Duration timeout, boolean mayPoll) throws InterruptedException {
         long deadline = uptimeMillis() + timeout.toMillis();
-        long step = (mayPoll && clusterSet.followsView() ? ClusterSetController.POLL_INTERVAL : timeout).toMillis();
+        long step =
+                (mayPoll && clusterSet.followsView() ? ClusterSetController.POLL_INTERVAL : timeout)
+                        .toMillis();
         boolean changed;
         do {
-            changed = wakeUps.tryAcquire(Math.min(step, deadline - uptimeMillis()), TimeUnit.MILLISECONDS) || clusterSet.isOutdated();
+            changed =
+                    wakeUps.tryAcquire(
+                                    Math.min(step, deadline - uptimeMillis()),
+                                    TimeUnit.MILLISECONDS)
+                            || clusterSet.isOutdated();
         } while (!changed && uptimeMillis() < deadline);
     }
 
@@ -410,21 +417,32 @@ final class IntentController implements AutoCloseable {
     }
 
     /**
-     * Returns the intent with the records of the cluster set. If the files of the cluster set cannot
-     * be read or written, the published records stay as they are, so that other changes still apply.
+     * Returns the intent with the records of the cluster set. If the files of the cluster set
+     * cannot be read or written, the published records stay as they are, so that other changes
+     * still apply.
      */
     private Intent withClusterSet(Intent desired)
-            throws IntentReconciler.NoReplyException, InterruptedException, ExecutionException, TimeoutException {
+            throws IntentReconciler.NoReplyException,
+                    InterruptedException,
+                    ExecutionException,
+                    TimeoutException {
         var snapshot = acceptedSnapshot;
         clusterSetProblems = new TreeSet<>();
         try {
-            var plan = clusterSet.plan(desired, name -> snapshot != null && snapshot.lacks("Cluster", name), clusterSetProblems::add);
-            clusterSetErrors = plan.problems().stream().map(problem -> problem.at(accepted)).toList();
+            var plan =
+                    clusterSet.plan(
+                            desired,
+                            name -> snapshot != null && snapshot.lacks("Cluster", name),
+                            clusterSetProblems::add);
+            clusterSetErrors =
+                    plan.problems().stream().map(problem -> problem.at(accepted)).toList();
             clusterSetProblems.addAll(ManifestErrorSummary.of(clusterSetErrors));
             return plan.intent();
         } catch (IOException failure) {
-            clusterSetProblems.add("failed to update the cluster set: %s; check the authority's directory and its disk".formatted(failure.getMessage()));
-            return ClusterSetPlanner.withSharedCommunities(desired, clusterSet.view());
+            clusterSetProblems.add(
+                    "failed to update the cluster set: %s; check the authority's directory and its disk"
+                            .formatted(failure.getMessage()));
+            return ClusterSetAssembler.withSharedCommunities(desired, clusterSet.view());
         }
     }
 
@@ -454,7 +472,12 @@ final class IntentController implements AutoCloseable {
                         desired.fabric().serviceCidrs(),
                         derivedRequest);
         outagesDue = outages.due();
-        return new Intent(desired.fabric(), desired.nodes(), desired.communities(), services, desired.clusterSet());
+        return new Intent(
+                desired.fabric(),
+                desired.nodes(),
+                desired.communities(),
+                services,
+                desired.clusterSet());
     }
 
     private Duration nextRunDelay() {
@@ -509,7 +532,11 @@ final class IntentController implements AutoCloseable {
     private IntentResult read(DeclaredObjects.Snapshot whole) throws IOException {
         var immutableFields = new ImmutableFields(cores.cluster(), lossCheck.fabricCidr());
         var current = intent;
-        var checked = RemoteRangeCheck.check(immutableFields.check(whole), clusterSet.view(), current == null ? ClusterSetIntent.NONE : current.clusterSet());
+        var checked =
+                RemoteRangeCheck.check(
+                        immutableFields.check(whole),
+                        clusterSet.view(),
+                        current == null ? ClusterSetIntent.NONE : current.clusterSet());
         var reading = immutableFields.check(effectiveIntent.update(sourceName, checked));
         if (reading instanceof IntentResult.Loaded) {
             acceptedSnapshot = whole;

@@ -41,7 +41,10 @@ public final class CloudAuthorityProvider implements NodeAuthority.Provider {
         var objects = new ClusterObjects();
         var authority =
                 CloudAuthority.open(
-                        parts(node, settings, host), new ClusterSetRecords(host.view(), host.records()), host.publish(), objects);
+                        parts(node, settings, host),
+                        new ClusterSetRecords(host.view(), host.records()),
+                        host.publish(),
+                        objects);
         authority.runInBackground(
                 "journal-watch", new JournalMonitor(authority::closedFile, host.faults()));
         var cluster = settings.directories() == null ? null : settings.directories().cluster();
@@ -56,17 +59,32 @@ public final class CloudAuthorityProvider implements NodeAuthority.Provider {
             var writer = cluster == null ? null : new KubeImportWriter(cluster.access());
             authority.runInBackground(
                     "global-services", new GlobalServiceLoop(authority, host, node.dns(), writer));
-            var enrollment = TokenJoinServer.enrollment(new AuthorityDirectory(directories.state()), directories.intent(), host);
+            var enrollment =
+                    TokenJoinServer.enrollment(
+                            new AuthorityDirectory(directories.state()),
+                            directories.intent(),
+                            host);
             authority.runInBackground(
-                    "token-join", new TokenJoinServer(tokens, enrollment, node, host, authority::intent));
-            var kubernetes = cluster == null ? null : new ClusterTokenClient(cluster.access(), objects.tokens());
+                    "token-join",
+                    new TokenJoinServer(tokens, enrollment, node, host, authority::intent));
+            var kubernetes =
+                    cluster == null
+                            ? null
+                            : new ClusterTokenClient(cluster.access(), objects.tokens());
             var tokenFile = node.all().getString("authority.cluster-token-file");
             if (kubernetes != null || !tokenFile.isEmpty()) {
-                authority.runInBackground("cluster-join", ClusterJoinLoop.of(enrollment, tokenFile, kubernetes));
+                authority.runInBackground(
+                        "cluster-join", ClusterJoinLoop.of(enrollment, tokenFile, kubernetes));
             }
             if (kubernetes != null) {
                 authority.runInBackground(
-                        "cluster-objects", new ClusterObjectLoop(enrollment, authority, host, kubernetes, TokenJoinServer.port(node)));
+                        "cluster-objects",
+                        new ClusterObjectLoop(
+                                enrollment,
+                                authority,
+                                host,
+                                kubernetes,
+                                TokenJoinServer.port(node)));
             }
         }
         if (settings.directories() != null) {

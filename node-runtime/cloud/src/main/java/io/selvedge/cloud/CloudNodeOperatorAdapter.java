@@ -60,7 +60,11 @@ record CloudNodeOperatorAdapter(
     @Override
     public Map<String, SortedSet<Cidr>> admittedCidrs() {
         var cidrs = new HashMap<String, SortedSet<Cidr>>();
-        host.view().get().clusterSet().clusters().forEach((name, cluster) -> cidrs.put(name, cluster.admission().podCidrs()));
+        host.view()
+                .get()
+                .clusterSet()
+                .clusters()
+                .forEach((name, cluster) -> cidrs.put(name, cluster.admission().podCidrs()));
         return cidrs;
     }
 

@@ -30,7 +30,8 @@ final class ClusterJoinLoop implements Runnable {
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(2);
 
     /** The delays stay below the rate at which the host blocks an address after failed requests. */
-    private static final Backoff BACKOFF = Backoff.between(Duration.ofSeconds(2), Duration.ofMinutes(1));
+    private static final Backoff BACKOFF =
+            Backoff.between(Duration.ofSeconds(2), Duration.ofMinutes(1));
 
     private final ClusterJoin join;
     private final Source source;
@@ -50,10 +51,13 @@ final class ClusterJoinLoop implements Runnable {
     }
 
     /** Creates the loop for a token file or, if the file name is empty, for the Fabric's Secret. */
-    static ClusterJoinLoop of(NodeEnrollment enrollment, String file, @Nullable ClusterTokenClient kubernetes) {
+    static ClusterJoinLoop of(
+            NodeEnrollment enrollment, String file, @Nullable ClusterTokenClient kubernetes) {
         return new ClusterJoinLoop(
                 new ClusterJoin(enrollment, InstantSource.system()),
-                file.isEmpty() && kubernetes != null ? kubernetes::memberToken : () -> read(Path.of(file)));
+                file.isEmpty() && kubernetes != null
+                        ? kubernetes::memberToken
+                        : () -> read(Path.of(file)));
     }
 
     private static String read(Path file) throws IOException {
@@ -104,7 +108,10 @@ final class ClusterJoinLoop implements Runnable {
                 LOG.warn("failed to join the cluster set, retrying: {}", reason);
             }
         } catch (IOException unwritable) {
-            LOG.warn("failed to join the cluster set and to store the reason: {}", reason, unwritable);
+            LOG.warn(
+                    "failed to join the cluster set and to store the reason: {}",
+                    reason,
+                    unwritable);
         }
     }
 }

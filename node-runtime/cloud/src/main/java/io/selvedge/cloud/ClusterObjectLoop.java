@@ -30,7 +30,11 @@ import org.slf4j.LoggerFactory;
  * status writer. Runs until interrupted.
  */
 record ClusterObjectLoop(
-        NodeEnrollment enrollment, CloudAuthority authority, NodeAuthority.Host host, ClusterTokenClient kubernetes, int port)
+        NodeEnrollment enrollment,
+        CloudAuthority authority,
+        NodeAuthority.Host host,
+        ClusterTokenClient kubernetes,
+        int port)
         implements Runnable {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterObjectLoop.class);
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(2);
@@ -44,7 +48,10 @@ record ClusterObjectLoop(
         try (kubernetes) {
             while (true) {
                 var intent = authority.intent();
-                var error = intent == null || !authority.isStatusWriter() ? "" : reconcile(intent, tokens);
+                var error =
+                        intent == null || !authority.isStatusWriter()
+                                ? ""
+                                : reconcile(intent, tokens);
                 if (!error.isEmpty() && !error.equals(lastError)) {
                     LOG.warn("failed to update the Cluster objects, retrying: {}", error);
                 }
@@ -65,7 +72,9 @@ record ClusterObjectLoop(
             clusters = ClusterInventory.read(enrollment, intent, host.view().get(), Instant.now());
             var observed = kubernetes.objects().tokens();
             if (tokens.hasWork(observed)) {
-                for (var change : tokens.reconcile(observed, clusters, server(intent), Instant.now()).entrySet()) {
+                for (var change :
+                        tokens.reconcile(observed, clusters, server(intent), Instant.now())
+                                .entrySet()) {
                     kubernetes.writeToken(change.getKey(), change.getValue());
                 }
             }
@@ -73,17 +82,22 @@ record ClusterObjectLoop(
             error = Objects.requireNonNullElse(failed.getMessage(), failed.toString());
         }
         if (!clusters.isEmpty()) {
-            authority.updateClusterSet(status(clusters.values(), kubernetes.objects().secretName(), error));
+            authority.updateClusterSet(
+                    status(clusters.values(), kubernetes.objects().secretName(), error));
         }
         return error;
     }
 
     private JoinServerInfo server(Intent intent) throws IOException {
         var own = host.identity().grant();
-        var addresses = InvitationIssuer.hosts(own.name(), intent).stream().map(each -> each + ":" + port).toList();
+        var addresses =
+                InvitationIssuer.hosts(own.name(), intent).stream()
+                        .map(each -> each + ":" + port)
+                        .toList();
         if (addresses.isEmpty()) {
             throw new IOException(
-                    "node %s has no public address; run 'selvedge cluster invite NAME --address HOST'".formatted(own.name()));
+                    "node %s has no public address; run 'selvedge cluster invite NAME --address HOST'"
+                            .formatted(own.name()));
         }
         return new InvitationIssuer(enrollment, addresses, own.ikeKey()).endpoint();
     }
@@ -94,7 +108,8 @@ record ClusterObjectLoop(
      * @param secret the name of the Secret with this cluster's token, or empty
      * @param tokenError the reason why tokens cannot be written, or empty
      */
-    static ClusterSetStatus status(Collection<ClusterInventoryEntry> clusters, String secret, String tokenError) {
+    static ClusterSetStatus status(
+            Collection<ClusterInventoryEntry> clusters, String secret, String tokenError) {
         var joined = new TreeMap<String, ClusterSetStatus.Condition>();
         var ready = new TreeMap<String, ClusterSetStatus.Condition>();
         for (var cluster : clusters) {
@@ -106,19 +121,25 @@ record ClusterObjectLoop(
                 if (!cluster.isHost()) {
                     joined.put(cluster.name(), joined(cluster, ""));
                 } else if (!cluster.problem().isEmpty()) {
-                    joined.put(cluster.name(), new ClusterSetStatus.Condition(false, "JoinFailed", cluster.problem()));
+                    joined.put(
+                            cluster.name(),
+                            new ClusterSetStatus.Condition(false, "JoinFailed", cluster.problem()));
                 }
             } else if (!secret.isEmpty()) {
                 joined.put(
                         cluster.name(),
                         new ClusterSetStatus.Condition(
-                                false, "Pending", "waiting to join with the key 'token' of the Secret selvedge/" + secret));
+                                false,
+                                "Pending",
+                                "waiting to join with the key 'token' of the Secret selvedge/"
+                                        + secret));
             }
         }
         return new ClusterSetStatus(joined, ready);
     }
 
-    private static ClusterSetStatus.Condition joined(ClusterInventoryEntry cluster, String tokenError) {
+    private static ClusterSetStatus.Condition joined(
+            ClusterInventoryEntry cluster, String tokenError) {
         var problem = cluster.problem();
         var waiting =
                 tokenError.isEmpty()
@@ -127,23 +148,44 @@ record ClusterObjectLoop(
         return switch (cluster.stage()) {
             case JOINED ->
                     new ClusterSetStatus.Condition(
-                            true, "Joined", "the cluster is in the cluster set" + (problem.isEmpty() ? "" : ", but another join failed: " + problem));
+                            true,
+                            "Joined",
+                            "the cluster is in the cluster set"
+                                    + (problem.isEmpty()
+                                            ? ""
+                                            : ", but another join failed: " + problem));
             case STANDALONE, DECLARED, INVITED ->
                     problem.isEmpty()
                             ? new ClusterSetStatus.Condition(false, "AwaitingJoin", waiting)
                             : new ClusterSetStatus.Condition(false, "NotHost", problem);
             case FAILED -> new ClusterSetStatus.Condition(false, "JoinFailed", problem);
-            case PENDING -> new ClusterSetStatus.Condition(false, "Pending", problem.isEmpty() ? "the membership is not published yet" : problem);
-            case LEFT -> new ClusterSetStatus.Condition(false, "Left", problem.isEmpty() ? waiting : problem);
-            case REMOVED -> new ClusterSetStatus.Condition(false, "Removed", problem.isEmpty() ? waiting : problem);
+            case PENDING ->
+                    new ClusterSetStatus.Condition(
+                            false,
+                            "Pending",
+                            problem.isEmpty() ? "the membership is not published yet" : problem);
+            case LEFT ->
+                    new ClusterSetStatus.Condition(
+                            false, "Left", problem.isEmpty() ? waiting : problem);
+            case REMOVED ->
+                    new ClusterSetStatus.Condition(
+                            false, "Removed", problem.isEmpty() ? waiting : problem);
         };
     }
 
     private static ClusterSetStatus.Condition ready(ClusterInventoryEntry cluster) {
         return switch (cluster.route()) {
-            case null -> new ClusterSetStatus.Condition(false, "NoTunnels", "no tunnel is needed: the clusters share no Community");
-            case DIRECT -> new ClusterSetStatus.Condition(true, "TunnelsHealthy", "a tunnel to the cluster is healthy");
-            case RELAYED -> new ClusterSetStatus.Condition(true, "Relayed", "the host relays the traffic to the cluster");
+            case null ->
+                    new ClusterSetStatus.Condition(
+                            false,
+                            "NoTunnels",
+                            "no tunnel is needed: the clusters share no Community");
+            case DIRECT ->
+                    new ClusterSetStatus.Condition(
+                            true, "TunnelsHealthy", "a tunnel to the cluster is healthy");
+            case RELAYED ->
+                    new ClusterSetStatus.Condition(
+                            true, "Relayed", "the host relays the traffic to the cluster");
             case DOWN ->
                     new ClusterSetStatus.Condition(
                             false,

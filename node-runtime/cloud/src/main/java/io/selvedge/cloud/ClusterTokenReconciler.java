@@ -14,9 +14,9 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Decides the {@code spec.token} of each Cluster object. A cluster that is not a member gets a token,
- * which is renewed when it expires and removed when it is used. As in FabEdge, a user who empties
- * the field gets a new token.
+ * Decides the {@code spec.token} of each Cluster object. A cluster that is not a member gets a
+ * token, which is renewed when it expires and removed when it is used. As in FabEdge, a user who
+ * empties the field gets a new token.
  */
 final class ClusterTokenReconciler {
     private final ClusterInvitations invitations;
@@ -34,22 +34,30 @@ final class ClusterTokenReconciler {
     }
 
     /**
-     * Issues and cancels tokens, and returns the fields to change. An empty value removes the field.
+     * Issues and cancels tokens, and returns the fields to change. An empty value removes the
+     * field.
      *
      * @param observed the current value of the field in each Cluster object, or an empty string
      */
     SortedMap<String, String> reconcile(
-            Map<String, String> observed, Map<String, ClusterInventoryEntry> clusters, JoinServerInfo server, Instant now)
+            Map<String, String> observed,
+            Map<String, ClusterInventoryEntry> clusters,
+            JoinServerInfo server,
+            Instant now)
             throws IOException {
         for (var before : previous.entrySet()) {
             var value = observed.get(before.getKey());
-            var unused = value == null || value.isEmpty() ? invitations.unused(before.getKey(), server, now) : null;
+            var unused =
+                    value == null || value.isEmpty()
+                            ? invitations.unused(before.getKey(), server, now)
+                            : null;
             if (unused != null && (value == null || unused.text().equals(before.getValue()))) {
                 invitations.cancel(before.getKey());
             }
         }
         previous = Map.copyOf(observed);
-        boolean isMember = clusters.values().stream().anyMatch(each -> each.isHost() && !each.isSelf());
+        boolean isMember =
+                clusters.values().stream().anyMatch(each -> each.isHost() && !each.isSelf());
         var changes = new TreeMap<String, String>();
         for (var object : observed.entrySet()) {
             var name = object.getKey();
@@ -57,13 +65,16 @@ final class ClusterTokenReconciler {
             var desired = "";
             if (cluster != null && !cluster.isSelf() && !isMember) {
                 var token = invitations.unused(name, server, now);
-                if (token == null && cluster.stage() != Stage.JOINED && cluster.stage() != Stage.PENDING) {
+                if (token == null
+                        && cluster.stage() != Stage.JOINED
+                        && cluster.stage() != Stage.PENDING) {
                     token = invitations.inviteUnlessMember(name, server, now);
                 }
                 desired = token == null ? "" : token.text();
             }
             // A token of FabEdge is not removed, because its operator would write it again.
-            if (!desired.equals(object.getValue()) && (!desired.isEmpty() || object.getValue().startsWith(ClusterToken.PREFIX))) {
+            if (!desired.equals(object.getValue())
+                    && (!desired.isEmpty() || object.getValue().startsWith(ClusterToken.PREFIX))) {
                 changes.put(name, desired);
             }
         }

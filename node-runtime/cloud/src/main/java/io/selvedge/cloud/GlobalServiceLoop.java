@@ -19,8 +19,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Keeps the objects of global services up to date on the cloud node that reads the intent, until it
- * is interrupted. The objects are written to Kubernetes, or added to the intent if that comes from a
- * directory. Problems are warnings, because they do not affect the health of the node.
+ * is interrupted. The objects are written to Kubernetes, or added to the intent if that comes from
+ * a directory. Problems are warnings, because they do not affect the health of the node.
  */
 final class GlobalServiceLoop implements Runnable {
     private static final Logger LOG = LoggerFactory.getLogger(GlobalServiceLoop.class);
@@ -33,8 +33,8 @@ final class GlobalServiceLoop implements Runnable {
     private static final Duration RETRY_DELAY = Duration.ofSeconds(10);
 
     /**
-     * The time that the node gets to load and replicate its records. Objects from an earlier run are
-     * deleted only afterwards, so that a restart changes no ClusterIP.
+     * The time that the node gets to load and replicate its records. Objects from an earlier run
+     * are deleted only afterwards, so that a restart changes no ClusterIP.
      */
     private static final Duration LOAD_TIME = Duration.ofMinutes(1);
 
@@ -51,7 +51,11 @@ final class GlobalServiceLoop implements Runnable {
      *
      * @param writer null if the intent comes from a directory
      */
-    GlobalServiceLoop(CloudAuthority authority, NodeAuthority.Host host, DnsSettings dns, @Nullable KubeImportWriter writer) {
+    GlobalServiceLoop(
+            CloudAuthority authority,
+            NodeAuthority.Host host,
+            DnsSettings dns,
+            @Nullable KubeImportWriter writer) {
         this.authority = authority;
         this.host = host;
         this.dns = dns;
@@ -88,14 +92,19 @@ final class GlobalServiceLoop implements Runnable {
         var problems = new ArrayList<>(planner.problems());
         boolean more = false;
         if (writer == null) {
-            var next = new DerivedServiceAllocator.Request(changed.isEmpty() ? request.services() : planner.derivedServices(), complete);
+            var next =
+                    new DerivedServiceAllocator.Request(
+                            changed.isEmpty() ? request.services() : planner.derivedServices(),
+                            complete);
             if (!next.equals(request)) {
                 request = next;
                 authority.updateDerivedServices(next);
             }
         } else {
             changed.forEach(id -> writer.update(id, planner.get(id)));
-            writer.updateDns(planner.dnsService(dns.externalAddresses(), dns.enabled() ? dns.externalPort() : 0));
+            writer.updateDns(
+                    planner.dnsService(
+                            dns.externalAddresses(), dns.enabled() ? dns.externalPort() : 0));
             if (complete) {
                 writer.markComplete();
             }
@@ -120,7 +129,10 @@ final class GlobalServiceLoop implements Runnable {
                     .raise(
                             WARNING,
                             String.join("; ", problems.subList(0, shown))
-                                    + (shown == problems.size() ? "" : "; and %d more problems".formatted(problems.size() - shown)));
+                                    + (shown == problems.size()
+                                            ? ""
+                                            : "; and %d more problems"
+                                                    .formatted(problems.size() - shown)));
         }
     }
 }

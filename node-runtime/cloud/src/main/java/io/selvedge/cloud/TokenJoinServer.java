@@ -41,9 +41,15 @@ record TokenJoinServer(
 
     @Override
     public void run() {
-        try (var reviews = settings == null ? null : new TokenReviews(settings, host.identity().subject().cluster())) {
+        try (var reviews =
+                settings == null
+                        ? null
+                        : new TokenReviews(settings, host.identity().subject().cluster())) {
             while (true) {
-                serve(reviews == null ? TokenAdmission.NONE : new TokenAdmission(reviews, reviews, intent));
+                serve(
+                        reviews == null
+                                ? TokenAdmission.NONE
+                                : new TokenAdmission(reviews, reviews, intent));
                 Thread.sleep(POLL_INTERVAL);
             }
         } catch (InterruptedException interrupted) {
@@ -66,12 +72,18 @@ record TokenJoinServer(
             }
         } catch (IOException failed) {
             host.faults()
-                    .raise(FAULT_KEY, "%s cannot join with a token: %s".formatted(settings == null ? "clusters" : "edges", failed.getMessage()));
+                    .raise(
+                            FAULT_KEY,
+                            "%s cannot join with a token: %s"
+                                    .formatted(
+                                            settings == null ? "clusters" : "edges",
+                                            failed.getMessage()));
         }
     }
 
     private boolean isNeeded() throws IOException {
-        return settings != null || new ClusterInvitations(enrollment.authority()).isAnyPending(Instant.now());
+        return settings != null
+                || new ClusterInvitations(enrollment.authority()).isAnyPending(Instant.now());
     }
 
     private @Nullable JoinListener listen(TokenAdmission admission) throws IOException {
@@ -91,7 +103,11 @@ record TokenJoinServer(
         return enrollment(settings.authority(), settings.authority().path(), host);
     }
 
-    static NodeEnrollment enrollment(AuthorityDirectory authority, Path manifests, NodeAuthority.Host host) {
-        return new NodeEnrollment(authority, manifests, new InProcessGrantAwaiter(host.records(), host.identity().root()));
+    static NodeEnrollment enrollment(
+            AuthorityDirectory authority, Path manifests, NodeAuthority.Host host) {
+        return new NodeEnrollment(
+                authority,
+                manifests,
+                new InProcessGrantAwaiter(host.records(), host.identity().root()));
     }
 }

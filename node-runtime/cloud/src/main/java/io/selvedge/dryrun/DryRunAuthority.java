@@ -7,7 +7,7 @@ import io.selvedge.actors.authority.InMemoryAuthority;
 import io.selvedge.actors.authority.RebuiltJournal;
 import io.selvedge.actors.behavior.InMemoryEntityClient;
 import io.selvedge.actors.behavior.IntentReconciler;
-import io.selvedge.authority.clusterset.ClusterSetPlanner;
+import io.selvedge.authority.clusterset.ClusterSetAssembler;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Intent;
 import io.selvedge.model.RecordPublicKey;
@@ -80,7 +80,11 @@ final class DryRunAuthority {
         try {
             var problems =
                     reconciler.reconcile(
-                            new IntentReconciler.DesiredState(ClusterSetPlanner.withSharedCommunities(intent, before().view()), keys, new TreeSet<>()));
+                            new IntentReconciler.DesiredState(
+                                    ClusterSetAssembler.withSharedCommunities(
+                                            intent, before().view()),
+                                    keys,
+                                    new TreeSet<>()));
             var decoded = new ArrayList<>(nonAuthorityRecords);
             reconciler.published().forEach(record -> record.decode().ifPresent(decoded::add));
             return new Result(View.of(decoded, snapshot.root()), problems);

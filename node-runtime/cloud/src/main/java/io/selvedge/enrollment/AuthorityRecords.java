@@ -23,7 +23,8 @@ record AuthorityRecords(List<SignedRecord> records, View view) {
      *
      * @param missing the error message for the case that the condition is not satisfied in time
      */
-    static AuthorityRecords await(NodeEnrollment enrollment, Predicate<View> condition, String missing)
+    static AuthorityRecords await(
+            NodeEnrollment enrollment, Predicate<View> condition, String missing)
             throws IOException {
         var authority = enrollment.authority();
         var trust = authority.trust();
@@ -37,7 +38,9 @@ record AuthorityRecords(List<SignedRecord> records, View view) {
             var issued =
                     enrollment
                             .grantIssuer()
-                            .await(authority.with(enrollment.manifests()), stored -> condition.test(complete.apply(stored).view()));
+                            .await(
+                                    authority.with(enrollment.manifests()),
+                                    stored -> condition.test(complete.apply(stored).view()));
             var published = complete.apply(issued.records());
             if (condition.test(published.view())) {
                 return published;
@@ -55,6 +58,7 @@ record AuthorityRecords(List<SignedRecord> records, View view) {
 
     /** Returns this cluster's ranges. The view must contain the fabric settings. */
     ClusterRanges ranges(Intent intent) {
-        return ClusterRanges.of(Objects.requireNonNull(view.settings()).payload(), intent.clusterSet());
+        return ClusterRanges.of(
+                Objects.requireNonNull(view.settings()).payload(), intent.clusterSet());
     }
 }

@@ -20,7 +20,9 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Lists the clusters that this cluster knows, from its Cluster objects, tokens, joins and records. */
+/**
+ * Lists the clusters that this cluster knows, from its Cluster objects, tokens, joins and records.
+ */
 public final class ClusterInventory {
     private final NodeEnrollment enrollment;
     private final ClusterInvitations invitations;
@@ -31,7 +33,8 @@ public final class ClusterInventory {
     private final Instant now;
     private final List<ClusterRoutes> routes;
 
-    private ClusterInventory(NodeEnrollment enrollment, Intent intent, View view, Instant now) throws IOException {
+    private ClusterInventory(NodeEnrollment enrollment, Intent intent, View view, Instant now)
+            throws IOException {
         this.enrollment = enrollment;
         this.invitations = new ClusterInvitations(enrollment.authority());
         this.state = enrollment.authority().clusterSet().read().state();
@@ -40,18 +43,27 @@ public final class ClusterInventory {
         this.self = intent.fabric().cluster();
         this.now = now;
         var settings = view.settings();
-        this.routes = settings == null ? List.of() : settings.payload().connectors().keySet().stream().map(view::clusterRoutes).toList();
+        this.routes =
+                settings == null
+                        ? List.of()
+                        : settings.payload().connectors().keySet().stream()
+                                .map(view::clusterRoutes)
+                                .toList();
     }
 
     /** Returns all known clusters by name, from the records that a cloud node stores on disk. */
-    public static SortedMap<String, ClusterInventoryEntry> read(NodeEnrollment enrollment, List<SignedRecord> stored, Instant now)
-            throws IOException {
-        return read(enrollment, enrollment.effectiveIntent(), AuthorityRecords.view(stored, enrollment.authority().root()), now);
+    public static SortedMap<String, ClusterInventoryEntry> read(
+            NodeEnrollment enrollment, List<SignedRecord> stored, Instant now) throws IOException {
+        return read(
+                enrollment,
+                enrollment.effectiveIntent(),
+                AuthorityRecords.view(stored, enrollment.authority().root()),
+                now);
     }
 
     /** Returns all known clusters by name, including this cluster. */
-    public static SortedMap<String, ClusterInventoryEntry> read(NodeEnrollment enrollment, Intent intent, View view, Instant now)
-            throws IOException {
+    public static SortedMap<String, ClusterInventoryEntry> read(
+            NodeEnrollment enrollment, Intent intent, View view, Instant now) throws IOException {
         return new ClusterInventory(enrollment, intent, view, now).entries();
     }
 
@@ -80,11 +92,20 @@ public final class ClusterInventory {
             var problem = view.clusterSet().problems().get(self);
             if (problem == null) {
                 // The view may still describe an earlier cluster set.
-                boolean inEffect = view.clusterSet().own() != null && view.clusterSet().host().equals(host.name());
+                boolean inEffect =
+                        view.clusterSet().own() != null
+                                && view.clusterSet().host().equals(host.name());
                 return entry(self, inEffect ? Stage.JOINED : Stage.PENDING, null, failure);
             }
             return problem.equals(ClusterSetView.REMOVED)
-                    ? entry(self, Stage.REMOVED, null, failure.isEmpty() ? "host %s has removed this cluster; join again with a new token, or run 'selvedge cluster leave'".formatted(host.name()) : failure)
+                    ? entry(
+                            self,
+                            Stage.REMOVED,
+                            null,
+                            failure.isEmpty()
+                                    ? "host %s has removed this cluster; join again with a new token, or run 'selvedge cluster leave'"
+                                            .formatted(host.name())
+                                    : failure)
                     : entry(self, Stage.PENDING, null, problem);
         }
         if (!state.activeMembers().isEmpty()) {
@@ -95,7 +116,12 @@ public final class ClusterInventory {
         }
         return host == null
                 ? entry(self, Stage.STANDALONE, null, "")
-                : entry(self, Stage.LEFT, null, "this cluster has left host %s; it needs a new token to join again".formatted(host.name()));
+                : entry(
+                        self,
+                        Stage.LEFT,
+                        null,
+                        "this cluster has left host %s; it needs a new token to join again"
+                                .formatted(host.name()));
     }
 
     private ClusterInventoryEntry onMember(String name, String host) {
@@ -105,7 +131,11 @@ public final class ClusterInventory {
         }
         return name.equals(host)
                 ? entry(name, Stage.PENDING, null, clusterSet.problems().getOrDefault(name, ""))
-                : entry(name, Stage.DECLARED, null, "a member admits no clusters; create the Cluster on host " + host);
+                : entry(
+                        name,
+                        Stage.DECLARED,
+                        null,
+                        "a member admits no clusters; create the Cluster on host " + host);
     }
 
     private ClusterInventoryEntry onHost(String name) throws IOException {
@@ -125,15 +155,21 @@ public final class ClusterInventory {
         if (token != null) {
             return entry(name, Stage.INVITED, expiry, "");
         }
-        return entry(name, member == null ? Stage.DECLARED : hasLeft(name) ? Stage.LEFT : Stage.REMOVED, null, "");
+        return entry(
+                name,
+                member == null ? Stage.DECLARED : hasLeft(name) ? Stage.LEFT : Stage.REMOVED,
+                null,
+                "");
     }
 
     private boolean hasLeft(String name) {
         return view.stored(new Scope.OfCluster(name)).stream()
-                .anyMatch(record -> record.payload() instanceof ClusterProfile profile && profile.left());
+                .anyMatch(record ->
+                        record.payload() instanceof ClusterProfile profile && profile.left());
     }
 
-    private ClusterInventoryEntry entry(String name, Stage stage, @Nullable Instant expiry, String problem) {
+    private ClusterInventoryEntry entry(
+            String name, Stage stage, @Nullable Instant expiry, String problem) {
         var trusted = stage == Stage.JOINED ? view.clusterSet().clusters().get(name) : null;
         var profile = trusted == null ? null : trusted.profile();
         boolean isSelf = name.equals(self);
@@ -141,19 +177,32 @@ public final class ClusterInventory {
         return new ClusterInventoryEntry(
                 name,
                 isSelf,
-                host == null ? isSelf && !state.activeMembers().isEmpty() : host.name().equals(name),
+                host == null
+                        ? isSelf && !state.activeMembers().isEmpty()
+                        : host.name().equals(name),
                 stage,
                 trusted != null && view.clusterSet().arePeers(self, name) ? route(name) : null,
-                trusted != null ? trusted.admission().podCidrs() : isSelf ? new TreeSet<>(intent.fabric().clusterCidrs()) : new TreeSet<>(),
+                trusted != null
+                        ? trusted.admission().podCidrs()
+                        : isSelf ? new TreeSet<>(intent.fabric().clusterCidrs()) : new TreeSet<>(),
                 isSelf ? intent.clusterSet().zone() : profile == null ? "" : profile.zone(),
                 isSelf ? intent.clusterSet().region() : profile == null ? "" : profile.region(),
-                trusted == null ? new TreeSet<>() : new TreeSet<>(trusted.admission().communities().keySet()),
+                trusted == null
+                        ? new TreeSet<>()
+                        : new TreeSet<>(trusted.admission().communities().keySet()),
                 expiry,
                 problem);
     }
 
     private ClusterRoutes.State route(String name) {
-        var states = routes.stream().flatMap(each -> Stream.ofNullable(each.clusters().get(name))).map(ClusterRoutes.Route::state).toList();
-        return Stream.of(ClusterRoutes.State.DIRECT, ClusterRoutes.State.RELAYED).filter(states::contains).findFirst().orElse(ClusterRoutes.State.DOWN);
+        var states =
+                routes.stream()
+                        .flatMap(each -> Stream.ofNullable(each.clusters().get(name)))
+                        .map(ClusterRoutes.Route::state)
+                        .toList();
+        return Stream.of(ClusterRoutes.State.DIRECT, ClusterRoutes.State.RELAYED)
+                .filter(states::contains)
+                .findFirst()
+                .orElse(ClusterRoutes.State.DOWN);
     }
 }

@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
  * Issues and cancels the tokens with which other clusters join this cluster, and removes members.
  *
  * <p>The tokens are stored apart from node invitations, so neither kind is accepted as the other.
- * The secret of an unused token is stored next to the authority's key, so that the same token can be
- * shown again.
+ * The secret of an unused token is stored next to the authority's key, so that the same token can
+ * be shown again.
  */
 public record ClusterInvitations(AuthorityDirectory authority) {
     /** The default validity of a token, which is the same as in FabEdge. */
@@ -63,11 +63,13 @@ public record ClusterInvitations(AuthorityDirectory authority) {
         ClusterJoinRequest.requireName(cluster);
         if (cluster.equals(authority.fabric())) {
             throw new IllegalArgumentException(
-                    "%s is the name of this cluster; specify the name of the cluster that should join".formatted(cluster));
+                    "%s is the name of this cluster; specify the name of the cluster that should join"
+                            .formatted(cluster));
         }
         if (validity != null && (!validity.isPositive() || validity.compareTo(MAX_VALIDITY) > 0)) {
             throw new IllegalArgumentException(
-                    "the validity of a cluster token must be positive and at most %d days".formatted(MAX_VALIDITY.toDays()));
+                    "the validity of a cluster token must be positive and at most %d days"
+                            .formatted(MAX_VALIDITY.toDays()));
         }
         requireNotMember(authority.clusterSet().read().state());
     }
@@ -88,7 +90,8 @@ public record ClusterInvitations(AuthorityDirectory authority) {
      * @param validity the validity of a new token, which replaces the previous token. If null, an
      *     unused token is returned again until it expires.
      */
-    public ClusterToken invite(String cluster, JoinServerInfo server, @Nullable Duration validity, Instant now)
+    public ClusterToken invite(
+            String cluster, JoinServerInfo server, @Nullable Duration validity, Instant now)
             throws IOException {
         requireInvitable(cluster, validity);
         try (var _ = authority.lock()) {
@@ -100,15 +103,16 @@ public record ClusterInvitations(AuthorityDirectory authority) {
      * Returns a token like {@link #invite}, or null if the cluster is a member. The membership is
      * checked under the lock, so that a cluster that is just joining gets no second token.
      */
-    public @Nullable ClusterToken inviteUnlessMember(String cluster, JoinServerInfo server, Instant now)
-            throws IOException {
+    public @Nullable ClusterToken inviteUnlessMember(
+            String cluster, JoinServerInfo server, Instant now) throws IOException {
         try (var _ = authority.lock()) {
             var member = authority.clusterSet().read().state().members().get(cluster);
             return member == null || member.removed() ? issue(cluster, server, null, now) : null;
         }
     }
 
-    private ClusterToken issue(String cluster, JoinServerInfo server, @Nullable Duration validity, Instant now)
+    private ClusterToken issue(
+            String cluster, JoinServerInfo server, @Nullable Duration validity, Instant now)
             throws IOException {
         var unused = validity == null ? unused(cluster, server, now) : null;
         if (unused != null) {
@@ -117,7 +121,9 @@ public record ClusterInvitations(AuthorityDirectory authority) {
         var random = new byte[SECRET_BYTES];
         new SecureRandom().nextBytes(random);
         var secret = Bytes.of(random);
-        var until = now.plus(validity == null ? DEFAULT_VALIDITY : validity).truncatedTo(ChronoUnit.SECONDS);
+        var until =
+                now.plus(validity == null ? DEFAULT_VALIDITY : validity)
+                        .truncatedTo(ChronoUnit.SECONDS);
         var token = new ClusterToken(server.invitationFor(cluster, until, secret));
         AtomicFile.writeSecret(file(cluster, SECRET), secret.hex());
         store().put(InvitationState.of(cluster, secret, until));
@@ -125,17 +131,22 @@ public record ClusterInvitations(AuthorityDirectory authority) {
     }
 
     /** Returns the token of a cluster, or null if it has no token that is unused and valid. */
-    public @Nullable ClusterToken unused(String cluster, JoinServerInfo server, Instant now) throws IOException {
+    public @Nullable ClusterToken unused(String cluster, JoinServerInfo server, Instant now)
+            throws IOException {
         var state = unused(cluster, now);
         if (state == null) {
             return null;
         }
         var secret = Bytes.ofHex(text(file(cluster, SECRET)));
-        return state.matchesSecret(secret) ? new ClusterToken(server.invitationFor(cluster, state.until(), secret)) : null;
+        return state.matchesSecret(secret)
+                ? new ClusterToken(server.invitationFor(cluster, state.until(), secret))
+                : null;
     }
 
     @Nullable InvitationState unused(String cluster, Instant now) throws IOException {
-        return store().of(cluster).filter(each -> each.isPending(now) && each.usedBy() == null).orElse(null);
+        return store().of(cluster)
+                .filter(each -> each.isPending(now) && each.usedBy() == null)
+                .orElse(null);
     }
 
     /** Makes the token of a cluster invalid. Returns whether the cluster had a token. */
@@ -157,7 +168,10 @@ public record ClusterInvitations(AuthorityDirectory authority) {
             if (member == null || member.removed()) {
                 return invited;
             }
-            authority.clusterSet().update(state -> state.with(state.members().getOrDefault(cluster, member).asRemoved()));
+            authority
+                    .clusterSet()
+                    .update(state ->
+                            state.with(state.members().getOrDefault(cluster, member).asRemoved()));
             return true;
         }
     }
@@ -174,7 +188,9 @@ public record ClusterInvitations(AuthorityDirectory authority) {
 
     /** Marks a token as used by a root key. The caller must have the authority's lock. */
     void markUsed(InvitationState token, RecordPublicKey root) throws IOException {
-        store().put(new InvitationState(token.node(), token.secretHash(), token.until(), root, false));
+        store().put(
+                        new InvitationState(
+                                token.node(), token.secretHash(), token.until(), root, false));
         discardSecretAndRejection(token.node());
     }
 

@@ -29,8 +29,9 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Joins this cluster to the cluster set of a host, and leaves it. An interrupted join can be repeated
- * with the same token. A completed join is remembered, so that its token is never sent again.
+ * Joins this cluster to the cluster set of a host, and leaves it. An interrupted join can be
+ * repeated with the same token. A completed join is remembered, so that its token is never sent
+ * again.
  */
 public record ClusterJoin(NodeEnrollment enrollment, InstantSource clock) {
     /** The file with the hashes of the secrets of all tokens with which this cluster has joined. */
@@ -56,16 +57,33 @@ public record ClusterJoin(NodeEnrollment enrollment, InstantSource clock) {
                         view -> view.settings() != null,
                         "this cluster's authority has published no settings yet; start its cloud node, then try again");
         var signer = authority.signer();
-        var profile = ClusterProfiles.signForJoin(signer, token.cluster(), own.view(), own.records(), intent.clusterSet());
-        if (ClusterProfiles.build(own.view(), List.of(), intent.clusterSet(), Set.of(), false).connectors().isEmpty()) {
-            throw new IOException("this cluster has no enrolled connector; run 'selvedge nodes' to see why, then try again");
+        var profile =
+                ClusterProfiles.signForJoin(
+                        signer, token.cluster(), own.view(), own.records(), intent.clusterSet());
+        if (ClusterProfiles.build(own.view(), List.of(), intent.clusterSet(), Set.of(), false)
+                .connectors()
+                .isEmpty()) {
+            throw new IOException(
+                    "this cluster has no enrolled connector; run 'selvedge nodes' to see why, then try again");
         }
-        var request = ClusterJoinRequest.sign(token, own.ranges(intent), authority.root(), profile, signer).text();
+        var request =
+                ClusterJoinRequest.sign(
+                                token, own.ranges(intent), authority.root(), profile, signer)
+                        .text();
         var records = verify(send(token, request), token, own);
         try (var _ = authority.lock()) {
             requireUsable(token);
-            authority.clusterSet().update(state -> state.with(new JoinedHost(token.host(), token.invitation().root(), records, false)));
-            AtomicFile.write(file(USED_FILE), ClusterInvitations.text(file(USED_FILE)) + hash(token) + "\n");
+            authority
+                    .clusterSet()
+                    .update(state ->
+                            state.with(
+                                    new JoinedHost(
+                                            token.host(),
+                                            token.invitation().root(),
+                                            records,
+                                            false)));
+            AtomicFile.write(
+                    file(USED_FILE), ClusterInvitations.text(file(USED_FILE)) + hash(token) + "\n");
             recordFailure("");
         }
         try {
@@ -123,16 +141,22 @@ public record ClusterJoin(NodeEnrollment enrollment, InstantSource clock) {
                                     self,
                                     self.equals(token.host())
                                             ? "use the token on the invited cluster"
-                                            : "run 'selvedge cluster invite %s' on host %s".formatted(self, token.host())));
+                                            : "run 'selvedge cluster invite %s' on host %s"
+                                                    .formatted(self, token.host())));
         }
         var state = enrollment.authority().clusterSet().read().state();
         if (!state.activeMembers().isEmpty()) {
             throw new JoinRejectedException(
                     "this cluster is the host of %s, and a host cannot join another cluster set; first run 'selvedge cluster remove' for each member"
-                            .formatted(state.activeMembers().stream().map(JoinedMember::name).collect(Collectors.joining(", "))));
+                            .formatted(
+                                    state.activeMembers().stream()
+                                            .map(JoinedMember::name)
+                                            .collect(Collectors.joining(", "))));
         }
         var host = state.isMember() ? state.host() : null;
-        if (host != null && !(host.name().equals(token.host()) && host.root().equals(token.invitation().root()))) {
+        if (host != null
+                && !(host.name().equals(token.host())
+                        && host.root().equals(token.invitation().root()))) {
             throw new JoinRejectedException(
                     "this cluster is already a member of host %s with root key %.8s; first run 'selvedge cluster leave'"
                             .formatted(host.name(), host.root()));
@@ -144,7 +168,9 @@ public record ClusterJoin(NodeEnrollment enrollment, InstantSource clock) {
         }
     }
 
-    /** The host's clock decides about expiry, but a host may close its port when a token expires. */
+    /**
+     * The host's clock decides about expiry, but a host may close its port when a token expires.
+     */
     private String send(ClusterToken token, String request) throws IOException {
         try {
             return token.post(JoinClient.CLUSTER_JOIN, request);
@@ -155,30 +181,42 @@ public record ClusterJoin(NodeEnrollment enrollment, InstantSource clock) {
             }
             var expired =
                     new JoinRejectedException(
-                            "the token expired at %s; run 'selvedge cluster invite %s' on the host".formatted(until, token.cluster()));
+                            "the token expired at %s; run 'selvedge cluster invite %s' on the host"
+                                    .formatted(until, token.cluster()));
             expired.addSuppressed(unreachable);
             throw expired;
         }
     }
 
-    /** Returns the records of a response, after checking that this cluster's nodes would trust them. */
-    private List<SignedRecord> verify(String response, ClusterToken token, AuthorityRecords own) throws IOException {
+    /**
+     * Returns the records of a response, after checking that this cluster's nodes would trust them.
+     */
+    private List<SignedRecord> verify(String response, ClusterToken token, AuthorityRecords own)
+            throws IOException {
         var authority = enrollment.authority();
         var invalid =
                 "host %s sent a response that does not admit this cluster under the root key in the token%s; check that both clusters run the same Selvedge version";
         List<SignedRecord> records;
         try {
-            records = RecordBundleFile.records("the join response", JoinFields.parse(response).bytes("records"));
+            records =
+                    RecordBundleFile.records(
+                            "the join response", JoinFields.parse(response).bytes("records"));
         } catch (IllegalArgumentException | IOException malformed) {
             throw new IOException(invalid.formatted(token.host(), " (it is malformed)"), malformed);
         }
         var verifier = new RecordVerifier();
-        if (!records.stream().allMatch(record -> ClusterJoinRegistrar.isForMembers(record, token.host()) && verifier.test(record))) {
-            throw new IOException(invalid.formatted(token.host(), " (it contains an invalid record)"));
+        if (!records.stream()
+                .allMatch(record ->
+                        ClusterJoinRegistrar.isForMembers(record, token.host())
+                                && verifier.test(record))) {
+            throw new IOException(
+                    invalid.formatted(token.host(), " (it contains an invalid record)"));
         }
         var all = new ArrayList<>(records);
         own.records().stream()
-                .filter(record -> record.scope() instanceof Scope.Fabric && !record.header().type().equals(RecordType.CLUSTER_MEMBERSHIP))
+                .filter(record ->
+                        record.scope() instanceof Scope.Fabric
+                                && !record.header().type().equals(RecordType.CLUSTER_MEMBERSHIP))
                 .forEach(all::add);
         // This membership record exists only for the check. It is never stored or sent.
         all.add(
@@ -188,10 +226,14 @@ public record ClusterJoin(NodeEnrollment enrollment, InstantSource clock) {
                                 new Subject(token.cluster(), "membership"),
                                 new Scope.Fabric(),
                                 new RecordVersion(own.view().epoch(), 1),
-                                new ClusterMembership(token.host(), token.invitation().root(), true)));
+                                new ClusterMembership(
+                                        token.host(), token.invitation().root(), true)));
         var clusterSet = AuthorityRecords.view(all, authority.root()).clusterSet();
         if (!ClusterJoinRegistrar.admits(clusterSet, token.cluster(), authority.root())) {
-            throw new IOException(invalid.formatted(token.host(), clusterSet.problems().isEmpty() ? "" : " " + clusterSet.problems()));
+            throw new IOException(
+                    invalid.formatted(
+                            token.host(),
+                            clusterSet.problems().isEmpty() ? "" : " " + clusterSet.problems()));
         }
         return records;
     }

@@ -39,7 +39,9 @@ final class ClusterJoinRegistrar {
 
     /** The ranges that are not routed on the Internet (RFC 1918, RFC 6598 and RFC 4193). */
     private static final List<Cidr> PRIVATE_RANGES =
-            Stream.of("10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "100.64.0.0/10", "fc00::/7").map(Cidr::parse).toList();
+            Stream.of("10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "100.64.0.0/10", "fc00::/7")
+                    .map(Cidr::parse)
+                    .toList();
 
     private static final int MAX_LISTED_OVERLAPS = 5;
 
@@ -67,7 +69,10 @@ final class ClusterJoinRegistrar {
         var profile = request.verify(host, authority.root());
         var intent = enrollment.effectiveIntent();
         var own =
-                AuthorityRecords.await(enrollment, view -> view.settings() != null, "host %s is still starting; try again".formatted(host))
+                AuthorityRecords.await(
+                                enrollment,
+                                view -> view.settings() != null,
+                                "host %s is still starting; try again".formatted(host))
                         .ranges(intent);
         try (var _ = authority.lock()) {
             register(request, profile, intent, own);
@@ -87,20 +92,28 @@ final class ClusterJoinRegistrar {
         return JoinFields.empty().with("records", RecordBundleFile.content(records)).text();
     }
 
-    /** Returns whether a cluster is admitted with a root key, and the host's connectors are known. */
+    /**
+     * Returns whether a cluster is admitted with a root key, and the host's connectors are known.
+     */
     static boolean admits(ClusterSetView clusterSet, String cluster, RecordPublicKey root) {
         var member = clusterSet.clusters().get(cluster);
         var host = clusterSet.clusters().get(clusterSet.host());
-        return member != null && member.admission().root().equals(root) && host != null && !host.connectors().isEmpty();
+        return member != null
+                && member.admission().root().equals(root)
+                && host != null
+                && !host.connectors().isEmpty();
     }
 
     /** Returns whether a record is an admission by the host or the host's profile. */
     static boolean isForMembers(SignedRecord record, String host) {
         return record.header().subject().cluster().equals(host)
-                && (record.scope() instanceof Scope.ClusterSet || record.scope().equals(new Scope.OfCluster(host)));
+                && (record.scope() instanceof Scope.ClusterSet
+                        || record.scope().equals(new Scope.OfCluster(host)));
     }
 
-    /** Records that the cluster has stored the response, after which its token is never accepted. */
+    /**
+     * Records that the cluster has stored the response, after which its token is never accepted.
+     */
     void confirmJoined(ClusterJoinRequest request) throws IOException {
         try (var _ = authority.lock()) {
             var token = invitation(request);
@@ -111,14 +124,18 @@ final class ClusterJoinRegistrar {
         }
     }
 
-    private void register(ClusterJoinRequest request, ClusterProfile profile, Intent intent, ClusterRanges own)
+    private void register(
+            ClusterJoinRequest request, ClusterProfile profile, Intent intent, ClusterRanges own)
             throws IOException {
         var cluster = request.cluster();
         var token = invitation(request);
         var state = authority.clusterSet().read().state();
         if (token.usedBy() != null) {
             var member = state.members().get(cluster);
-            if (token.hasJoined() || member == null || member.removed() || !member.root().equals(request.root())) {
+            if (token.hasJoined()
+                    || member == null
+                    || member.removed()
+                    || !member.root().equals(request.root())) {
                 throw new JoinRejectedException(
                         ("the token was already used by a cluster with root key %.8s; on the host, run"
                                         + " 'selvedge cluster remove %s' and 'selvedge cluster invite %s'")
@@ -129,7 +146,8 @@ final class ClusterJoinRegistrar {
         try {
             if (!token.isPending(clock.instant())) {
                 throw new JoinRejectedException(
-                        "the token expired at %s; run 'selvedge cluster invite %s' on the host".formatted(token.until(), cluster));
+                        "the token expired at %s; run 'selvedge cluster invite %s' on the host"
+                                .formatted(token.until(), cluster));
             }
             ClusterInvitations.requireNotMember(state);
             requireOwnRoot(request, state);
@@ -142,7 +160,10 @@ final class ClusterJoinRegistrar {
             }
             throw rejected;
         }
-        authority.clusterSet().update(now -> now.admit(request.ranges(), request.root(), profileToStore(request, now)));
+        authority
+                .clusterSet()
+                .update(now ->
+                        now.admit(request.ranges(), request.root(), profileToStore(request, now)));
         invitations.markUsed(token, request.root());
         LOG.info("cluster {} joined with root key {}", cluster, request.root());
     }
@@ -152,18 +173,23 @@ final class ClusterJoinRegistrar {
         var before = state.members().get(request.cluster());
         var stored = before == null ? null : before.profile();
         var header = request.profile().header();
-        return stored != null && stored.header().writer().equals(header.writer()) && stored.header().version().equals(header.version())
+        return stored != null
+                        && stored.header().writer().equals(header.writer())
+                        && stored.header().version().equals(header.version())
                 ? stored
                 : request.profile();
     }
 
     /** Clusters with the same root key could sign each other's profiles. */
-    private void requireOwnRoot(ClusterJoinRequest request, ClusterSetState state) throws IOException {
+    private void requireOwnRoot(ClusterJoinRequest request, ClusterSetState state)
+            throws IOException {
         var other =
                 request.root().equals(authority.root())
                         ? Optional.of(authority.fabric())
                         : state.activeMembers().stream()
-                                .filter(member -> member.root().equals(request.root()) && !member.name().equals(request.cluster()))
+                                .filter(member ->
+                                        member.root().equals(request.root())
+                                                && !member.name().equals(request.cluster()))
                                 .map(JoinedMember::name)
                                 .findFirst();
         if (other.isPresent()) {
@@ -173,51 +199,84 @@ final class ClusterJoinRegistrar {
         }
     }
 
-    private static void requirePermitted(ClusterJoinRequest request, Intent intent) throws JoinRejectedException {
+    private static void requirePermitted(ClusterJoinRequest request, Intent intent)
+            throws JoinRejectedException {
         var cluster = request.cluster();
         var declared = intent.clusterSet().clusters().get(cluster);
         if (declared == null) {
             throw new JoinRejectedException(
-                    "the host has no valid Cluster named %s; run 'selvedge cluster invite %s' on the host".formatted(cluster, cluster));
+                    "the host has no valid Cluster named %s; run 'selvedge cluster invite %s' on the host"
+                            .formatted(cluster, cluster));
         }
-        Collection<Cidr> limits = declared.cidrs().isEmpty() ? PRIVATE_RANGES : Cidr.merged(declared.cidrs());
+        Collection<Cidr> limits =
+                declared.cidrs().isEmpty() ? PRIVATE_RANGES : Cidr.merged(declared.cidrs());
         for (var cidr : request.ranges().podCidrs()) {
             if (limits.stream().noneMatch(limit -> limit.contains(cidr))) {
                 throw new JoinRejectedException(
                         ("pod CIDR %s of cluster %s is %s; on the host, list all its pod CIDRs in spec.cidrs"
                                         + " of Cluster %s, then use the same token again")
-                                .formatted(cidr, cluster, declared.cidrs().isEmpty() ? "not a private range" : "outside spec.cidrs", cluster));
+                                .formatted(
+                                        cidr,
+                                        cluster,
+                                        declared.cidrs().isEmpty()
+                                                ? "not a private range"
+                                                : "outside spec.cidrs",
+                                        cluster));
             }
         }
     }
 
     private static void requireNoOverlap(
-            ClusterRanges joining, ClusterProfile profile, Intent intent, ClusterRanges own, ClusterSetState state)
+            ClusterRanges joining,
+            ClusterProfile profile,
+            Intent intent,
+            ClusterRanges own,
+            ClusterSetState state)
             throws JoinRejectedException {
         var overlaps = new TreeSet<>(state.overlaps(joining, own));
         if (overlaps.isEmpty()) {
             // The CIDRs of a Cluster object are reserved even if that cluster has not joined yet.
             var pods = new ClusterRanges(joining.name(), joining.podCidrs(), new TreeSet<>());
-            intent.clusterSet().clusters().forEach((name, declared) ->
-                    overlaps.addAll(pods.overlaps(List.of(new ClusterRanges(name, declared.cidrs(), new TreeSet<>())))));
+            intent.clusterSet()
+                    .clusters()
+                    .forEach((name, declared) ->
+                            overlaps.addAll(
+                                    pods.overlaps(
+                                            List.of(
+                                                    new ClusterRanges(
+                                                            name,
+                                                            declared.cidrs(),
+                                                            new TreeSet<>())))));
         }
-        intent.fabric().connectors().values().forEach(addresses -> addCovered(overlaps, joining, own.name(), addresses));
-        profile.connectors().forEach(connector -> addCovered(overlaps, own, joining.name(), connector.publicAddresses()));
+        intent.fabric()
+                .connectors()
+                .values()
+                .forEach(addresses -> addCovered(overlaps, joining, own.name(), addresses));
+        profile.connectors()
+                .forEach(connector ->
+                        addCovered(overlaps, own, joining.name(), connector.publicAddresses()));
         if (!overlaps.isEmpty()) {
             throw new JoinRejectedException(
                     "%s; change one of the clusters so that the ranges do not overlap, then use the same token again"
-                            .formatted(overlaps.stream().limit(MAX_LISTED_OVERLAPS).collect(Collectors.joining(", "))));
+                            .formatted(
+                                    overlaps.stream()
+                                            .limit(MAX_LISTED_OVERLAPS)
+                                            .collect(Collectors.joining(", "))));
         }
     }
 
-    /** Adds the connector addresses that would become unreachable because they are in a pod CIDR. */
-    private static void addCovered(Set<String> overlaps, ClusterRanges ranges, String cluster, List<IpAddress> addresses) {
+    /**
+     * Adds the connector addresses that would become unreachable because they are in a pod CIDR.
+     */
+    private static void addCovered(
+            Set<String> overlaps, ClusterRanges ranges, String cluster, List<IpAddress> addresses) {
         for (var address : addresses) {
             ranges.podCidrs().stream()
                     .filter(cidr -> cidr.contains(address))
-                    .forEach(cidr -> overlaps.add(
-                            "pod CIDR %s of cluster %s overlaps connector address %s of cluster %s"
-                                    .formatted(cidr, ranges.name(), address, cluster)));
+                    .forEach(cidr ->
+                            overlaps.add(
+                                    "pod CIDR %s of cluster %s overlaps connector address %s of cluster %s"
+                                            .formatted(cidr, ranges.name(), address, cluster)));
         }
     }
 

@@ -35,7 +35,11 @@ import java.util.stream.Stream;
  *     identity. A profile is public, so it alone does not prove who sent the request.
  */
 record ClusterJoinRequest(
-        ClusterRanges ranges, Bytes secret, RecordPublicKey root, SignedRecord profile, Bytes proof) {
+        ClusterRanges ranges,
+        Bytes secret,
+        RecordPublicKey root,
+        SignedRecord profile,
+        Bytes proof) {
 
     /** The maximum size of a request in bytes, which allows for the largest profile. */
     static final int SIZE_MAX = 64 * 1024;
@@ -45,14 +49,19 @@ record ClusterJoinRequest(
 
     ClusterJoinRequest {
         requireName(ranges.name());
-        if (ranges.podCidrs().isEmpty() || ranges.podCidrs().size() + ranges.reservedCidrs().size() > MAX_CIDRS) {
+        if (ranges.podCidrs().isEmpty()
+                || ranges.podCidrs().size() + ranges.reservedCidrs().size() > MAX_CIDRS) {
             throw new IllegalArgumentException(
-                    "a cluster needs a pod CIDR, and can have at most %d CIDRs".formatted(MAX_CIDRS));
+                    "a cluster needs a pod CIDR, and can have at most %d CIDRs"
+                            .formatted(MAX_CIDRS));
         }
         if (ranges.podCidrs().size() > ClusterAdmission.MAX_POD_CIDRS) {
             throw new IllegalArgumentException(
                     "cluster %s has %d pod CIDRs, but the limit in a cluster set is %d: use fewer, larger cluster CIDRs"
-                            .formatted(ranges.name(), ranges.podCidrs().size(), ClusterAdmission.MAX_POD_CIDRS));
+                            .formatted(
+                                    ranges.name(),
+                                    ranges.podCidrs().size(),
+                                    ClusterAdmission.MAX_POD_CIDRS));
         }
     }
 
@@ -65,7 +74,11 @@ record ClusterJoinRequest(
     }
 
     static ClusterJoinRequest sign(
-            ClusterToken token, ClusterRanges ranges, RecordPublicKey root, SignedRecord profile, Signer authority) {
+            ClusterToken token,
+            ClusterRanges ranges,
+            RecordPublicKey root,
+            SignedRecord profile,
+            Signer authority) {
         var secret = token.invitation().secret();
         var unsigned = new ClusterJoinRequest(ranges, secret, root, profile, Bytes.of(new byte[0]));
         var proof = authority.sign(unsigned.signingInput(token.host(), token.invitation().root()));
@@ -77,13 +90,17 @@ record ClusterJoinRequest(
         var fields = JoinFields.parse(text);
         try {
             return new ClusterJoinRequest(
-                    new ClusterRanges(fields.text("cluster"), cidrs(fields.text("pods")), cidrs(fields.text("reserved"))),
+                    new ClusterRanges(
+                            fields.text("cluster"),
+                            cidrs(fields.text("pods")),
+                            cidrs(fields.text("reserved"))),
                     fields.bytes("secret"),
                     fields.recordKey("root"),
                     SignedRecord.parse(fields.bytes("profile")),
                     fields.bytes("proof"));
         } catch (MalformedRecord malformed) {
-            throw new IllegalArgumentException("the profile is malformed: " + malformed.getMessage(), malformed);
+            throw new IllegalArgumentException(
+                    "the profile is malformed: " + malformed.getMessage(), malformed);
         }
     }
 
@@ -106,9 +123,12 @@ record ClusterJoinRequest(
                 && verifier.test(profile)
                 && header.subject().equals(ClusterProfile.subject(cluster()))
                 && profile.scope().equals(new Scope.OfCluster(cluster()))
-                && profile.decode().map(DecodedRecord::payload).orElse(null) instanceof ClusterProfile content
+                && profile.decode().map(DecodedRecord::payload).orElse(null)
+                        instanceof ClusterProfile content
                 && !content.left()
-                && AuthorityRecords.view(EmbeddedTrust.of(content), root).trust().isUnconstrained(header.writer())) {
+                && AuthorityRecords.view(EmbeddedTrust.of(content), root)
+                        .trust()
+                        .isUnconstrained(header.writer())) {
             return content;
         }
         throw new JoinRejectedException(
@@ -119,7 +139,8 @@ record ClusterJoinRequest(
 
     private Bytes signingInput(String host, RecordPublicKey hostRoot) {
         var fields = signedFields().with("host", host).with("host-root", hostRoot.bytes());
-        return Bytes.of(("selvedge cluster join 1\0" + fields.text()).getBytes(StandardCharsets.UTF_8));
+        return Bytes.of(
+                ("selvedge cluster join 1\0" + fields.text()).getBytes(StandardCharsets.UTF_8));
     }
 
     private JoinFields signedFields() {
@@ -137,7 +158,9 @@ record ClusterJoinRequest(
     }
 
     private static SortedSet<Cidr> cidrs(String text) {
-        return Stream.of(text.split(",", -1)).map(Cidr::parse).collect(Collectors.toCollection(TreeSet::new));
+        return Stream.of(text.split(",", -1))
+                .map(Cidr::parse)
+                .collect(Collectors.toCollection(TreeSet::new));
     }
 
     @Override

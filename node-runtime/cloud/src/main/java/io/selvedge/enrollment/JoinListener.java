@@ -144,7 +144,8 @@ public final class JoinListener implements AutoCloseable {
                     "too many failed requests from this address; try again in a minute");
         }
         var path = exchange.getRequestURI().getPath();
-        boolean isCluster = path.equals(JoinClient.CLUSTER_JOIN) || path.equals(JoinClient.CLUSTER_JOINED);
+        boolean isCluster =
+                path.equals(JoinClient.CLUSTER_JOIN) || path.equals(JoinClient.CLUSTER_JOINED);
         int sizeMax = isCluster ? ClusterJoinRequest.SIZE_MAX : JoinRequest.SIZE_MAX;
         byte[] body = exchange.getRequestBody().readNBytes(sizeMax + 1);
         try {
@@ -183,7 +184,8 @@ public final class JoinListener implements AutoCloseable {
         }
     }
 
-    private Reply reply(String path, ClusterJoinRequest request, InetAddress from) throws IOException {
+    private Reply reply(String path, ClusterJoinRequest request, InetAddress from)
+            throws IOException {
         try {
             if (path.equals(JoinClient.CLUSTER_JOIN)) {
                 return new Reply(OK, clusters.admit(request));

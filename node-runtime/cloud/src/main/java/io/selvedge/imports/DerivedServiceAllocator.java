@@ -32,6 +32,7 @@ public final class DerivedServiceAllocator {
     private static final int MAX_HOST_BITS = 20;
 
     private final SortedMap<String, ServiceSpec> allocated = new TreeMap<>();
+
     /** The Services of the previous run that have not been requested since the restart. */
     private final Set<String> unconfirmed = new HashSet<>();
 
@@ -64,8 +65,11 @@ public final class DerivedServiceAllocator {
         var requested = new HashSet<String>();
         request.services().forEach(each -> requested.add(each.id()));
         unconfirmed.removeIf(id -> request.complete() || requested.contains(id));
-        allocated.keySet().removeIf(id ->
-                declared.containsKey(id) || !(requested.contains(id) || unconfirmed.contains(id)));
+        allocated
+                .keySet()
+                .removeIf(id ->
+                        declared.containsKey(id)
+                                || !(requested.contains(id) || unconfirmed.contains(id)));
         if (allocated.isEmpty() && requested.isEmpty()) {
             return declared;
         }
@@ -142,7 +146,9 @@ public final class DerivedServiceAllocator {
                 long size = half - 1;
                 var free =
                         LongStream.range(0, size)
-                                .mapToObj(step -> cidr.address(half + Math.floorMod(id.hashCode() + step, size)))
+                                .mapToObj(step ->
+                                        cidr.address(
+                                                half + Math.floorMod(id.hashCode() + step, size)))
                                 .filter(address -> !used.contains(address))
                                 .findFirst();
                 if (free.isPresent()) {

@@ -60,12 +60,15 @@ public final class ImportPlanner {
     private static final int DNS_PORT = 53;
 
     private final SortedMap<String, ImportedService> services = new TreeMap<>();
+
     /** The local Services that have the label of a global Service. */
     private final Set<String> labeled = new HashSet<>();
+
     /** The global service of each derived Service, both as {@code namespace/name}. */
     private final Map<String, String> owners = new HashMap<>();
 
     private final SortedMap<String, String> exportProblems = new TreeMap<>();
+
     /** The global services that lack a derived Service because the limit is reached. */
     private final SortedSet<String> overLimit = new TreeSet<>();
 
@@ -83,8 +86,12 @@ public final class ImportPlanner {
             var next = plan(id, now);
             var previous = next == null ? services.remove(id) : services.put(id, next);
             if (!Objects.equals(previous, next)) {
-                Stream.ofNullable(previous).flatMap(each -> each.derived().stream()).forEach(each -> owners.remove(each.id()));
-                Stream.ofNullable(next).flatMap(each -> each.derived().stream()).forEach(each -> owners.put(each.id(), id));
+                Stream.ofNullable(previous)
+                        .flatMap(each -> each.derived().stream())
+                        .forEach(each -> owners.remove(each.id()));
+                Stream.ofNullable(next)
+                        .flatMap(each -> each.derived().stream())
+                        .forEach(each -> owners.put(each.id(), id));
                 changed.add(id);
             }
         }
@@ -99,7 +106,10 @@ public final class ImportPlanner {
 
     /** Returns all derived Services without their endpoints. */
     public List<DerivedService> derivedServices() {
-        return services.values().stream().flatMap(each -> each.derived().stream()).map(DerivedService::withoutBackends).toList();
+        return services.values().stream()
+                .flatMap(each -> each.derived().stream())
+                .map(DerivedService::withoutBackends)
+                .toList();
     }
 
     /** Returns whether another cluster exports a service to this cluster. */
@@ -142,17 +152,28 @@ public final class ImportPlanner {
                         ? addresses.stream()
                         : now.connectors.stream()
                                 .sorted()
-                                .flatMap(connector -> Stream.ofNullable(now.facts.view().grant(connector)))
-                                .flatMap(grant -> DnsFallbackPlan.gateways(now.facts, grant.payload()).stream());
+                                .flatMap(connector ->
+                                        Stream.ofNullable(now.facts.view().grant(connector)))
+                                .flatMap(grant ->
+                                        DnsFallbackPlan.gateways(now.facts, grant.payload())
+                                                .stream());
         return new DerivedService(
-                DNS_NAMESPACE, DNS_NAME, new TreeSet<>(targets.keySet()), 0, now.families,
+                DNS_NAMESPACE,
+                DNS_NAME,
+                new TreeSet<>(targets.keySet()),
+                0,
+                now.families,
                 servers.map(address -> new Backend(address, targets)).toList());
     }
 
     @SuppressWarnings("ReferenceEquality") // each input is replaced only when it changes
     private Set<String> affected(@Nullable Inputs before, Inputs now) {
         var ids = new TreeSet<String>();
-        for (var id : now.facts.services().changedSince(before == null ? TrustedServices.NONE : before.facts.services())) {
+        for (var id :
+                now.facts
+                        .services()
+                        .changedSince(
+                                before == null ? TrustedServices.NONE : before.facts.services())) {
             var local = now.local(id);
             if (local != null && local.options().global()) {
                 labeled.add(id);
@@ -175,7 +196,9 @@ public final class ImportPlanner {
         if (owners.size() < now.maxDerived) {
             ids.addAll(overLimit);
         }
-        if (before.facts.view() != now.facts.view() || before.facts.plan() != now.facts.plan() || !before.facts.links().equals(now.facts.links())) {
+        if (before.facts.view() != now.facts.view()
+                || before.facts.plan() != now.facts.plan()
+                || !before.facts.links().equals(now.facts.links())) {
             ids.addAll(labeled);
         }
         return ids;
@@ -195,7 +218,9 @@ public final class ImportPlanner {
         merged.derivedServices()
                 .forEach((name, service) -> {
                     var derivedId = merged.namespace() + "/" + name;
-                    if (owners.containsKey(derivedId) || owners.size() < now.maxDerived || now.local(derivedId) != null) {
+                    if (owners.containsKey(derivedId)
+                            || owners.size() < now.maxDerived
+                            || now.local(derivedId) != null) {
                         owners.put(derivedId, id);
                         derived.add(now.derive(name, service));
                     } else {
@@ -207,16 +232,25 @@ public final class ImportPlanner {
                 merged.name(),
                 merged.isHeadless(),
                 merged.ports(),
-                merged.exporters().stream().map(now::describe).sorted(Comparator.comparing(ImportedService.Exporter::cluster)).toList(),
+                merged.exporters().stream()
+                        .map(now::describe)
+                        .sorted(Comparator.comparing(ImportedService.Exporter::cluster))
+                        .toList(),
                 merged.conflicts().stream()
-                        .map(each -> new Problem(each.kind() == GlobalService.Conflict.Kind.TYPE ? "TypeConflict" : "PortConflict", each.message()))
+                        .map(each ->
+                                new Problem(
+                                        each.kind() == GlobalService.Conflict.Kind.TYPE
+                                                ? "TypeConflict"
+                                                : "PortConflict",
+                                        each.message()))
                         .toList(),
                 derived,
                 problem);
     }
 
     private static @Nullable Problem exportProblem(ServiceSpec local, ClusterSetView clusterSet) {
-        var subject = "Service %s has the label fabedge.io/global-service, but ".formatted(local.id());
+        var subject =
+                "Service %s has the label fabedge.io/global-service, but ".formatted(local.id());
         if (!ExportedService.isGlobal(local)) {
             return new Problem(
                     "Unsupported",
@@ -237,8 +271,12 @@ public final class ImportPlanner {
                                             + " spec.exportNamespaces of its Cluster object on the host cluster %s")
                                     .formatted(own.name(), clusterSet.host()));
         }
-        var shared = own.admission().communities().keySet().stream().flatMap(name -> own.podCidrs(name).stream()).toList();
-        return local.pods().isEmpty() || local.pods().stream().anyMatch(pod -> isWithin(pod.address(), shared))
+        var shared =
+                own.admission().communities().keySet().stream()
+                        .flatMap(name -> own.podCidrs(name).stream())
+                        .toList();
+        return local.pods().isEmpty()
+                        || local.pods().stream().anyMatch(pod -> isWithin(pod.address(), shared))
                 ? null
                 : new Problem(
                         "NoSharedEndpoints",
@@ -257,6 +295,7 @@ public final class ImportPlanner {
     private static final class Inputs {
         private final ServiceDnsSnapshot facts;
         private final ClusterSetView clusterSet;
+
         /** The connectors of this cluster that are not known to be down, the local node first. */
         private final List<Subject> connectors;
 
@@ -275,11 +314,17 @@ public final class ImportPlanner {
             this.connectors =
                     settings.stream()
                             .flatMap(each -> each.connectors().keySet().stream())
-                            .filter(each -> facts.links().getOrDefault(each, PeerLink.STABLE).state() != PeerLink.State.DOWN)
+                            .filter(each ->
+                                    facts.links().getOrDefault(each, PeerLink.STABLE).state()
+                                            != PeerLink.State.DOWN)
                             .sorted(Comparator.comparing(each -> !each.equals(facts.plan().self())))
                             .toList();
             this.routes = connectors.stream().map(view::clusterRoutes).toList();
-            var served = familiesOf(settings.stream().flatMap(each -> each.serviceCidrs().stream()).map(Cidr::base));
+            var served =
+                    familiesOf(
+                            settings.stream()
+                                    .flatMap(each -> each.serviceCidrs().stream())
+                                    .map(Cidr::base));
             this.families = served.isEmpty() ? List.of(Family.IPV4) : served;
             var sizes =
                     settings.stream()
@@ -287,8 +332,16 @@ public final class ImportPlanner {
                             .collect(
                                     Collectors.groupingBy(
                                             Cidr::isV6,
-                                            Collectors.summingLong(cidr -> 1L << Math.min(cidr.base().bits() - cidr.length(), Integer.SIZE))));
-            this.maxDerived = Math.min(MAX_DERIVED_SERVICES, sizes.values().stream().mapToLong(size -> size / 4).min().orElse(0));
+                                            Collectors.summingLong(cidr ->
+                                                    1L
+                                                            << Math.min(
+                                                                    cidr.base().bits()
+                                                                            - cidr.length(),
+                                                                    Integer.SIZE))));
+            this.maxDerived =
+                    Math.min(
+                            MAX_DERIVED_SERVICES,
+                            sizes.values().stream().mapToLong(size -> size / 4).min().orElse(0));
             this.imported = new ImportedServices(view, facts.exports(), connectors);
         }
 
@@ -308,33 +361,59 @@ public final class ImportPlanner {
             return planner == null
                     ? List.of()
                     : planner.dnsEndpoints(false).stream()
-                            .filter(each -> each.verdict() == Verdict.CHOSEN || each.verdict() == Verdict.FLAPPING)
+                            .filter(each ->
+                                    each.verdict() == Verdict.CHOSEN
+                                            || each.verdict() == Verdict.FLAPPING)
                             .map(each -> each.candidate())
-                            .map(each -> new ServiceSpec.Pod(null, each.pod().name(), each.address(), each.pod().more()))
+                            .map(each ->
+                                    new ServiceSpec.Pod(
+                                            null,
+                                            each.pod().name(),
+                                            each.address(),
+                                            each.pod().more()))
                             .toList();
         }
 
         ImportedService.Exporter describe(GlobalService.Exporter exporter) {
             var spec = exporter.spec();
             var cluster = exporter.isRemote() ? exporter.cluster() : facts.plan().self().cluster();
-            var frontend = local(exporter.isRemote() ? spec.namespace() + "/" + DerivedServiceNames.inCluster(spec.name(), cluster) : spec.id());
-            var known = routes.stream().flatMap(each -> Stream.ofNullable(each.clusters().get(cluster))).toList();
+            var frontend =
+                    local(
+                            exporter.isRemote()
+                                    ? spec.namespace()
+                                            + "/"
+                                            + DerivedServiceNames.inCluster(spec.name(), cluster)
+                                    : spec.id());
+            var known =
+                    routes.stream()
+                            .flatMap(each -> Stream.ofNullable(each.clusters().get(cluster)))
+                            .toList();
             boolean down = exporter.isRemote() && !imported.reaches(cluster);
             var path =
                     !exporter.isRemote()
                             ? ImportedService.Exporter.LOCAL
                             : down
                                     ? ImportedService.Exporter.DOWN
-                                    : known.stream().anyMatch(each -> each.state() == ClusterRoutes.State.DIRECT) ? "Direct" : "Relayed";
+                                    : known.stream()
+                                                    .anyMatch(each ->
+                                                            each.state()
+                                                                    == ClusterRoutes.State.DIRECT)
+                                            ? "Direct"
+                                            : "Relayed";
             long since = known.stream().mapToLong(ClusterRoutes.Route::since).max().orElse(0);
             return new ImportedService.Exporter(
                     cluster,
                     exporter.zone(),
                     exporter.region(),
                     path,
-                    down && since > 0 && since < Integer.MAX_VALUE * 2L ? Instant.ofEpochSecond(since) : null,
+                    down && since > 0 && since < Integer.MAX_VALUE * 2L
+                            ? Instant.ofEpochSecond(since)
+                            : null,
                     frontend == null ? List.of() : frontend.clusterIps(),
-                    exporter.endpoints().stream().filter(Inputs::isServing).map(GlobalService.ClusterEndpoint::pod).toList());
+                    exporter.endpoints().stream()
+                            .filter(Inputs::isServing)
+                            .map(GlobalService.ClusterEndpoint::pod)
+                            .toList());
         }
 
         private static boolean isServing(GlobalService.ClusterEndpoint endpoint) {
@@ -345,18 +424,31 @@ public final class ImportPlanner {
         DerivedService derive(String name, GlobalService service) {
             var ports = service.ports();
             var used = familiesOf(service);
-            var usable = service.endpoints().stream().filter(each -> isServing(each) && isReachableByCloud(each)).toList();
+            var usable =
+                    service.endpoints().stream()
+                            .filter(each -> isServing(each) && isReachableByCloud(each))
+                            .toList();
             var targets = new TreeMap<IpAddress, SortedMap<ServiceSpec.Port, Integer>>();
             for (var family : used) {
                 for (var port : ports) {
-                    var serving = usable.stream().filter(each -> Family.of(each.address()) == family && each.target(port) != 0).toList();
+                    var serving =
+                            usable.stream()
+                                    .filter(each ->
+                                            Family.of(each.address()) == family
+                                                    && each.target(port) != 0)
+                                    .toList();
                     for (var endpoint : GlobalService.nearest(serving)) {
-                        targets.computeIfAbsent(endpoint.address(), _ -> new TreeMap<>()).put(port, endpoint.target(port));
+                        targets.computeIfAbsent(endpoint.address(), _ -> new TreeMap<>())
+                                .put(port, endpoint.target(port));
                     }
                 }
             }
-            var backends = targets.entrySet().stream().map(each -> new Backend(each.getKey(), each.getValue())).toList();
-            return new DerivedService(service.namespace(), name, ports, service.affinitySeconds(), used, backends);
+            var backends =
+                    targets.entrySet().stream()
+                            .map(each -> new Backend(each.getKey(), each.getValue()))
+                            .toList();
+            return new DerivedService(
+                    service.namespace(), name, ports, service.affinitySeconds(), used, backends);
         }
 
         /**
@@ -367,7 +459,9 @@ public final class ImportPlanner {
             var exported =
                     familiesOf(
                             service.merged().stream()
-                                    .flatMap(each -> Stream.ofNullable(clusterSet.clusters().get(each.cluster())))
+                                    .flatMap(each ->
+                                            Stream.ofNullable(
+                                                    clusterSet.clusters().get(each.cluster())))
                                     .flatMap(each -> each.admission().podCidrs().stream())
                                     .map(Cidr::base));
             var common = families.stream().filter(exported::contains).toList();
@@ -378,7 +472,10 @@ public final class ImportPlanner {
             var cluster = endpoint.exporter().cluster();
             return !endpoint.exporter().isRemote()
                     || (imported.reaches(cluster)
-                            && isWithin(endpoint.address(), reachableByCloud.computeIfAbsent(cluster, this::prefixesSharedWithCloud)));
+                            && isWithin(
+                                    endpoint.address(),
+                                    reachableByCloud.computeIfAbsent(
+                                            cluster, this::prefixesSharedWithCloud)));
         }
 
         private List<Cidr> prefixesSharedWithCloud(String cluster) {
@@ -387,7 +484,8 @@ public final class ImportPlanner {
             return own == null || other == null
                     ? List.of()
                     : own.admission().communities().entrySet().stream()
-                            .filter(community -> community.getValue().contains(ClusterAdmission.CLOUD_MEMBER))
+                            .filter(community ->
+                                    community.getValue().contains(ClusterAdmission.CLOUD_MEMBER))
                             .flatMap(community -> other.podCidrs(community.getKey()).stream())
                             .toList();
         }

@@ -111,21 +111,25 @@ final class ConflictErrors {
     static ManifestError invalidRemoteMember(ValueWithLocation<String> member) {
         return member.location()
                 .error(
-                        "Community member %s is ignored, because it has no valid node name".formatted(member.value()),
+                        "Community member %s is ignored, because it has no valid node name"
+                                .formatted(member.value()),
                         "use at most 253 lower-case letters, digits, '-' and '.'");
     }
 
     static ManifestError sharedCommunityNameTooLong(ValueWithLocation<String> member) {
         return member.location()
                 .error(
-                        "Community member %s is ignored, because the Community's name is too long for other clusters".formatted(member.value()),
-                        "use a name of at most %d characters".formatted(ClusterSetIntent.MAX_COMMUNITY_NAME));
+                        "Community member %s is ignored, because the Community's name is too long for other clusters"
+                                .formatted(member.value()),
+                        "use a name of at most %d characters"
+                                .formatted(ClusterSetIntent.MAX_COMMUNITY_NAME));
     }
 
     static ManifestError edgeNamedConnector(ValueWithLocation<String> member) {
         return member.location()
                 .error(
-                        "edge %s is not connected to other clusters, because for them its name means all cloud pods".formatted(member.value()),
+                        "edge %s is not connected to other clusters, because for them its name means all cloud pods"
+                                .formatted(member.value()),
                         "rename the edge");
     }
 

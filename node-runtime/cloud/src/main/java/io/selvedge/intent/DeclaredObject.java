@@ -289,7 +289,11 @@ public sealed interface DeclaredObject {
      * @param exportNamespaces the namespaces from which the cluster may export Services; empty if
      *     the object sets no limit
      */
-    record OfCluster(String name, SourceLocation location, List<ValueWithLocation<Cidr>> cidrs, SortedSet<String> exportNamespaces)
+    record OfCluster(
+            String name,
+            SourceLocation location,
+            List<ValueWithLocation<Cidr>> cidrs,
+            SortedSet<String> exportNamespaces)
             implements DeclaredObject {
         @Override
         public String title() {

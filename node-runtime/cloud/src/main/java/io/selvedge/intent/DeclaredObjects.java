@@ -30,7 +30,8 @@ public sealed interface DeclaredObjects {
 
         /**
          * Returns whether the source certainly has no object with the given kind and name. An
-         * invalid object exists, and an unparsed file or a kind that cannot be listed may contain it.
+         * invalid object exists, and an unparsed file or a kind that cannot be listed may contain
+         * it.
          */
         public boolean lacks(String kind, String name) {
             var key = DeclaredObject.key(kind, name);

@@ -378,7 +378,10 @@ public final class IntentAssembler {
     private ClusterSetIntent clusterSet(OfFabric fabric, SortedSet<String> deletedNodes) {
         var clusters = new TreeMap<String, ClusterSetIntent.DeclaredCluster>();
         for (var cluster : objects.all(OfCluster.class)) {
-            clusters.put(cluster.name(), new ClusterSetIntent.DeclaredCluster(ValueWithLocation.values(cluster.cidrs()), cluster.exportNamespaces()));
+            clusters.put(
+                    cluster.name(),
+                    new ClusterSetIntent.DeclaredCluster(
+                            ValueWithLocation.values(cluster.cidrs()), cluster.exportNamespaces()));
         }
         var shared = new TreeMap<String, SortedSet<String>>();
         for (var community : objects.all(OfCommunity.class)) {
@@ -389,11 +392,19 @@ public final class IntentAssembler {
         }
         var nodeCidrs = new TreeSet<>(fabric.nodeCidrs().cloud());
         nodeCidrs.addAll(fabric.nodeCidrs().edges());
-        return new ClusterSetIntent(fabric.zone(), fabric.region(), nodeCidrs, clusters, shared, deletedNodes, new TreeMap<>());
+        return new ClusterSetIntent(
+                fabric.zone(),
+                fabric.region(),
+                nodeCidrs,
+                clusters,
+                shared,
+                deletedNodes,
+                new TreeMap<>());
     }
 
     /** Returns the usable members of a Community, or none if no member is in another cluster. */
-    private SortedSet<String> sharedMembers(String own, OfCommunity community, Set<String> clusters) {
+    private SortedSet<String> sharedMembers(
+            String own, OfCommunity community, Set<String> clusters) {
         var members = new TreeSet<String>();
         var local = new ArrayList<ValueWithLocation<String>>();
         for (var member : community.members()) {
@@ -401,13 +412,15 @@ public final class IntentAssembler {
             if (cluster.equals(own)) {
                 local.add(member);
             } else if (clusters.contains(cluster)) {
-              if (community.name().length() > ClusterSetIntent.MAX_COMMUNITY_NAME) {
-                objects.report(ConflictErrors.sharedCommunityNameTooLong(member));
-            } else if (!NODE_NAME.matcher(member.value().substring(cluster.length() + 1)).matches()) {
-                objects.report(ConflictErrors.invalidRemoteMember(member));
-            } else {
-                members.add(member.value());
-            }
+                if (community.name().length() > ClusterSetIntent.MAX_COMMUNITY_NAME) {
+                    objects.report(ConflictErrors.sharedCommunityNameTooLong(member));
+                } else if (!NODE_NAME
+                        .matcher(member.value().substring(cluster.length() + 1))
+                        .matches()) {
+                    objects.report(ConflictErrors.invalidRemoteMember(member));
+                } else {
+                    members.add(member.value());
+                }
             }
         }
         if (members.isEmpty()) {
@@ -416,7 +429,9 @@ public final class IntentAssembler {
         for (var member : local) {
             var name = member.value().substring(own.length() + 1);
             var node = node(name);
-            if (node == null ? name.equals(ANY_CONNECTOR) : node.isEdge() != name.equals(ANY_CONNECTOR)) {
+            if (node == null
+                    ? name.equals(ANY_CONNECTOR)
+                    : node.isEdge() != name.equals(ANY_CONNECTOR)) {
                 members.add(member.value());
             } else if (node != null) {
                 objects.report(

@@ -109,7 +109,8 @@ public enum IntentKind implements ApiKind {
 
     /**
      * Excludes the objects that Selvedge writes for global services. They are output, so they must
-     * not become endpoints or warnings. A derived Service is included, because it provides an address.
+     * not become endpoints or warnings. A derived Service is included, because it provides an
+     * address.
      */
     @Override
     public @Nullable String selector() {

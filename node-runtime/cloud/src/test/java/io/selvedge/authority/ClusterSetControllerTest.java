@@ -30,7 +30,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests the authorities of a host and a member, from their manifests to what their nodes trust. */
 class ClusterSetControllerTest {
     private static final String SHANGHAI = cluster("shanghai", "");
-    private static final String ALL = community("beijing.connector, shanghai.connector, shanghai.edge2");
+    private static final String ALL =
+            community("beijing.connector, shanghai.connector, shanghai.edge2");
 
     @TempDir private Path temp;
     private FakeClusterAuthority host;
@@ -44,9 +45,13 @@ class ClusterSetControllerTest {
 
     @Test
     void standaloneFabricPublishesNothingEvenWithTheClusterThatFabEdgeCreates() throws Exception {
-        declare(cluster("beijing", "cidrs: [10.100.0.0/16], token: x, endpoints: [{ name: beijing.connector }]"));
+        declare(
+                cluster(
+                        "beijing",
+                        "cidrs: [10.100.0.0/16], token: x, endpoints: [{ name: beijing.connector }]"));
 
-        assertThat(host.entities.journals().keySet()).noneMatch(id -> id.kind() == EntityKind.MEMBERSHIP);
+        assertThat(host.entities.journals().keySet())
+                .noneMatch(id -> id.kind() == EntityKind.MEMBERSHIP);
         assertThat(host.problems).isEmpty();
         assertThat(host.store.directory()).doesNotExist();
     }
@@ -58,11 +63,17 @@ class ClusterSetControllerTest {
         var profile = Objects.requireNonNull(host.cluster("beijing").profile());
         assertThat(profile.zone()).isEqualTo("zone-beijing");
         assertThat(profile.region()).isEqualTo("china");
-        assertThat(profile.connectors()).singleElement().satisfies(connector -> {
-            assertThat(connector.ikeKey()).isEqualTo(host.grant("cloud1").ikeKey());
-            assertThat(connector.publicPort()).isEqualTo(4501);
-        });
-        assertThat(host.problems).hasSize(2).allMatch(problem -> problem.startsWith("more.yaml:2:") && problem.contains("cluster shanghai has not joined yet"));
+        assertThat(profile.connectors())
+                .singleElement()
+                .satisfies(connector -> {
+                    assertThat(connector.ikeKey()).isEqualTo(host.grant("cloud1").ikeKey());
+                    assertThat(connector.publicPort()).isEqualTo(4501);
+                });
+        assertThat(host.problems)
+                .hasSize(2)
+                .allMatch(problem ->
+                        problem.startsWith("more.yaml:2:")
+                                && problem.contains("cluster shanghai has not joined yet"));
 
         declare("");
         assertThat(host.view().clusterSet().isMember()).isFalse();
@@ -73,7 +84,8 @@ class ClusterSetControllerTest {
         connect();
 
         for (var side : List.of(host, member)) {
-            assertThat(side.cluster("shanghai").podCidrs("all")).hasToString("[10.101.0.0/24, 10.101.128.0/24]");
+            assertThat(side.cluster("shanghai").podCidrs("all"))
+                    .hasToString("[10.101.0.0/24, 10.101.128.0/24]");
             assertThat(side.cluster("beijing").podCidrs("all")).hasToString("[10.100.0.0/24]");
             assertThat(side.problems).isEmpty();
         }
@@ -90,29 +102,45 @@ class ClusterSetControllerTest {
     @Test
     void cloudNodesAndUnknownEdgesAreReportedOnBothSides() throws Exception {
         connect();
-        declare(SHANGHAI + community("beijing.cloud1, shanghai.cloud1, shanghai.EDGE, wuhan.edge1"));
+        declare(
+                SHANGHAI
+                        + community("beijing.cloud1, shanghai.cloud1, shanghai.EDGE, wuhan.edge1"));
         member.gossip(host);
 
         assertThat(host.problems)
                 .satisfiesExactly(
-                        problem -> assertThat(problem).contains("members[0]", "write beijing.connector"),
+                        problem ->
+                                assertThat(problem)
+                                        .contains("members[0]", "write beijing.connector"),
                         problem -> assertThat(problem).contains("members[2]", "no valid node name"),
-                        problem -> assertThat(problem).contains("members[3]", "no Cluster named wuhan"),
-                        problem -> assertThat(problem).contains("members[1]", "write shanghai.connector"));
-        assertThat(member.problems).singleElement().asString().contains("lists shanghai.cloud1, which is not an edge");
+                        problem ->
+                                assertThat(problem)
+                                        .contains("members[3]", "no Cluster named wuhan"),
+                        problem ->
+                                assertThat(problem)
+                                        .contains("members[1]", "write shanghai.connector"));
+        assertThat(member.problems)
+                .singleElement()
+                .asString()
+                .contains("lists shanghai.cloud1, which is not an edge");
         assertThat(host.cluster("shanghai").podCidrs("all")).isEmpty();
     }
 
     @Test
     void clusterObjectsHaveNoEffectOnAMember() throws Exception {
         connect();
-        member.moreYaml = cluster("suzhou", "") + cluster("shanghai", "") + community("shanghai.edge1, suzhou.edge1");
+        member.moreYaml =
+                cluster("suzhou", "")
+                        + cluster("shanghai", "")
+                        + community("shanghai.edge1, suzhou.edge1");
         member.settle();
 
         assertThat(member.problems)
                 .satisfiesExactly(
                         problem -> assertThat(problem).contains("Cluster suzhou has no effect"),
-                        problem -> assertThat(problem).contains("suzhou.edge1 is ignored", "on host beijing"));
+                        problem ->
+                                assertThat(problem)
+                                        .contains("suzhou.edge1 is ignored", "on host beijing"));
         assertThat(member.view().clusterSet().host()).isEqualTo("beijing");
     }
 
@@ -123,22 +151,34 @@ class ClusterSetControllerTest {
         member.join(host);
         new FakeClusterAuthority(temp.resolve("suzhou"), "suzhou", 2).join(host);
 
-        declare(suzhou + cluster("shanghai", "cidrs: [10.101.0.0/16, 10.200.0.0/16], exportNamespaces: [shop]"));
+        declare(
+                suzhou
+                        + cluster(
+                                "shanghai",
+                                "cidrs: [10.101.0.0/16, 10.200.0.0/16], exportNamespaces: [shop]"));
         assertThat(host.cluster("shanghai").admission().exportNamespaces()).containsExactly("shop");
 
         declare(suzhou + cluster("shanghai", "cidrs: [10.101.0.0/16, 10.102.4.0/24]"));
-        assertThat(host.cluster("shanghai").admission().podCidrs()).hasToString("[10.101.0.0/16, 10.200.0.0/16]");
-        assertThat(host.problems).singleElement().asString()
-                .contains("pod CIDR 10.102.4.0/24 of cluster shanghai overlaps pod CIDR 10.102.0.0/16 of cluster suzhou");
+        assertThat(host.cluster("shanghai").admission().podCidrs())
+                .hasToString("[10.101.0.0/16, 10.200.0.0/16]");
+        assertThat(host.problems)
+                .singleElement()
+                .asString()
+                .contains(
+                        "pod CIDR 10.102.4.0/24 of cluster shanghai overlaps pod CIDR 10.102.0.0/16 of cluster suzhou");
     }
 
     @Test
     void fabricCannotGrowIntoTheRangeOfAnotherCluster() throws Exception {
         connect();
-        member.fabricYaml = member.fabricYaml.replace("[10.96.0.0/16]", "[10.96.0.0/16, 10.100.8.0/24]");
+        member.fabricYaml =
+                member.fabricYaml.replace("[10.96.0.0/16]", "[10.96.0.0/16, 10.100.8.0/24]");
         member.settle();
 
-        assertThat(member.problems).singleElement().asString().contains("10.100.8.0/24 of cluster shanghai overlaps pod CIDR 10.100.0.0/16");
+        assertThat(member.problems)
+                .singleElement()
+                .asString()
+                .contains("10.100.8.0/24 of cluster shanghai overlaps pod CIDR 10.100.0.0/16");
         assertThat(member.view().clusterSet().clusters()).containsKey("beijing");
     }
 
@@ -154,8 +194,12 @@ class ClusterSetControllerTest {
         declare(SHANGHAI + ALL);
         member.gossip(host);
 
-        assertThat(host.view().clusterSet().problems()).containsEntry("shanghai", ClusterSetView.REMOVED);
-        assertThat(member.problems).singleElement().asString().contains("host beijing has removed this cluster");
+        assertThat(host.view().clusterSet().problems())
+                .containsEntry("shanghai", ClusterSetView.REMOVED);
+        assertThat(member.problems)
+                .singleElement()
+                .asString()
+                .contains("host beijing has removed this cluster");
         assertThat(member.grant("edge2").communities()).isEmpty();
     }
 
@@ -163,7 +207,9 @@ class ClusterSetControllerTest {
     void hostRemovesAMemberThatLeftAndAdmitsItAgain() throws Exception {
         connect();
         leave();
-        assertThat(member.view().clusterSet().clusters()).as("the tunnel delivers the last profile").containsKey("beijing");
+        assertThat(member.view().clusterSet().clusters())
+                .as("the tunnel delivers the last profile")
+                .containsKey("beijing");
         member.gossip(host);
 
         assertThat(host.store.read().state().activeMembers()).isEmpty();
@@ -214,7 +260,8 @@ class ClusterSetControllerTest {
         other.moreYaml = SHANGHAI;
         member.join(other);
 
-        assertThat(member.view().clusterSet().remoteCidrs()).hasToString("[10.100.0.0/16, 10.104.0.0/16]");
+        assertThat(member.view().clusterSet().remoteCidrs())
+                .hasToString("[10.100.0.0/16, 10.104.0.0/16]");
     }
 
     @Test
@@ -223,7 +270,10 @@ class ClusterSetControllerTest {
         declare("");
         assertThat(host.view().clusterSet().remoteCidrs()).hasToString("[10.101.0.0/16]");
 
-        host.store.update(state -> state.with(Objects.requireNonNull(state.members().get("shanghai")).withCidrsReleased()));
+        host.store.update(state ->
+                state.with(
+                        Objects.requireNonNull(state.members().get("shanghai"))
+                                .withCidrsReleased()));
         host.settle();
         assertThat(host.view().clusterSet().remoteCidrs()).isEmpty();
     }
@@ -232,13 +282,19 @@ class ClusterSetControllerTest {
     void joiningAgainIsNotUndoneByTheLastProfileOfThePreviousMembership() throws Exception {
         connect();
         leave();
-        host.receive(member.node.values().stream().filter(record -> record.scope().equals(new Scope.OfCluster("shanghai"))).toList());
+        host.receive(
+                member.node.values().stream()
+                        .filter(record -> record.scope().equals(new Scope.OfCluster("shanghai")))
+                        .toList());
 
         member.join(host);
         assertConnected();
 
         leave();
-        host.receive(member.node.values().stream().filter(record -> record.scope().equals(new Scope.OfCluster("shanghai"))).toList());
+        host.receive(
+                member.node.values().stream()
+                        .filter(record -> record.scope().equals(new Scope.OfCluster("shanghai")))
+                        .toList());
         member = new FakeClusterAuthority(temp.resolve("reinstalled"), "shanghai", 1);
         member.join(host);
         assertConnected();
@@ -259,16 +315,25 @@ class ClusterSetControllerTest {
         var retired = KeyFixtures.signer();
         var added = KeyFixtures.signer();
         member.trust(2, member.authority, retired, added);
-        member.receive(List.of(member.root.sign(
-                new Subject("shanghai", "key:" + retired.key().hex()), new Scope.Fabric(), new RecordVersion(1, 1), new Payload.Revocation(retired.key(), "lost"))));
+        member.receive(
+                List.of(
+                        member.root.sign(
+                                new Subject("shanghai", "key:" + retired.key().hex()),
+                                new Scope.Fabric(),
+                                new RecordVersion(1, 1),
+                                new Payload.Revocation(retired.key(), "lost"))));
         KeyFixtures.register(member.registrations.directory(), "cloud1");
         member.gossip(host);
 
-        assertThat(host.cluster("shanghai").authorities()).contains(added.key()).doesNotContain(retired.key());
+        assertThat(host.cluster("shanghai").authorities())
+                .contains(added.key())
+                .doesNotContain(retired.key());
 
         host.node.keySet().removeIf(slot -> slot.subject().cluster().equals("shanghai"));
         host.restart(host.entities.history());
-        assertThat(host.cluster("shanghai").connectors()).extracting(ClusterProfile.Connector::ikeKey).containsExactly(member.grant("cloud1").ikeKey());
+        assertThat(host.cluster("shanghai").connectors())
+                .extracting(ClusterProfile.Connector::ikeKey)
+                .containsExactly(member.grant("cloud1").ikeKey());
     }
 
     @Test
@@ -292,7 +357,9 @@ class ClusterSetControllerTest {
 
         assertConnected();
         assertThat(member.store.read().state().isMember()).isTrue();
-        assertThat(host.store.read().state().activeMembers()).extracting(JoinedMember::root).containsExactly(member.root.key());
+        assertThat(host.store.read().state().activeMembers())
+                .extracting(JoinedMember::root)
+                .containsExactly(member.root.key());
     }
 
     @Test
@@ -307,20 +374,31 @@ class ClusterSetControllerTest {
         host.store.restore(files);
         host.restart(journal);
 
-        assertThat(host.view().clusterSet().problems()).containsEntry("shanghai", ClusterSetView.REMOVED);
+        assertThat(host.view().clusterSet().problems())
+                .containsEntry("shanghai", ClusterSetView.REMOVED);
         assertThat(host.store.isRestored()).isFalse();
     }
 
     @Test
     void oversizedRecordsAreTruncatedAndReported() throws Exception {
         connect();
-        var edges = IntStream.range(0, 300).mapToObj("shanghai.x%050d"::formatted).collect(Collectors.joining(", "));
+        var edges =
+                IntStream.range(0, 300)
+                        .mapToObj("shanghai.x%050d"::formatted)
+                        .collect(Collectors.joining(", "));
         declare(SHANGHAI + community("beijing.connector, shanghai.connector, " + edges));
         member.gossip(host);
 
-        assertThat(host.problems).anyMatch(problem -> problem.contains("the admission of cluster shanghai exceeds the limit of 12288 bytes"));
-        assertThat(member.problems).anyMatch(problem -> problem.contains("the profile of this cluster exceeds the limit"));
-        assertThat(host.cluster("shanghai").podCidrs("all")).as("edge2 is removed").hasToString("[10.101.0.0/24]");
+        assertThat(host.problems)
+                .anyMatch(problem ->
+                        problem.contains(
+                                "the admission of cluster shanghai exceeds the limit of 12288 bytes"));
+        assertThat(member.problems)
+                .anyMatch(problem ->
+                        problem.contains("the profile of this cluster exceeds the limit"));
+        assertThat(host.cluster("shanghai").podCidrs("all"))
+                .as("edge2 is removed")
+                .hasToString("[10.101.0.0/24]");
     }
 
     @Test
@@ -332,11 +410,17 @@ class ClusterSetControllerTest {
                 .containsExactly(
                         "pod CIDR 10.96.3.0/24 of cluster a overlaps Service, fabric or node CIDR 10.96.0.0/16 of cluster beijing",
                         "Service, fabric or node CIDR 10.100.0.0/20 of cluster a overlaps pod CIDR 10.100.0.0/16 of cluster beijing");
-        assertThat(ranges("a", "244.1.0.0/16", "10.96.0.0/16").overlaps(others)).singleElement().asString().contains("244.0.0.0/6");
+        assertThat(ranges("a", "244.1.0.0/16", "10.96.0.0/16").overlaps(others))
+                .singleElement()
+                .asString()
+                .contains("244.0.0.0/6");
     }
 
     private static ClusterRanges ranges(String name, String pods, String reserved) {
-        return new ClusterRanges(name, new TreeSet<>(List.of(Cidr.parse(pods))), new TreeSet<>(List.of(Cidr.parse(reserved))));
+        return new ClusterRanges(
+                name,
+                new TreeSet<>(List.of(Cidr.parse(pods))),
+                new TreeSet<>(List.of(Cidr.parse(reserved))));
     }
 
     private void connect() throws Exception {
@@ -376,10 +460,12 @@ class ClusterSetControllerTest {
     }
 
     private static String cluster(String name, String spec) {
-        return "--- { apiVersion: fabedge.io/v1alpha1, kind: Cluster, metadata: { name: %s }, spec: { %s } }\n".formatted(name, spec);
+        return "--- { apiVersion: fabedge.io/v1alpha1, kind: Cluster, metadata: { name: %s }, spec: { %s } }\n"
+                .formatted(name, spec);
     }
 
     private static String community(String members) {
-        return "--- { apiVersion: fabedge.io/v1alpha1, kind: Community, metadata: { name: all }, spec: { members: [%s] } }\n".formatted(members);
+        return "--- { apiVersion: fabedge.io/v1alpha1, kind: Community, metadata: { name: all }, spec: { members: [%s] } }\n"
+                .formatted(members);
     }
 }

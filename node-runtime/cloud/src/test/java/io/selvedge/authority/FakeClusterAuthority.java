@@ -59,7 +59,8 @@ final class FakeClusterAuthority {
     String moreYaml = "";
 
     private final ClusterSetRecords records =
-            new ClusterSetRecords(this::view, writer -> CompletableFuture.completedFuture(signedBy(writer)));
+            new ClusterSetRecords(
+                    this::view, writer -> CompletableFuture.completedFuture(signedBy(writer)));
     private final EffectiveIntentBuilder manifests;
     private IntentReconciler reconciler;
     private ClusterSetController controller;
@@ -68,7 +69,8 @@ final class FakeClusterAuthority {
     FakeClusterAuthority(Path directory, String name, int number) throws Exception {
         this.name = name;
         store = ClusterSetStore.in(directory);
-        registrations = new RegistrationStore(Files.createDirectories(directory.resolve("registrations")));
+        registrations =
+                new RegistrationStore(Files.createDirectories(directory.resolve("registrations")));
         manifests = new EffectiveIntentBuilder(directory.resolve("last-good"), _ -> List.of());
         for (var each : List.of("cloud1", "edge1", "edge2")) {
             KeyFixtures.register(registrations.directory(), each);
@@ -93,7 +95,9 @@ final class FakeClusterAuthority {
                         .replace("NAME", name)
                         .replace("PODS", "10." + (100 + number));
         entities = new InMemoryAuthority(name, authority, new SplittableRandom(1));
-        reconciler = new IntentReconciler(new InMemoryEntityClient(entities), name, new SplittableRandom(1));
+        reconciler =
+                new IntentReconciler(
+                        new InMemoryEntityClient(entities), name, new SplittableRandom(1));
         controller = new ClusterSetController(store, reconciler, records, this::receive);
         trust(1, authority);
         settle();
@@ -103,13 +107,19 @@ final class FakeClusterAuthority {
     void restart(List<InMemoryAuthority.JournaledEvent> journal) throws Exception {
         entities = new InMemoryAuthority(name, authority, new SplittableRandom(1));
         entities.restore(journal);
-        reconciler = new IntentReconciler(new InMemoryEntityClient(entities), name, new SplittableRandom(1));
+        reconciler =
+                new IntentReconciler(
+                        new InMemoryEntityClient(entities), name, new SplittableRandom(1));
         controller = new ClusterSetController(store, reconciler, records, this::receive);
         settle();
     }
 
     void trust(long version, RecordSigner... authorities) {
-        var listed = Stream.of(authorities).map(each -> new Payload.TrustBundle.Authority(each.key(), new AuthorityConstraints.Unconstrained()));
+        var listed =
+                Stream.of(authorities)
+                        .map(each ->
+                                new Payload.TrustBundle.Authority(
+                                        each.key(), new AuthorityConstraints.Unconstrained()));
         receive(List.of(new OfflineRootKey(root, name).trust(version, listed.toList())));
     }
 
@@ -118,28 +128,53 @@ final class FakeClusterAuthority {
     }
 
     void receive(Collection<SignedRecord> received) {
-        received.forEach(record -> node.merge(record.slot(), record, (old, now) -> now.version().compareTo(old.version()) > 0 ? now : old));
+        received.forEach(record ->
+                node.merge(
+                        record.slot(),
+                        record,
+                        (old, now) -> now.version().compareTo(old.version()) > 0 ? now : old));
     }
 
     private List<SignedRecord> signedBy(RecordPublicKey writer) {
-        return node.values().stream().filter(record -> record.header().writer().equals(writer)).toList();
+        return node.values().stream()
+                .filter(record -> record.header().writer().equals(writer))
+                .toList();
     }
 
-    /** Reconciles in the same order as the {@link IntentController}, until the view stops changing. */
+    /**
+     * Reconciles in the same order as the {@link IntentController}, until the view stops changing.
+     */
     void settle() throws Exception {
         do {
             problems.clear();
-            var snapshot = DeclaredObjects.Snapshot.concat(List.of(
-                    ManifestReader.read("fabric.yaml", fabricYaml),
-                    moreYaml.isEmpty() ? new DeclaredObjects.Snapshot(List.of(), List.of()) : ManifestReader.read("more.yaml", moreYaml)));
-            var loaded = (IntentResult.Loaded) manifests.update("test", RemoteRangeCheck.check(snapshot, view(), declared));
+            var snapshot =
+                    DeclaredObjects.Snapshot.concat(
+                            List.of(
+                                    ManifestReader.read("fabric.yaml", fabricYaml),
+                                    moreYaml.isEmpty()
+                                            ? new DeclaredObjects.Snapshot(List.of(), List.of())
+                                            : ManifestReader.read("more.yaml", moreYaml)));
+            var loaded =
+                    (IntentResult.Loaded)
+                            manifests.update(
+                                    "test", RemoteRangeCheck.check(snapshot, view(), declared));
             declared = loaded.intent().clusterSet();
             var keys = registrations.read();
             reconciler.recoverRecords(signedBy(authority.key()));
-            var plan = controller.plan(keys.withoutRevoked(loaded.intent()), cluster -> snapshot.lacks("Cluster", cluster), problems::add);
+            var plan =
+                    controller.plan(
+                            keys.withoutRevoked(loaded.intent()),
+                            cluster -> snapshot.lacks("Cluster", cluster),
+                            problems::add);
             loaded.errors().forEach(error -> problems.add(error.toString()));
             plan.problems().forEach(problem -> problems.add(problem.at(loaded.good()).toString()));
-            problems.addAll(reconciler.reconcile(new IntentReconciler.DesiredState(plan.intent(), keys.byNode(), keys.revoked(), new TreeSet<>())));
+            problems.addAll(
+                    reconciler.reconcile(
+                            new IntentReconciler.DesiredState(
+                                    plan.intent(),
+                                    keys.byNode(),
+                                    keys.revoked(),
+                                    new TreeSet<>())));
             receive(reconciler.published());
         } while (controller.isOutdated());
     }
@@ -170,14 +205,24 @@ final class FakeClusterAuthority {
     }
 
     private List<SignedRecord> shared() {
-        return node.values().stream().filter(record -> record.scope() instanceof Scope.ClusterSet || record.scope() instanceof Scope.OfCluster).toList();
+        return node.values().stream()
+                .filter(record ->
+                        record.scope() instanceof Scope.ClusterSet
+                                || record.scope() instanceof Scope.OfCluster)
+                .toList();
     }
 
     TrustedCluster cluster(String cluster) {
-        return Objects.requireNonNull(view().clusterSet().clusters().get(cluster), () -> view().clusterSet().problems().toString());
+        return Objects.requireNonNull(
+                view().clusterSet().clusters().get(cluster),
+                () -> view().clusterSet().problems().toString());
     }
 
     Payload.NodeGrant grant(String nodeName) {
-        return view().grants().values().stream().map(View.Trusted::payload).filter(grant -> grant.name().equals(nodeName)).findAny().orElseThrow();
+        return view().grants().values().stream()
+                .map(View.Trusted::payload)
+                .filter(grant -> grant.name().equals(nodeName))
+                .findAny()
+                .orElseThrow();
     }
 }

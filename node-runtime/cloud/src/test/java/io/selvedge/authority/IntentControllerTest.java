@@ -113,17 +113,30 @@ class IntentControllerTest {
     @Test
     void publishesDerivedServiceAndRetainsItAfterRestart() throws Exception {
         var directories = AuthorityFixtures.demoDirectories(temp);
-        var enrolled = (Enrolled) OfflineAuthorityRunner.run(directories, journal(directories), new TreeSet<>());
+        var enrolled =
+                (Enrolled)
+                        OfflineAuthorityRunner.run(
+                                directories, journal(directories), new TreeSet<>());
         var ports = new TreeSet<>(List.of(new ServiceSpec.Port("", "TCP", 80, 80, 0)));
-        var derived = new DerivedService("shop", DerivedServiceNames.nearest("till"), ports, 0, List.of(DerivedService.Family.IPV4), List.of());
+        var derived =
+                new DerivedService(
+                        "shop",
+                        DerivedServiceNames.nearest("till"),
+                        ports,
+                        0,
+                        List.of(DerivedService.Family.IPV4),
+                        List.of());
         var stored = new ArrayList<>(enrolled.published());
         withController(
                 directories,
                 enrolled.published(),
                 _ -> {},
-                controller -> controller.updateDerivedServices(new DerivedServiceAllocator.Request(List.of(derived), true)),
+                controller ->
+                        controller.updateDerivedServices(
+                                new DerivedServiceAllocator.Request(List.of(derived), true)),
                 reconciler -> {
-                    await().atMost(Duration.ofSeconds(20)).until(() -> !clusterIps(reconciler, derived).isEmpty());
+                    await().atMost(Duration.ofSeconds(20))
+                            .until(() -> !clusterIps(reconciler, derived).isEmpty());
                     stored.clear();
                     stored.addAll(reconciler.published());
                 });
@@ -135,17 +148,20 @@ class IntentControllerTest {
                 progress::set,
                 _ -> {},
                 reconciler -> {
-                    await().atMost(Duration.ofSeconds(20)).until(() -> progress.get().deliveredId() != null);
+                    await().atMost(Duration.ofSeconds(20))
+                            .until(() -> progress.get().deliveredId() != null);
                     assertThat(clusterIps(reconciler, derived)).hasSize(1);
                     assertThat(newRecords(reconciler, Set.copyOf(stored))).isEmpty();
                 });
     }
 
-    private static List<IpAddress> clusterIps(IntentReconciler reconciler, DerivedService service) throws Exception {
+    private static List<IpAddress> clusterIps(IntentReconciler reconciler, DerivedService service)
+            throws Exception {
         return reconciler.published().stream()
                 .flatMap(record -> record.decode().stream())
                 .flatMap(record ->
-                        record.payload() instanceof ServiceSpec spec && spec.id().equals(service.id())
+                        record.payload() instanceof ServiceSpec spec
+                                        && spec.id().equals(service.id())
                                 ? spec.clusterIps().stream()
                                 : Stream.empty())
                 .toList();
@@ -248,21 +264,44 @@ class IntentControllerTest {
     @Test
     void admitsAClusterFromTheStoreAndRemovesItWithItsManifest() throws Exception {
         var directories = AuthorityFixtures.demoDirectories(temp);
-        var enrolled = (Enrolled) OfflineAuthorityRunner.run(directories, journal(directories), new TreeSet<>());
+        var enrolled =
+                (Enrolled)
+                        OfflineAuthorityRunner.run(
+                                directories, journal(directories), new TreeSet<>());
         var manifest = directories.intent().resolve("shanghai.yaml");
-        Files.writeString(manifest, "{ apiVersion: fabedge.io/v1alpha1, kind: Cluster, metadata: { name: shanghai } }");
+        Files.writeString(
+                manifest,
+                "{ apiVersion: fabedge.io/v1alpha1, kind: Cluster, metadata: { name: shanghai } }");
         var member = new FakeClusterAuthority(temp.resolve("shanghai"), "shanghai", 1);
-        var profile = ClusterProfiles.signForJoin(member.authority, "shanghai", member.view(), member.node.values(), ClusterSetIntent.NONE);
+        var profile =
+                ClusterProfiles.signForJoin(
+                        member.authority,
+                        "shanghai",
+                        member.view(),
+                        member.node.values(),
+                        ClusterSetIntent.NONE);
 
-        withController(directories, enrolled, _ -> {}, reconciler -> {
-            await().atMost(Duration.ofSeconds(20)).until(() -> admissions(reconciler).size() == 1);
-            directories.clusterSet().update(state -> state.admit(member.ranges(), member.root.key(), profile));
-            await().atMost(Duration.ofSeconds(20)).until(() -> admissions(reconciler).size() == 2);
-            assertThat(admissions(reconciler)).noneMatch(ClusterAdmission::removed);
+        withController(
+                directories,
+                enrolled,
+                _ -> {},
+                reconciler -> {
+                    await().atMost(Duration.ofSeconds(20))
+                            .until(() -> admissions(reconciler).size() == 1);
+                    directories
+                            .clusterSet()
+                            .update(state ->
+                                    state.admit(member.ranges(), member.root.key(), profile));
+                    await().atMost(Duration.ofSeconds(20))
+                            .until(() -> admissions(reconciler).size() == 2);
+                    assertThat(admissions(reconciler)).noneMatch(ClusterAdmission::removed);
 
-            Files.delete(manifest);
-            await().atMost(Duration.ofSeconds(20)).until(() -> admissions(reconciler).stream().anyMatch(ClusterAdmission::removed));
-        });
+                    Files.delete(manifest);
+                    await().atMost(Duration.ofSeconds(20))
+                            .until(() ->
+                                    admissions(reconciler).stream()
+                                            .anyMatch(ClusterAdmission::removed));
+                });
     }
 
     private static List<ClusterAdmission> admissions(IntentReconciler reconciler) throws Exception {
@@ -304,7 +343,10 @@ class IntentControllerTest {
                                 cores,
                                 entities,
                                 new ClusterSetRecords(
-                                        () -> View.of(SignedRecords.decoded(stored), cores.signer().key()),
+                                        () ->
+                                                View.of(
+                                                        SignedRecords.decoded(stored),
+                                                        cores.signer().key()),
                                         _ -> CompletableFuture.completedFuture(stored)),
                                 _ -> {},
                                 null,

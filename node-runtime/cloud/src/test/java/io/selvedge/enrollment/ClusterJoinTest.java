@@ -64,14 +64,18 @@ class ClusterJoinTest {
         assertThat(host.invitations().isAnyPending(now.get())).isTrue();
         member.join().join(token);
         for (var side : List.of(host, member)) {
-            assertThat(side.inventory().values()).map(ClusterInventoryEntry::stage).containsExactly(Stage.JOINED, Stage.JOINED);
+            assertThat(side.inventory().values())
+                    .map(ClusterInventoryEntry::stage)
+                    .containsExactly(Stage.JOINED, Stage.JOINED);
             assertThat(side.entry("beijing").isHost()).isTrue();
-            assertThat(side.entry("shanghai").podCidrs()).containsExactly(Cidr.parse("10.245.0.0/16"));
+            assertThat(side.entry("shanghai").podCidrs())
+                    .containsExactly(Cidr.parse("10.245.0.0/16"));
         }
         assertThat(member.entry("beijing").route()).isEqualTo(ClusterRoutes.State.DOWN);
         assertThat(host.invitations().isAnyPending(now.get())).isFalse();
         var impostor = cluster("shanghai", "10.246.0.0/16");
-        assertRejected(() -> impostor.join().join(token), "already used by a cluster with root key");
+        assertRejected(
+                () -> impostor.join().join(token), "already used by a cluster with root key");
 
         assertThat(member.join().leave()).isTrue();
         assertThat(member.entry("shanghai").stage()).isEqualTo(Stage.LEFT);
@@ -90,17 +94,22 @@ class ClusterJoinTest {
     void repeatsTheAnswerOnlyForTheSameRootAndOnlyUntilRemoval() throws IOException {
         var token = host.invite("shanghai");
         host.stall(true);
-        assertThatThrownBy(() -> member.join().join(token)).isNotInstanceOf(JoinRejectedException.class).hasMessageContaining("try again");
+        assertThatThrownBy(() -> member.join().join(token))
+                .isNotInstanceOf(JoinRejectedException.class)
+                .hasMessageContaining("try again");
         assertThat(member.state()).isEqualTo(ClusterSetState.EMPTY);
         host.stall(false);
         var impostor = cluster("shanghai", "10.246.0.0/16");
         assertRejected(() -> impostor.join().join(token), "already used");
         var request = request(member, token).text();
-        assertThat(token.post(JoinClient.CLUSTER_JOIN, request)).isEqualTo(token.post(JoinClient.CLUSTER_JOIN, request));
+        assertThat(token.post(JoinClient.CLUSTER_JOIN, request))
+                .isEqualTo(token.post(JoinClient.CLUSTER_JOIN, request));
         member.join().join(token);
 
         host.invitations().remove("shanghai");
-        assertRejected(() -> token.post(JoinClient.CLUSTER_JOIN, request), "not valid for cluster shanghai");
+        assertRejected(
+                () -> token.post(JoinClient.CLUSTER_JOIN, request),
+                "not valid for cluster shanghai");
         assertThat(host.state().activeMembers()).isEmpty();
     }
 
@@ -114,15 +123,29 @@ class ClusterJoinTest {
                                 "10.244.128.0/17", "pod CIDR 10.244.0.0/16 of cluster beijing",
                                 "10.245.0.0/16", "pod CIDR 10.245.0.0/16 of cluster shanghai",
                                 "10.96.8.0/24", "CIDR 10.96.0.0/16 of cluster beijing",
-                                "192.168.0.0/16", "connector address 192.168.77.2 of cluster beijing")
+                                "192.168.0.0/16",
+                                        "connector address 192.168.77.2 of cluster beijing")
                         .entrySet()) {
-            var ranges = new ClusterRanges("suzhou", new TreeSet<>(Set.of(Cidr.parse(overlap.getKey()))), new TreeSet<>(Set.of(Cidr.parse("10.97.0.0/16"))));
-            var suzhou = clusters.size() > 2 ? clusters.getLast() : cluster("suzhou", "10.246.0.0/16");
+            var ranges =
+                    new ClusterRanges(
+                            "suzhou",
+                            new TreeSet<>(Set.of(Cidr.parse(overlap.getKey()))),
+                            new TreeSet<>(Set.of(Cidr.parse("10.97.0.0/16"))));
+            var suzhou =
+                    clusters.size() > 2 ? clusters.getLast() : cluster("suzhou", "10.246.0.0/16");
             var valid = request(suzhou, token);
-            var request = ClusterJoinRequest.sign(token, ranges, valid.root(), valid.profile(), suzhou.enrollment().authority().signer());
-            assertRejected(() -> token.post(JoinClient.CLUSTER_JOIN, request.text()), overlap.getValue());
+            var request =
+                    ClusterJoinRequest.sign(
+                            token,
+                            ranges,
+                            valid.root(),
+                            valid.profile(),
+                            suzhou.enrollment().authority().signer());
+            assertRejected(
+                    () -> token.post(JoinClient.CLUSTER_JOIN, request.text()), overlap.getValue());
             assertThat(host.entry("suzhou").stage()).isEqualTo(Stage.FAILED);
-            assertThat(host.entry("suzhou").problem()).contains(overlap.getKey(), overlap.getValue());
+            assertThat(host.entry("suzhou").problem())
+                    .contains(overlap.getKey(), overlap.getValue());
         }
         assertThat(host.state()).isEqualTo(before);
         clusters.getLast().join().join(token);
@@ -133,7 +156,9 @@ class ClusterJoinTest {
     void acceptsPublicCidrsOnlyWithinSpecCidrs() throws IOException {
         var suzhou = cluster("suzhou", "11.0.0.0/16");
         var token = host.invite("suzhou");
-        assertRejected(() -> suzhou.join().join(token), "11.0.0.0/16 of cluster suzhou is not a private range");
+        assertRejected(
+                () -> suzhou.join().join(token),
+                "11.0.0.0/16 of cluster suzhou is not a private range");
         host.declare("suzhou", "11.0.0.0/17");
         assertRejected(() -> suzhou.join().join(token), "outside spec.cidrs");
         assertThat(suzhou.state()).isEqualTo(ClusterSetState.EMPTY);
@@ -147,17 +172,56 @@ class ClusterJoinTest {
         var token = host.invite("shanghai");
         var valid = token.invitation();
         var other = host.invite("suzhou");
-        assertRejected(() -> member.join().join(other), "is for cluster suzhou, but this cluster is named shanghai");
-        var renamed = new ClusterToken(host.server().invitationFor("shanghai", valid.expiresAt(), other.invitation().secret()));
+        assertRejected(
+                () -> member.join().join(other),
+                "is for cluster suzhou, but this cluster is named shanghai");
+        var renamed =
+                new ClusterToken(
+                        host.server()
+                                .invitationFor(
+                                        "shanghai",
+                                        valid.expiresAt(),
+                                        other.invitation().secret()));
         assertRejected(() -> member.join().join(renamed), "not valid for cluster shanghai");
         var server = host.server();
-        var otherRoot = new JoinServerInfo("beijing", server.addresses(), server.serverFingerprint(), member.server().root(), server.authority(), server.ca());
-        assertRejected(() -> member.join().join(new ClusterToken(otherRoot.invitationFor("shanghai", valid.expiresAt(), valid.secret()))), "not signed for this token");
-        var otherServer = new JoinServerInfo("beijing", member.server().addresses(), server.serverFingerprint(), server.root(), server.authority(), server.ca());
-        assertThatThrownBy(() -> member.join().join(new ClusterToken(otherServer.invitationFor("shanghai", valid.expiresAt(), valid.secret()))))
+        var otherRoot =
+                new JoinServerInfo(
+                        "beijing",
+                        server.addresses(),
+                        server.serverFingerprint(),
+                        member.server().root(),
+                        server.authority(),
+                        server.ca());
+        assertRejected(
+                () ->
+                        member.join()
+                                .join(
+                                        new ClusterToken(
+                                                otherRoot.invitationFor(
+                                                        "shanghai",
+                                                        valid.expiresAt(),
+                                                        valid.secret()))),
+                "not signed for this token");
+        var otherServer =
+                new JoinServerInfo(
+                        "beijing",
+                        member.server().addresses(),
+                        server.serverFingerprint(),
+                        server.root(),
+                        server.authority(),
+                        server.ca());
+        assertThatThrownBy(() ->
+                        member.join()
+                                .join(
+                                        new ClusterToken(
+                                                otherServer.invitationFor(
+                                                        "shanghai",
+                                                        valid.expiresAt(),
+                                                        valid.secret()))))
                 .isInstanceOf(ConnectException.class)
                 .hasMessageContaining("cannot reach host cluster beijing");
-        assertThatThrownBy(() -> ClusterToken.parse(token.text().substring(0, 200))).hasMessageContaining("incomplete or invalid");
+        assertThatThrownBy(() -> ClusterToken.parse(token.text().substring(0, 200)))
+                .hasMessageContaining("incomplete or invalid");
         assertThat(host.entry("shanghai").problem()).isEmpty();
 
         now.set(valid.expiresAt());
@@ -170,13 +234,30 @@ class ClusterJoinTest {
     void separatesNodeInvitationsFromClusterTokens() throws IOException {
         var token = host.invite("shanghai");
         var node = token.invitation();
-        assertThatThrownBy(() -> Invitation.parse(token.text())).hasMessageContaining("for a cluster, not for a node");
-        assertThatThrownBy(() -> ClusterToken.parse(node.token())).hasMessageContaining("for a node, not for a cluster");
-        assertRejected(() -> new InvitationJoin(node, temp.resolve("node")).join(), "no invitation for shanghai");
+        assertThatThrownBy(() -> Invitation.parse(token.text()))
+                .hasMessageContaining("for a cluster, not for a node");
+        assertThatThrownBy(() -> ClusterToken.parse(node.token()))
+                .hasMessageContaining("for a node, not for a cluster");
+        assertRejected(
+                () -> new InvitationJoin(node, temp.resolve("node")).join(),
+                "no invitation for shanghai");
 
         var secret = Bytes.of(new byte[] {1, 2, 3});
-        host.enrollment().authority().invitations().put(InvitationState.of("shanghai", secret, node.expiresAt()));
-        assertRejected(() -> member.join().join(new ClusterToken(host.server().invitationFor("shanghai", node.expiresAt(), secret))), "not valid for cluster");
+        host.enrollment()
+                .authority()
+                .invitations()
+                .put(InvitationState.of("shanghai", secret, node.expiresAt()));
+        assertRejected(
+                () ->
+                        member.join()
+                                .join(
+                                        new ClusterToken(
+                                                host.server()
+                                                        .invitationFor(
+                                                                "shanghai",
+                                                                node.expiresAt(),
+                                                                secret))),
+                "not valid for cluster");
     }
 
     @Test
@@ -189,10 +270,23 @@ class ClusterJoinTest {
         var key = attacker.enrollment().authority().signer();
         for (var forged :
                 List.of(
-                        new ClusterJoinRequest(earlier.ranges(), victim.secret(), earlier.root(), earlier.profile(), earlier.proof()),
-                        ClusterJoinRequest.sign(token, victim.ranges(), victim.root(), victim.profile(), key),
-                        ClusterJoinRequest.sign(token, victim.ranges(), victim.root(), request(attacker, token).profile(), key))) {
-            assertRejected(() -> token.post(JoinClient.CLUSTER_JOIN, forged.text()), "not signed for this token");
+                        new ClusterJoinRequest(
+                                earlier.ranges(),
+                                victim.secret(),
+                                earlier.root(),
+                                earlier.profile(),
+                                earlier.proof()),
+                        ClusterJoinRequest.sign(
+                                token, victim.ranges(), victim.root(), victim.profile(), key),
+                        ClusterJoinRequest.sign(
+                                token,
+                                victim.ranges(),
+                                victim.root(),
+                                request(attacker, token).profile(),
+                                key))) {
+            assertRejected(
+                    () -> token.post(JoinClient.CLUSTER_JOIN, forged.text()),
+                    "not signed for this token");
         }
         assertThat(host.state()).isEqualTo(ClusterSetState.EMPTY);
         member.join().join(token);
@@ -207,7 +301,13 @@ class ClusterJoinTest {
         }
         var ranges = new ClusterRanges("shanghai", pods, valid.ranges().reservedCidrs());
 
-        assertThatThrownBy(() -> new ClusterJoinRequest(ranges, valid.secret(), valid.root(), valid.profile(), valid.proof()))
+        assertThatThrownBy(() ->
+                        new ClusterJoinRequest(
+                                ranges,
+                                valid.secret(),
+                                valid.root(),
+                                valid.profile(),
+                                valid.proof()))
                 .hasMessageContaining("cluster shanghai has 17 pod CIDRs");
     }
 
@@ -216,27 +316,42 @@ class ClusterJoinTest {
         var suzhou = cluster("suzhou", "10.246.0.0/16");
         var issuedBeforeJoining = member.invite("suzhou");
         member.join().join(host.invite("shanghai"));
-        assertRejected(() -> member.join().join(suzhou.invite("shanghai")), "already a member of host beijing");
+        assertRejected(
+                () -> member.join().join(suzhou.invite("shanghai")),
+                "already a member of host beijing");
         assertRejected(() -> host.join().join(suzhou.invite("beijing")), "is the host of shanghai");
         assertRejected(() -> member.invite("suzhou"), "only a host admits clusters");
-        assertRejected(() -> suzhou.join().join(issuedBeforeJoining), "only a host admits clusters");
+        assertRejected(
+                () -> suzhou.join().join(issuedBeforeJoining), "only a host admits clusters");
         assertThat(suzhou.state()).isEqualTo(ClusterSetState.EMPTY);
     }
 
-    private static ClusterJoinRequest request(LoopbackCluster cluster, ClusterToken token) throws IOException {
+    private static ClusterJoinRequest request(LoopbackCluster cluster, ClusterToken token)
+            throws IOException {
         var authority = cluster.enrollment().authority();
         var intent = cluster.enrollment().effectiveIntent();
         var own = AuthorityRecords.await(cluster.enrollment(), _ -> true, "");
-        var profile = ClusterProfiles.signForJoin(authority.signer(), token.cluster(), own.view(), own.records(), intent.clusterSet());
-        return ClusterJoinRequest.sign(token, own.ranges(intent), authority.root(), profile, authority.signer());
+        var profile =
+                ClusterProfiles.signForJoin(
+                        authority.signer(),
+                        token.cluster(),
+                        own.view(),
+                        own.records(),
+                        intent.clusterSet());
+        return ClusterJoinRequest.sign(
+                token, own.ranges(intent), authority.root(), profile, authority.signer());
     }
 
     private static void assertRejected(ThrowingCallable action, String message) {
-        assertThatThrownBy(action).isInstanceOf(JoinRejectedException.class).hasMessageContaining(message);
+        assertThatThrownBy(action)
+                .isInstanceOf(JoinRejectedException.class)
+                .hasMessageContaining(message);
     }
 
     private LoopbackCluster cluster(String name, String podCidr) throws IOException {
-        clusters.add(new LoopbackCluster(temp.resolve("cluster" + clusters.size()), name, podCidr, now::get));
+        clusters.add(
+                new LoopbackCluster(
+                        temp.resolve("cluster" + clusters.size()), name, podCidr, now::get));
         return clusters.getLast();
     }
 }

@@ -3,7 +3,7 @@
 package io.selvedge.enrollment;
 
 import io.selvedge.actors.persistence.JournalSettings;
-import io.selvedge.authority.clusterset.ClusterSetPlanner;
+import io.selvedge.authority.clusterset.ClusterSetAssembler;
 import io.selvedge.authority.clusterset.ClusterSetState;
 import io.selvedge.join.ClusterToken;
 import io.selvedge.join.JoinServerInfo;
@@ -39,7 +39,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * A cluster with one cloud node, whose join listener is on the loopback interface. It signs the
- * output of the real {@link ClusterSetPlanner} instead of running the entities.
+ * output of the real {@link ClusterSetAssembler} instead of running the entities.
  */
 public final class LoopbackCluster implements AutoCloseable {
     private final String name;
@@ -53,7 +53,8 @@ public final class LoopbackCluster implements AutoCloseable {
     private final JoinServerInfo server;
     private long sequence;
 
-    public LoopbackCluster(Path directory, String name, String podCidr, InstantSource clock) throws IOException {
+    public LoopbackCluster(Path directory, String name, String podCidr, InstantSource clock)
+            throws IOException {
         this.name = name;
         this.directory = directory;
         this.clock = clock;
@@ -77,11 +78,22 @@ public final class LoopbackCluster implements AutoCloseable {
                         .formatted(name, podCidr, Cidr.parse(podCidr).block(24, 0)));
         var random = new SecureRandom();
         var root = RootKeyDirectory.create(directory.resolve("root"), random);
-        var authority = AuthorityDirectory.create(directory.resolve("authority"), root.signer(), name, random);
-        var offline = new OfflineGrantAwaiter(JournalSettings.parse("h2", "", authority.path()), new TreeSet<>());
+        var authority =
+                AuthorityDirectory.create(
+                        directory.resolve("authority"), root.signer(), name, random);
+        var offline =
+                new OfflineGrantAwaiter(
+                        JournalSettings.parse("h2", "", authority.path()), new TreeSet<>());
         var node = directory.resolve("cloud1");
-        records.addAll(new NodeEnrollment(authority, manifests, offline).enroll(new TreeMap<>(Map.of("cloud1", node))).published());
-        enrollment = new NodeEnrollment(authority, manifests, (_, _) -> new GrantAwaiter.Published(publish(), List.of()));
+        records.addAll(
+                new NodeEnrollment(authority, manifests, offline)
+                        .enroll(new TreeMap<>(Map.of("cloud1", node)))
+                        .published());
+        enrollment =
+                new NodeEnrollment(
+                        authority,
+                        manifests,
+                        (_, _) -> new GrantAwaiter.Published(publish(), List.of()));
         listener =
                 Objects.requireNonNull(
                         JoinListener.open(
@@ -90,7 +102,12 @@ public final class LoopbackCluster implements AutoCloseable {
                                 enrollment,
                                 TokenAdmission.NONE,
                                 clock));
-        server = new InvitationIssuer(enrollment, List.of("127.0.0.1:" + listener.port()), NodeIdentity.load(node).grant().ikeKey()).endpoint();
+        server =
+                new InvitationIssuer(
+                                enrollment,
+                                List.of("127.0.0.1:" + listener.port()),
+                                NodeIdentity.load(node).grant().ikeKey())
+                        .endpoint();
     }
 
     public NodeEnrollment enrollment() {
@@ -121,13 +138,17 @@ public final class LoopbackCluster implements AutoCloseable {
     public void declare(String cluster, String cidrs) throws IOException {
         Files.writeString(
                 directory.resolve("intent").resolve(cluster + ".yaml"),
-                "{ apiVersion: fabedge.io/v1alpha1, kind: Cluster, metadata: { name: %s }, spec: { cidrs: [%s] } }".formatted(cluster, cidrs));
+                "{ apiVersion: fabedge.io/v1alpha1, kind: Cluster, metadata: { name: %s }, spec: { cidrs: [%s] } }"
+                        .formatted(cluster, cidrs));
     }
 
-    /** Declares an empty Cluster, and returns its token after a round trip through the text form. */
+    /**
+     * Declares an empty Cluster, and returns its token after a round trip through the text form.
+     */
     public ClusterToken invite(String cluster) throws IOException {
         declare(cluster, "");
-        return ClusterToken.parse(invitations().invite(cluster, server, null, clock.instant()).text());
+        return ClusterToken.parse(
+                invitations().invite(cluster, server, null, clock.instant()).text());
     }
 
     public SortedMap<String, ClusterInventoryEntry> inventory() throws IOException {
@@ -144,7 +165,13 @@ public final class LoopbackCluster implements AutoCloseable {
             var state = state();
             records.addAll(state.remoteRecords());
             var view = AuthorityRecords.view(SignedRecords.newest(records), authority.root());
-            var planned = ClusterSetPlanner.plan(enrollment.effectiveIntent(), state, view, List.of(authority.trust()), false);
+            var planned =
+                    ClusterSetAssembler.plan(
+                            enrollment.effectiveIntent(),
+                            state,
+                            view,
+                            List.of(authority.trust()),
+                            false);
             for (var record : planned.intent().clusterSet().records().entrySet()) {
                 if (!record.getValue().equals(published.put(record.getKey(), record.getValue()))) {
                     records.add(sign(authority.signer(), record.getValue()));
@@ -158,9 +185,21 @@ public final class LoopbackCluster implements AutoCloseable {
         sequence += 2;
         var version = new RecordVersion(1, sequence);
         return switch (payload) {
-            case ClusterAdmission admission -> signer.sign(ClusterAdmission.subject(name, admission.name()), new Scope.ClusterSet(), version, payload);
-            case ClusterProfile _ -> signer.sign(ClusterProfile.subject(name), new Scope.OfCluster(name), version, payload);
-            default -> signer.sign(new Subject(name, "membership"), new Scope.Fabric(), version, payload);
+            case ClusterAdmission admission ->
+                    signer.sign(
+                            ClusterAdmission.subject(name, admission.name()),
+                            new Scope.ClusterSet(),
+                            version,
+                            payload);
+            case ClusterProfile _ ->
+                    signer.sign(
+                            ClusterProfile.subject(name),
+                            new Scope.OfCluster(name),
+                            version,
+                            payload);
+            default ->
+                    signer.sign(
+                            new Subject(name, "membership"), new Scope.Fabric(), version, payload);
         };
     }
 

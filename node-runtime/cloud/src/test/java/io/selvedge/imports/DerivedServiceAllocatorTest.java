@@ -21,7 +21,8 @@ import org.junit.jupiter.api.Test;
 
 class DerivedServiceAllocatorTest {
     /** The upper half of this CIDR has three usable addresses. */
-    private static final List<Cidr> CIDRS = List.of(Cidr.parse("10.96.0.0/29"), Cidr.parse("fd00:96::/64"));
+    private static final List<Cidr> CIDRS =
+            List.of(Cidr.parse("10.96.0.0/29"), Cidr.parse("fd00:96::/64"));
 
     private static final DerivedService TILL = derived("till", Family.IPV4);
 
@@ -30,14 +31,16 @@ class DerivedServiceAllocatorTest {
 
     private static DerivedService derived(String name, Family... families) {
         var ports = new TreeSet<>(List.of(new ServiceSpec.Port("", "TCP", 80, 80, 0)));
-        return new DerivedService("shop", DerivedServiceNames.nearest(name), ports, 0, List.of(families), List.of());
+        return new DerivedService(
+                "shop", DerivedServiceNames.nearest(name), ports, 0, List.of(families), List.of());
     }
 
     private SortedMap<String, ServiceIntent> allocate(DerivedService... services) {
         return allocator.addTo(declared, CIDRS, new Request(List.of(services), true));
     }
 
-    private static List<IpAddress> addresses(SortedMap<String, ServiceIntent> services, DerivedService service) {
+    private static List<IpAddress> addresses(
+            SortedMap<String, ServiceIntent> services, DerivedService service) {
         return Objects.requireNonNull(services.get(service.id())).spec().clusterIps();
     }
 
@@ -50,13 +53,24 @@ class DerivedServiceAllocatorTest {
     void allocatesDistinctAddressesAndReportsExhaustion() {
         var first = addresses(allocate(TILL), TILL);
 
-        var all = allocate(derived("a", Family.IPV4), derived("b", Family.IPV4), derived("c", Family.IPV4), TILL);
+        var all =
+                allocate(
+                        derived("a", Family.IPV4),
+                        derived("b", Family.IPV4),
+                        derived("c", Family.IPV4),
+                        TILL);
 
         assertThat(addresses(all, TILL)).isEqualTo(first);
-        assertThat(all.values().stream().flatMap(each -> each.spec().clusterIps().stream()).map(IpAddress::toString))
+        assertThat(
+                        all.values().stream()
+                                .flatMap(each -> each.spec().clusterIps().stream())
+                                .map(IpAddress::toString))
                 .containsExactlyInAnyOrder("10.96.0.4", "10.96.0.5", "10.96.0.6");
         assertThat(all).hasSize(3);
-        assertThat(allocator.problems()).singleElement().asString().contains("no IPv4 address is free");
+        assertThat(allocator.problems())
+                .singleElement()
+                .asString()
+                .contains("no IPv4 address is free");
     }
 
     @Test
@@ -74,9 +88,11 @@ class DerivedServiceAllocatorTest {
     void retainsAddressesAfterRestartUntilRecordsAreLoaded() {
         var other = derived("other", Family.IPV4);
         var address = List.of(IpAddress.parse("10.96.0.2"));
-        Stream.of(TILL.spec(address), other.spec(List.of(IpAddress.parse("10.96.0.3")))).forEach(allocator::resume);
+        Stream.of(TILL.spec(address), other.spec(List.of(IpAddress.parse("10.96.0.3"))))
+                .forEach(allocator::resume);
 
-        assertThat(allocator.addTo(declared, CIDRS, Request.UNKNOWN)).containsOnlyKeys(TILL.id(), other.id());
+        assertThat(allocator.addTo(declared, CIDRS, Request.UNKNOWN))
+                .containsOnlyKeys(TILL.id(), other.id());
         var loaded = allocate(TILL);
         assertThat(loaded).containsOnlyKeys(TILL.id());
         assertThat(addresses(loaded, TILL)).isEqualTo(address);
@@ -93,7 +109,9 @@ class DerivedServiceAllocatorTest {
     void allocatesOneAddressForEachFamily() {
         var dual = derived("till", Family.IPV4, Family.IPV6);
 
-        assertThat(addresses(allocate(dual), dual)).extracting(Family::of).containsExactly(Family.IPV4, Family.IPV6);
+        assertThat(addresses(allocate(dual), dual))
+                .extracting(Family::of)
+                .containsExactly(Family.IPV4, Family.IPV6);
     }
 
     @Test
@@ -101,6 +119,9 @@ class DerivedServiceAllocatorTest {
         declare(TILL.name(), List.of(IpAddress.parse("10.96.0.2")));
 
         assertThat(allocate(TILL)).isEqualTo(declared);
-        assertThat(allocator.problems()).singleElement().asString().contains("rename the declared Service");
+        assertThat(allocator.problems())
+                .singleElement()
+                .asString()
+                .contains("rename the declared Service");
     }
 }

@@ -58,11 +58,20 @@ public final class ImportFixture {
     public void down(TestCluster... clusters) {
         var routes = new TreeMap<String, ClusterRoutes.Route>();
         for (var cluster : List.of(BEIJING, SUZHOU)) {
-            var state = List.of(clusters).contains(cluster) ? ClusterRoutes.State.DOWN : ClusterRoutes.State.DIRECT;
+            var state =
+                    List.of(clusters).contains(cluster)
+                            ? ClusterRoutes.State.DOWN
+                            : ClusterRoutes.State.DIRECT;
             routes.put(cluster.name(), new ClusterRoutes.Route(state, "cloud1", SINCE));
         }
         var self = SHANGHAI.subject(0);
-        store(SHANGHAI.signer(0).sign(self, new Scope.OfNode(self), nextVersion(), new ClusterRoutes(routes)));
+        store(
+                SHANGHAI.signer(0)
+                        .sign(
+                                self,
+                                new Scope.OfNode(self),
+                                nextVersion(),
+                                new ClusterRoutes(routes)));
     }
 
     void edgeDown() {
@@ -78,7 +87,13 @@ public final class ImportFixture {
                 new TreeSet<>(List.of(new ServiceSpec.Port("http", "TCP", 80, targetPort, 0))),
                 0,
                 ServiceSpec.Distribution.EVEN,
-                new TreeSet<>(List.of(new ServiceSpec.Pod(cluster.subject(node), "till-0", cluster.pods(node).address(7), null))),
+                new TreeSet<>(
+                        List.of(
+                                new ServiceSpec.Pod(
+                                        cluster.subject(node),
+                                        "till-0",
+                                        cluster.pods(node).address(7),
+                                        null))),
                 new ServiceSpec.Options(new TreeMap<>(), List.of(), false, false, false, "", true));
     }
 
@@ -88,12 +103,16 @@ public final class ImportFixture {
 
     public void export(TestCluster cluster, ServiceSpec service) {
         var spec = ExportedService.of(service, service.pods()).spec();
-        var copy = exports.of(cluster.name(), "cloud1").toBuilder().put(service.id(), spec, nextVersion());
+        var copy =
+                exports.of(cluster.name(), "cloud1").toBuilder()
+                        .put(service.id(), spec, nextVersion());
         exports = exports.with(cluster.name(), "cloud1", copy.build());
     }
 
     void overBudget(TestCluster cluster, String problem) {
-        exports = new TrustedExports(exports.copies(), new TreeMap<>(Map.of(cluster.name(), problem)));
+        exports =
+                new TrustedExports(
+                        exports.copies(), new TreeMap<>(Map.of(cluster.name(), problem)));
     }
 
     public void withdraw(TestCluster cluster) {

@@ -29,24 +29,48 @@ class ImportPlannerTest {
     private final ImportFixture fixture = new ImportFixture();
 
     private List<String> nearestBackends() {
-        return backends(fixture.till().derived().stream().filter(each -> each.name().equals(DerivedServiceNames.nearest("till"))).findFirst().orElseThrow());
+        return backends(
+                fixture.till().derived().stream()
+                        .filter(each -> each.name().equals(DerivedServiceNames.nearest("till")))
+                        .findFirst()
+                        .orElseThrow());
     }
 
     private static List<String> backends(DerivedService service) {
-        return service.backends().stream().map(each -> each.address() + " " + each.targets().values()).toList();
+        return service.backends().stream()
+                .map(each -> each.address() + " " + each.targets().values())
+                .toList();
     }
 
     private void admitShanghai(List<String> namespaces, String... members) {
         var old = SHANGHAI.admission();
-        var communities = new TreeMap<String, SortedSet<String>>(Map.of("all", new TreeSet<>(List.of(members))));
-        var admission = new ClusterAdmission(old.name(), old.root(), old.podCidrs(), old.reservedCidrs(), old.controlCidr(), new TreeSet<>(namespaces), communities, false);
+        var communities =
+                new TreeMap<String, SortedSet<String>>(
+                        Map.of("all", new TreeSet<>(List.of(members))));
+        var admission =
+                new ClusterAdmission(
+                        old.name(),
+                        old.root(),
+                        old.podCidrs(),
+                        old.reservedCidrs(),
+                        old.controlCidr(),
+                        new TreeSet<>(namespaces),
+                        communities,
+                        false);
         fixture.store(BEIJING.admit(admission, 2));
     }
 
     @Test
     void failsOverFromOwnClusterToZoneToRegion() {
         var old = SUZHOU.profile();
-        var sameZone = new ClusterProfile(SHANGHAI.profile().zone(), old.region(), old.trust(), old.connectors(), old.members(), false);
+        var sameZone =
+                new ClusterProfile(
+                        SHANGHAI.profile().zone(),
+                        old.region(),
+                        old.trust(),
+                        old.connectors(),
+                        old.members(),
+                        false);
         fixture.store(SUZHOU.sign(SUZHOU.authority(), sameZone, 2));
         fixture.declare(till(SHANGHAI, 1, 8080));
         fixture.export(BEIJING, till(BEIJING, 0, 8081));
@@ -61,7 +85,10 @@ class ImportPlannerTest {
         assertThat(nearestBackends()).isEmpty();
         assertThat(fixture.till().exporters())
                 .extracting(Exporter::staleSince)
-                .containsExactly(Instant.parse("2026-01-01T00:00:00Z"), null, Instant.parse("2026-01-01T00:00:00Z"));
+                .containsExactly(
+                        Instant.parse("2026-01-01T00:00:00Z"),
+                        null,
+                        Instant.parse("2026-01-01T00:00:00Z"));
     }
 
     @Test
@@ -91,7 +118,9 @@ class ImportPlannerTest {
         fixture.export(BEIJING, remote.withFrontend(remote.clusterIps(), ports));
 
         assertThat(nearestBackends()).containsExactly("10.100.0.7 [8443]", "10.101.0.7 [8080]");
-        assertThat(fixture.till().conflicts()).extracting(Problem::reason).containsExactly("PortConflict");
+        assertThat(fixture.till().conflicts())
+                .extracting(Problem::reason)
+                .containsExactly("PortConflict");
     }
 
     @Test
@@ -119,14 +148,32 @@ class ImportPlannerTest {
         assertThat(fixture.till().derived()).isEmpty();
 
         admitShanghai(List.of(), "edge1");
-        assertThat(fixture.till().exportProblem()).extracting(Problem::reason).isEqualTo("NoSharedEndpoints");
+        assertThat(fixture.till().exportProblem())
+                .extracting(Problem::reason)
+                .isEqualTo("NoSharedEndpoints");
         admitShanghai(List.of("other"), "connector");
-        assertThat(fixture.till().exportProblem()).extracting(Problem::reason).isEqualTo("NamespaceNotPermitted");
+        assertThat(fixture.till().exportProblem())
+                .extracting(Problem::reason)
+                .isEqualTo("NamespaceNotPermitted");
 
-        var alias = new ServiceSpec.Options(new TreeMap<>(), List.of(), false, false, false, "example.org", true);
-        fixture.declare(new ServiceSpec("shop", "till", List.of(), own.ports(), 0, own.distribution(), new TreeSet<>(), alias));
+        var alias =
+                new ServiceSpec.Options(
+                        new TreeMap<>(), List.of(), false, false, false, "example.org", true);
+        fixture.declare(
+                new ServiceSpec(
+                        "shop",
+                        "till",
+                        List.of(),
+                        own.ports(),
+                        0,
+                        own.distribution(),
+                        new TreeSet<>(),
+                        alias));
         fixture.update();
-        assertThat(fixture.planner().problems()).singleElement().asString().contains(TILL, "ExternalName");
+        assertThat(fixture.planner().problems())
+                .singleElement()
+                .asString()
+                .contains(TILL, "ExternalName");
 
         fixture.declare(ServiceSpec.tombstone("shop", "till"));
         fixture.update();
@@ -137,19 +184,33 @@ class ImportPlannerTest {
     void limitsDerivedServicesOfOtherClusters() {
         var till = till(BEIJING, 0, 8080);
         for (int number = 0; number <= 2_500; number++) {
-            fixture.export(BEIJING, new ServiceSpec("shop", "till-" + number, till.clusterIps(), till.ports(), 0, till.distribution(), till.pods(), till.more()));
+            fixture.export(
+                    BEIJING,
+                    new ServiceSpec(
+                            "shop",
+                            "till-" + number,
+                            till.clusterIps(),
+                            till.ports(),
+                            0,
+                            till.distribution(),
+                            till.pods(),
+                            till.more()));
         }
         fixture.update();
 
         assertThat(fixture.planner().derivedServices()).hasSize(5_000);
-        assertThat(fixture.planner().problems()).singleElement().asString().contains("limit of derived Services");
+        assertThat(fixture.planner().problems())
+                .singleElement()
+                .asString()
+                .contains("limit of derived Services");
     }
 
     @Test
     void leadsDnsServiceToConnectorGateway() {
         fixture.update();
 
-        assertThat(backends(Objects.requireNonNull(fixture.planner().dnsService(List.of(), 1053)))).containsExactly("10.101.0.1 [1053, 1053]");
+        assertThat(backends(Objects.requireNonNull(fixture.planner().dnsService(List.of(), 1053))))
+                .containsExactly("10.101.0.1 [1053, 1053]");
         assertThat(fixture.planner().dnsService(List.of(), 0)).isNull();
     }
 }

@@ -6,8 +6,8 @@ import java.io.IOException;
 import java.net.URI;
 
 /**
- * A single-use secret with which one cluster joins the cluster set of a host cluster. The token pins
- * the key of the host's join server and the host's root key.
+ * A single-use secret with which one cluster joins the cluster set of a host cluster. The token
+ * pins the key of the host's join server and the host's root key.
  *
  * @param invitation the content of the token; its node is the name of the invited cluster
  */
@@ -21,7 +21,8 @@ public record ClusterToken(Invitation invitation) {
     }
 
     /**
-     * Returns an address as {@code host:port}. The default port is added unless the host has a port.
+     * Returns an address as {@code host:port}. The default port is added unless the host has a
+     * port.
      *
      * @throws IllegalArgumentException if the host is neither a host name nor an IP address
      */
@@ -35,7 +36,8 @@ public record ClusterToken(Invitation invitation) {
     private static void requireAddress(String address) {
         var uri = URI.create("https://" + address);
         if (uri.getHost() == null || uri.getPort() < 1 || uri.getPort() > MAX_PORT) {
-            throw new IllegalArgumentException("'%s' is not a host name or IP address with a port".formatted(address));
+            throw new IllegalArgumentException(
+                    "'%s' is not a host name or IP address with a port".formatted(address));
         }
     }
 
@@ -54,7 +56,10 @@ public record ClusterToken(Invitation invitation) {
             var fields = Invitation.decode(PREFIX, text);
             return new ClusterToken(
                     JoinServerInfo.of(fields)
-                            .invitationFor(fields.text("cluster"), fields.instant("until"), fields.bytes("secret")));
+                            .invitationFor(
+                                    fields.text("cluster"),
+                                    fields.instant("until"),
+                                    fields.bytes("secret")));
         } catch (IllegalArgumentException invalid) {
             throw new IllegalArgumentException(
                     ("the cluster token is incomplete or invalid (%s): copy the entire token that"

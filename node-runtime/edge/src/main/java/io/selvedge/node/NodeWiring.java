@@ -157,7 +157,9 @@ record NodeWiring(
                                 new ProbeRate(MonotonicClock::nowMillis, () -> false)),
                         kind ->
                                 probers(
-                                        kind == ClusterProbe.SLOW ? Purpose.IDLE_CLUSTER : Purpose.CLUSTER,
+                                        kind == ClusterProbe.SLOW
+                                                ? Purpose.IDLE_CLUSTER
+                                                : Purpose.CLUSTER,
                                         new ProbeRate(MonotonicClock::nowMillis, () -> false)),
                         UdpIkeProber::new,
                         reflected ->

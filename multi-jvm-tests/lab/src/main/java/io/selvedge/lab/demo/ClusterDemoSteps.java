@@ -34,11 +34,19 @@ record ClusterDemoSteps(LabSession session, Path manifests, Duration outageDurat
                 new Step("start three separate clusters", this::start),
                 new Step("the members join the host while pods ping", ClusterDemoSteps::join),
                 new Step("a pod calls Services in other clusters", ClusterDemoSteps::call),
-                new Step("a global name prefers the nearest cluster", ClusterDemoSteps::preferNearest),
+                new Step(
+                        "a global name prefers the nearest cluster",
+                        ClusterDemoSteps::preferNearest),
                 new Step("the members stay connected without the host", this::disconnectHost),
-                new Step("a pod gets a new address while the host is disconnected", ClusterDemoSteps::movePod),
-                new Step("the host is reconnected and learns the new address", ClusterDemoSteps::reconnectHost),
-                new Step("new connections fail over to the next cluster", ClusterDemoSteps::failOver),
+                new Step(
+                        "a pod gets a new address while the host is disconnected",
+                        ClusterDemoSteps::movePod),
+                new Step(
+                        "the host is reconnected and learns the new address",
+                        ClusterDemoSteps::reconnectHost),
+                new Step(
+                        "new connections fail over to the next cluster",
+                        ClusterDemoSteps::failOver),
                 new ClearTextStep());
     }
 
@@ -46,12 +54,14 @@ record ClusterDemoSteps(LabSession session, Path manifests, Duration outageDurat
         var lab = session.upClusters(manifests, START_TIMEOUT);
         context.setClusters(lab);
         lab.awaitHealthy(START_TIMEOUT);
-        return "all nodes were healthy %.1f s after they started".formatted(session.sinceStart().toMillis() / 1000.0);
+        return "all nodes were healthy %.1f s after they started"
+                .formatted(session.sinceStart().toMillis() / 1000.0);
     }
 
     private static String join(DemoContext context) {
         var lab = context.clusters();
-        var pingers = startPings(context, BJ_EDGE.to(context, BJ_CLOUD), SH_EDGE.to(context, SH_CLOUD));
+        var pingers =
+                startPings(context, BJ_EDGE.to(context, BJ_CLOUD), SH_EDGE.to(context, SH_CLOUD));
         long start = System.nanoTime();
         lab.members().forEach(member -> context.progress().print(lab.join(member, TIMEOUT)));
         lab.awaitConnected(TIMEOUT);
@@ -65,7 +75,8 @@ record ClusterDemoSteps(LabSession session, Path manifests, Duration outageDurat
         client.awaitServedBy("beijing." + WEB, BJ_CLOUD.name());
         client.awaitServedBy("suzhou." + WEB, SZ_CLOUD.name());
         if (BJ_EDGE.reaches(context, SZ_CLOUD) || SZ_CLOUD.reaches(context, BJ_EDGE)) {
-            throw new LabException("bj-edge and sz-cloud reach each other, although they share no Community");
+            throw new LabException(
+                    "bj-edge and sz-cloud reach each other, although they share no Community");
         }
         return ("sh-edge reached bj-cloud at beijing.%1$s and sz-cloud at suzhou.%1$s;"
                         + " bj-edge shares no Community with sz-cloud and cannot reach it")
@@ -84,14 +95,20 @@ record ClusterDemoSteps(LabSession session, Path manifests, Duration outageDurat
 
     /** Leaves the host disconnected for the next step. */
     private String disconnectHost(DemoContext context) {
-        var pingers = startPings(context, SH_EDGE.to(context, SZ_CLOUD), SZ_CLOUD.to(context, SH_CLOUD));
+        var pingers =
+                startPings(context, SH_EDGE.to(context, SZ_CLOUD), SZ_CLOUD.to(context, SH_CLOUD));
         context.lab().cut(NetworkPartition.of(BJ_CLOUD.cluster(), null));
-        context.progress().print("beijing is disconnected; waiting %d s".formatted(outageDuration.toSeconds()));
+        context.progress()
+                .print(
+                        "beijing is disconnected; waiting %d s"
+                                .formatted(outageDuration.toSeconds()));
         Await.sleep(outageDuration);
         requireHostDisconnected(context);
         SH_EDGE.client(context).awaitServedBy(WEB, SZ_CLOUD.name());
         return "none of %d pings between shanghai and suzhou was lost in %d s without beijing"
-                .formatted(DemoContext.totalSent(context.stopAndRequireNoLoss(pingers)), outageDuration.toSeconds());
+                .formatted(
+                        DemoContext.totalSent(context.stopAndRequireNoLoss(pingers)),
+                        outageDuration.toSeconds());
     }
 
     private static String movePod(DemoContext context) {
@@ -140,7 +157,8 @@ record ClusterDemoSteps(LabSession session, Path manifests, Duration outageDurat
 
     private static void requireHostDisconnected(DemoContext context) {
         if (SH_EDGE.reaches(context, BJ_CLOUD)) {
-            throw new LabException("sh-edge reaches bj-cloud, although beijing should be disconnected");
+            throw new LabException(
+                    "sh-edge reaches bj-cloud, although beijing should be disconnected");
         }
     }
 
@@ -149,7 +167,8 @@ record ClusterDemoSteps(LabSession session, Path manifests, Duration outageDurat
         var pingers = context.ping(List.of(streams));
         Await.require(
                 TIMEOUT,
-                "not all of these pings were answered: " + List.of(streams).stream().map(PingStream::name).toList(),
+                "not all of these pings were answered: "
+                        + List.of(streams).stream().map(PingStream::name).toList(),
                 () -> pingers.stream().allMatch(pinger -> pinger.answeredAfter(1)));
         return pingers;
     }
@@ -179,11 +198,19 @@ record ClusterDemoSteps(LabSession session, Path manifests, Duration outageDurat
         }
 
         PingStream to(DemoContext context, Pod other) {
-            return new PingStream(name + "->" + other.name, lab(context).netns(name), null, other.address(context));
+            return new PingStream(
+                    name + "->" + other.name,
+                    lab(context).netns(name),
+                    null,
+                    other.address(context));
         }
 
         boolean reaches(DemoContext context, Pod other) {
-            return lab(context).netns(name).run("ping", "-n", "-c", "1", "-W", "1", other.address(context)).code() == 0;
+            return lab(context)
+                            .netns(name)
+                            .run("ping", "-n", "-c", "1", "-W", "1", other.address(context))
+                            .code()
+                    == 0;
         }
     }
 }

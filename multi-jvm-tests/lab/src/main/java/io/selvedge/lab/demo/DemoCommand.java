@@ -23,7 +23,11 @@ import picocli.CommandLine.Option;
 @Command(
         name = "demo",
         description = "Start a demo fabric on this host and verify its guarantees. Requires root.",
-        footer = {"  selvedge demo", "  selvedge demo --clusters", "  selvedge demo --kubernetes --keep"})
+        footer = {
+            "  selvedge demo",
+            "  selvedge demo --clusters",
+            "  selvedge demo --kubernetes --keep"
+        })
 public final class DemoCommand implements Callable<Integer> {
     @Option(
             names = "-f",
@@ -64,7 +68,8 @@ public final class DemoCommand implements Callable<Integer> {
             names = "--cut-seconds",
             defaultValue = "60",
             paramLabel = "N",
-            description = "Duration of the outage of the cloud or the host cluster in seconds (default: 60).")
+            description =
+                    "Duration of the outage of the cloud or the host cluster in seconds (default: 60).")
     int cutSeconds = 60;
 
     @Option(

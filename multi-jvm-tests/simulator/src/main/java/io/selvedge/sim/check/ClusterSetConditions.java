@@ -28,7 +28,8 @@ import org.jspecify.annotations.Nullable;
  * outage. Each check returns a description of the first problem, or null if there is none.
  */
 public final class ClusterSetConditions {
-    private static final ZoneSettings DNS_SETTINGS = new ZoneSettings(DomainName.parse("cluster.local"), 30, List.of());
+    private static final ZoneSettings DNS_SETTINGS =
+            new ZoneSettings(DomainName.parse("cluster.local"), 30, List.of());
 
     private final SimulatedFabric world;
     private final PacketInvariants packets;
@@ -53,15 +54,23 @@ public final class ClusterSetConditions {
                 var verdict = world.packetTracer().send(from.number(), packet);
                 boolean allowed = world.mayConnect(from.number(), to.number());
                 if (verdict instanceof PacketVerdict.Delivered != allowed
-                        || (verdict instanceof PacketVerdict.Leaked && from.cluster().isJoined() && to.cluster().isJoined())) {
+                        || (verdict instanceof PacketVerdict.Leaked
+                                && from.cluster().isJoined()
+                                && to.cluster().isJoined())) {
                     return "a packet from node %d to node %d is %s, but its result is %s"
-                            .formatted(from.number(), to.number(), allowed ? "allowed" : "not allowed", verdict);
+                            .formatted(
+                                    from.number(),
+                                    to.number(),
+                                    allowed ? "allowed" : "not allowed",
+                                    verdict);
                 }
                 for (var edge : nodes) {
                     if (!edge.equals(from)
                             && !world.scenario().isConnector(edge.number())
-                            && world.packetTracer().sendUnfiltered(edge.number(), packet) instanceof PacketVerdict.Delivered) {
-                        return "node %d reaches node %d with the address of node %d".formatted(edge.number(), to.number(), from.number());
+                            && world.packetTracer().sendUnfiltered(edge.number(), packet)
+                                    instanceof PacketVerdict.Delivered) {
+                        return "node %d reaches node %d with the address of node %d"
+                                .formatted(edge.number(), to.number(), from.number());
                     }
                 }
             }
@@ -81,11 +90,17 @@ public final class ClusterSetConditions {
             }
             var pods = resolve(node, SimGlobalServices.HEADLESS_SERVICE);
             var clusterIps = resolve(node, SimGlobalServices.CLUSTER_IP_SERVICE);
-            var backends = clusterIps.stream()
-                    .map(address -> new ServiceFrontend.MatchKey(ServiceFrontend.Kind.CLUSTER_IP, address, ServiceFrontend.Protocol.TCP, SimGlobalServices.PORT))
-                    .flatMap(key -> node.host().services().backends(key).stream())
-                    .map(ServiceFrontend.Backend::address)
-                    .collect(Collectors.toCollection(TreeSet::new));
+            var backends =
+                    clusterIps.stream()
+                            .map(address ->
+                                    new ServiceFrontend.MatchKey(
+                                            ServiceFrontend.Kind.CLUSTER_IP,
+                                            address,
+                                            ServiceFrontend.Protocol.TCP,
+                                            SimGlobalServices.PORT))
+                            .flatMap(key -> node.host().services().backends(key).stream())
+                            .map(ServiceFrontend.Backend::address)
+                            .collect(Collectors.toCollection(TreeSet::new));
             if (!pods.equals(expected) || !backends.equals(expected)) {
                 return "node %d should use %s, but the headless name resolves to %s, and the ClusterIP name to %s with the backends %s"
                         .formatted(node.number(), expected, pods, clusterIps, backends);
@@ -98,8 +113,12 @@ public final class ClusterSetConditions {
         var byDistance = new TreeMap<Integer, SortedSet<IpAddress>>();
         for (var node : runningNodes()) {
             var address = node.cluster().services().address(node.number());
-            if (address != null && (node.equals(client) || world.mayConnect(client.number(), node.number()))) {
-                byDistance.computeIfAbsent(distance(client.cluster(), node.cluster()), _ -> new TreeSet<>()).add(address);
+            if (address != null
+                    && (node.equals(client) || world.mayConnect(client.number(), node.number()))) {
+                byDistance
+                        .computeIfAbsent(
+                                distance(client.cluster(), node.cluster()), _ -> new TreeSet<>())
+                        .add(address);
             }
         }
         return byDistance.isEmpty() ? new TreeSet<>() : byDistance.firstEntry().getValue();
@@ -117,11 +136,19 @@ public final class ClusterSetConditions {
 
     private static SortedSet<IpAddress> resolve(SimNode node, String service) {
         var facts = Objects.requireNonNull(node.process()).dnsSnapshot();
-        var name = DomainName.parse("%s.%s.svc.global".formatted(service, SimGlobalServices.NAMESPACE));
-        var answer = facts == null ? null : new LocalDnsZones(DNS_SETTINGS, facts).answer(new DnsQuestion(name, DnsType.A));
+        var name =
+                DomainName.parse(
+                        "%s.%s.svc.global".formatted(service, SimGlobalServices.NAMESPACE));
+        var answer =
+                facts == null
+                        ? null
+                        : new LocalDnsZones(DNS_SETTINGS, facts)
+                                .answer(new DnsQuestion(name, DnsType.A));
         var addresses = new TreeSet<IpAddress>();
         if (answer != null) {
-            answer.sections().answers().forEach(record -> addresses.add(new IpAddress(record.rdata())));
+            answer.sections()
+                    .answers()
+                    .forEach(record -> addresses.add(new IpAddress(record.rdata())));
         }
         return addresses;
     }

@@ -28,10 +28,12 @@ import java.util.stream.Stream;
 
 /**
  * Checks that nodes trust nothing beyond the limits that the host has signed, and computes the
- * traffic between clusters that a node's records allow. It shares no logic with the production code.
+ * traffic between clusters that a node's records allow. It shares no logic with the production
+ * code.
  */
 final class ClusterSetInvariants {
-    private static final String WITHIN_LIMITS = "records outside the signed limits are never trusted";
+    private static final String WITHIN_LIMITS =
+            "records outside the signed limits are never trusted";
 
     private final SimulatedFabric world;
     private final Map<Bytes, Optional<DecodedRecord>> decodeCache = new HashMap<>();
@@ -51,7 +53,11 @@ final class ClusterSetInvariants {
     StoredAdmissions read(SimNode node) {
         var pairs = new HashSet<FilterResource.AllowedPair>();
         var known = new HashSet<Integer>();
-        var memberships = payloads(node.records().records(new Scope.Fabric()), node.cluster(), ClusterMembership.class);
+        var memberships =
+                payloads(
+                        node.records().records(new Scope.Fabric()),
+                        node.cluster(),
+                        ClusterMembership.class);
         if (memberships.noneMatch(ClusterMembership::active)) {
             return new StoredAdmissions(pairs, known);
         }
@@ -60,18 +66,26 @@ final class ClusterSetInvariants {
             var cluster = cluster(admission.name());
             known.add(cluster.number());
             for (var each : world.nodes()) {
-                admission.communities().forEach((community, names) -> {
-                    if (!admission.removed() && each.cluster().equals(cluster) && names.contains(each.memberName())) {
-                        members.computeIfAbsent(community, _ -> new ArrayList<>()).add(each);
-                    }
-                });
+                admission
+                        .communities()
+                        .forEach((community, names) -> {
+                            if (!admission.removed()
+                                    && each.cluster().equals(cluster)
+                                    && names.contains(each.memberName())) {
+                                members.computeIfAbsent(community, _ -> new ArrayList<>())
+                                        .add(each);
+                            }
+                        });
             }
         }
         for (var community : members.values()) {
             for (var from : community) {
                 community.stream()
                         .filter(to -> !to.cluster().equals(from.cluster()))
-                        .forEach(to -> pairs.add(new FilterResource.AllowedPair(from.podCidr(), to.podCidr())));
+                        .forEach(to ->
+                                pairs.add(
+                                        new FilterResource.AllowedPair(
+                                                from.podCidr(), to.podCidr())));
             }
         }
         return new StoredAdmissions(pairs, known);
@@ -81,34 +95,58 @@ final class ClusterSetInvariants {
         var signed = admissions(world.simAuthority().history());
         for (var trusted : view.clusters().values()) {
             var admission = trusted.admission();
-            SafetyInvariants.check(signed.contains(admission), WITHIN_LIMITS,
-                    () -> "node %d trusts %s, which the host has not signed".formatted(node.number(), admission));
+            SafetyInvariants.check(
+                    signed.contains(admission),
+                    WITHIN_LIMITS,
+                    () ->
+                            "node %d trusts %s, which the host has not signed"
+                                    .formatted(node.number(), admission));
             var limit = SimCluster.podCidr(cluster(trusted.name()).number());
             for (var community : admission.communities().keySet()) {
-                SafetyInvariants.check(trusted.podCidrs(community).stream().allMatch(limit::contains), WITHIN_LIMITS,
-                        () -> "node %d trusts the pod CIDRs %s of cluster %s".formatted(node.number(), trusted.podCidrs(community), trusted.name()));
+                SafetyInvariants.check(
+                        trusted.podCidrs(community).stream().allMatch(limit::contains),
+                        WITHIN_LIMITS,
+                        () ->
+                                "node %d trusts the pod CIDRs %s of cluster %s"
+                                        .formatted(
+                                                node.number(),
+                                                trusted.podCidrs(community),
+                                                trusted.name()));
             }
         }
     }
 
     void checkLimits(SimNode node, TrustedExports exports) {
-        exports.copies().forEach((cluster, copies) -> {
-            var limit = SimCluster.podCidr(cluster(cluster).number());
-            for (var copy : copies.values()) {
-                copy.names().forEach(name -> {
-                    var spec = Objects.requireNonNull(copy.get(name)).spec();
-                    SafetyInvariants.check(
-                            !spec.namespace().startsWith("kube-")
-                                    && spec.pods().stream().map(ServiceSpec.Pod::address).allMatch(address -> address != null && limit.contains(address)),
-                            WITHIN_LIMITS,
-                            () -> "node %d trusts the export %s of cluster %s".formatted(node.number(), spec, cluster));
+        exports.copies()
+                .forEach((cluster, copies) -> {
+                    var limit = SimCluster.podCidr(cluster(cluster).number());
+                    for (var copy : copies.values()) {
+                        copy.names()
+                                .forEach(name -> {
+                                    var spec = Objects.requireNonNull(copy.get(name)).spec();
+                                    SafetyInvariants.check(
+                                            !spec.namespace().startsWith("kube-")
+                                                    && spec.pods().stream()
+                                                            .map(ServiceSpec.Pod::address)
+                                                            .allMatch(address ->
+                                                                    address != null
+                                                                            && limit.contains(
+                                                                                    address)),
+                                            WITHIN_LIMITS,
+                                            () ->
+                                                    "node %d trusts the export %s of cluster %s"
+                                                            .formatted(
+                                                                    node.number(), spec, cluster));
+                                });
+                    }
                 });
-            }
-        });
     }
 
     private SimCluster cluster(String name) {
-        return world.clusters().stream().filter(each -> each.name().equals(name)).findFirst().orElseThrow();
+        return world.clusters().stream()
+                .filter(each -> each.name().equals(name))
+                .findFirst()
+                .orElseThrow();
     }
 
     private List<ClusterAdmission> admissions(Collection<SignedRecord> records) {
@@ -116,10 +154,12 @@ final class ClusterSetInvariants {
     }
 
     /** Returns the payloads of one type that the authority of a cluster has signed. */
-    private <T> Stream<T> payloads(Collection<SignedRecord> records, SimCluster writer, Class<T> type) {
+    private <T> Stream<T> payloads(
+            Collection<SignedRecord> records, SimCluster writer, Class<T> type) {
         return records.stream()
                 .filter(record -> record.header().writer().equals(writer.authorityKey()))
-                .flatMap(record -> decodeCache.computeIfAbsent(record.hash(), _ -> record.decode()).stream())
+                .flatMap(record ->
+                        decodeCache.computeIfAbsent(record.hash(), _ -> record.decode()).stream())
                 .map(DecodedRecord::payload)
                 .filter(type::isInstance)
                 .map(type::cast);

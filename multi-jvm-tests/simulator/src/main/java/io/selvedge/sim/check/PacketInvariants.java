@@ -59,7 +59,8 @@ final class PacketInvariants {
         switch (world.packetTracer().send(from, packet(from, to))) {
             case PacketVerdict.Dropped _ -> {}
             case PacketVerdict.Leaked(var at) -> {
-                if (!world.nodes().get(at).host().cannotFailClosed() && protection.protects(at, to)) {
+                if (!world.nodes().get(at).host().cannotFailClosed()
+                        && protection.protects(at, to)) {
                     throw new InvariantViolation(
                             "fail closed",
                             ("a packet from a pod of node %d to a pod of node %d"

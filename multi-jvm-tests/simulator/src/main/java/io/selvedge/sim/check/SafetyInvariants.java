@@ -116,7 +116,8 @@ public final class SafetyInvariants implements InvariantObserver {
 
     @Override
     public void onAuthorityUpdated() {
-        world.clusters().forEach(each -> addresses.get(each.number()).check(each.authority().history()));
+        world.clusters()
+                .forEach(each -> addresses.get(each.number()).check(each.authority().history()));
     }
 
     @Override
@@ -252,7 +253,9 @@ public final class SafetyInvariants implements InvariantObserver {
             return node != null && world.scenario().isConnector(node.number());
         }
         // ClusterSetInvariants checks the content of the records of other clusters.
-        boolean fromAnyCluster = type.equals(RecordType.CLUSTER_ADMISSION + " ") || type.equals(RecordType.CLUSTER_PROFILE + " ");
+        boolean fromAnyCluster =
+                type.equals(RecordType.CLUSTER_ADMISSION + " ")
+                        || type.equals(RecordType.CLUSTER_PROFILE + " ");
         return fromAnyCluster
                 ? world.clusters().stream().anyMatch(each -> each.authorityKey().equals(writer))
                 : writer.equals(reader.cluster().authorityKey());
@@ -387,7 +390,8 @@ public final class SafetyInvariants implements InvariantObserver {
 
     private boolean protects(int node, int destination) {
         int cluster = world.scenario().clusterOf(destination);
-        return cluster == world.scenario().clusterOf(node) || nodes.get(node).protectedClusters.contains(cluster);
+        return cluster == world.scenario().clusterOf(node)
+                || nodes.get(node).protectedClusters.contains(cluster);
     }
 
     private TrackedNode trackingOf(SimNode node) {

@@ -17,7 +17,8 @@ public record OverlayPacket(
 
     /** Returns whether both addresses are control addresses, which connect different clusters. */
     public boolean isBetweenControlAddresses() {
-        return ClusterAdmission.CONTROL_RANGE.contains(source) && ClusterAdmission.CONTROL_RANGE.contains(destination);
+        return ClusterAdmission.CONTROL_RANGE.contains(source)
+                && ClusterAdmission.CONTROL_RANGE.contains(destination);
     }
 
     /** The type of an overlay packet, as far as routes and filters distinguish it. */
@@ -28,8 +29,10 @@ public record OverlayPacket(
         CONTROL,
         /** An ICMP echo request or reply between two fabric addresses. */
         ECHO,
-        /** An ICMP echo request or reply that may use only the direct tunnel. Between control
-         * addresses, it uses the host's relay instead. */
+        /**
+         * An ICMP echo request or reply that may use only the direct tunnel. Between control
+         * addresses, it uses the host's relay instead.
+         */
         DIRECT_ECHO
     }
 }

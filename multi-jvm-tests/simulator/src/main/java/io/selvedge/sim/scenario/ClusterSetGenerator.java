@@ -49,8 +49,12 @@ public final class ClusterSetGenerator {
         for (int i = random.nextInt(3, 14); i > 0; i--) {
             addFault(random.nextLong(5_000, FAULT_MILLIS - 1_000));
         }
-        var links = random.nextInt(3) == 0 ? new LinkFaults(0.05, 20, 20, 0.02, 0.01, 0.01, 0) : LinkFaults.NONE;
-        return new Scenario(seed, sites, nodes, communities, links, events, FAULT_MILLIS, 0).until(FAULT_MILLIS);
+        var links =
+                random.nextInt(3) == 0
+                        ? new LinkFaults(0.05, 20, 20, 0.02, 0.01, 0.01, 0)
+                        : LinkFaults.NONE;
+        return new Scenario(seed, sites, nodes, communities, links, events, FAULT_MILLIS, 0)
+                .until(FAULT_MILLIS);
     }
 
     private void addCluster(int cluster) {
@@ -74,7 +78,8 @@ public final class ClusterSetGenerator {
     }
 
     private int addSite(boolean hasNat) {
-        sites.add(new SiteSpec(hasNat ? random.nextLong(30_000, 120_000) : 0, random.nextBoolean()));
+        sites.add(
+                new SiteSpec(hasNat ? random.nextLong(30_000, 120_000) : 0, random.nextBoolean()));
         return sites.size() - 1;
     }
 
@@ -101,19 +106,42 @@ public final class ClusterSetGenerator {
         boolean flag = random.nextBoolean();
         events.addAll(
                 switch (random.nextInt(14)) {
-                    case 0 -> List.of(new ScenarioEvent.LinkCut(at, node, other, flag), new ScenarioEvent.LinkRestored(end, node, other, flag));
-                    case 1 -> List.of(new ScenarioEvent.NodeIsolated(at, node), new ScenarioEvent.NodeReconnected(end, node));
-                    case 2, 3 -> List.of(new ScenarioEvent.NodeCrashed(at, node, random.nextInt(5), flag), new ScenarioEvent.NodeStarted(end, node));
+                    case 0 ->
+                            List.of(
+                                    new ScenarioEvent.LinkCut(at, node, other, flag),
+                                    new ScenarioEvent.LinkRestored(end, node, other, flag));
+                    case 1 ->
+                            List.of(
+                                    new ScenarioEvent.NodeIsolated(at, node),
+                                    new ScenarioEvent.NodeReconnected(end, node));
+                    case 2, 3 ->
+                            List.of(
+                                    new ScenarioEvent.NodeCrashed(
+                                            at, node, random.nextInt(5), flag),
+                                    new ScenarioEvent.NodeStarted(end, node));
                     case 4 -> List.of(new ScenarioEvent.NatReset(at, nodes.get(node).site()));
                     case 5 -> List.of(new ScenarioEvent.DaemonRestarted(at, node, false));
                     case 6 -> List.of(new ScenarioEvent.CommunityJoined(at, community, node));
                     case 7 -> List.of(new ScenarioEvent.CommunityLeft(at, community, node));
-                    case 8 -> List.of(new ScenarioEvent.GlobalPodsChanged(at, node, false), new ScenarioEvent.GlobalPodsChanged(at, other, true));
+                    case 8 ->
+                            List.of(
+                                    new ScenarioEvent.GlobalPodsChanged(at, node, false),
+                                    new ScenarioEvent.GlobalPodsChanged(at, other, true));
                     case 9 -> List.of(new ScenarioEvent.ClusterApiLost(at, node, end - at));
-                    case 10 -> List.of(new ScenarioEvent.ClusterRemoved(at, member), new ScenarioEvent.ClusterJoined(end, member));
-                    case 11 -> List.of(new ScenarioEvent.ClusterLeft(at, member), new ScenarioEvent.ClusterJoined(end, member));
+                    case 10 ->
+                            List.of(
+                                    new ScenarioEvent.ClusterRemoved(at, member),
+                                    new ScenarioEvent.ClusterJoined(end, member));
+                    case 11 ->
+                            List.of(
+                                    new ScenarioEvent.ClusterLeft(at, member),
+                                    new ScenarioEvent.ClusterJoined(end, member));
                     case 12 -> List.of(new ScenarioEvent.ClusterLimitsExceeded(at, member));
-                    default -> List.of(movable.contains(node) ? new ScenarioEvent.AddressChanged(at, node) : new ScenarioEvent.ChildSasRekeyed(at, node, false));
+                    default ->
+                            List.of(
+                                    movable.contains(node)
+                                            ? new ScenarioEvent.AddressChanged(at, node)
+                                            : new ScenarioEvent.ChildSasRekeyed(at, node, false));
                 });
     }
 }

@@ -56,7 +56,7 @@ public record Scenario(
                                         || event instanceof ScenarioEvent.NodeCidrsChanged);
     }
 
-    /** Returns whether a node is a connector.  */
+    /** Returns whether a node is a connector. */
     public boolean isConnector(int node) {
         return members.get(node).connector();
     }
@@ -71,7 +71,10 @@ public record Scenario(
 
     /** Returns the numbers of a cluster's nodes. The first node runs the authority. */
     public List<Integer> nodesOf(int cluster) {
-        return IntStream.range(0, members.size()).filter(node -> clusterOf(node) == cluster).boxed().toList();
+        return IntStream.range(0, members.size())
+                .filter(node -> clusterOf(node) == cluster)
+                .boxed()
+                .toList();
     }
 
     /**

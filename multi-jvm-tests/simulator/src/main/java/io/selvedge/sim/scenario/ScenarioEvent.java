@@ -156,7 +156,8 @@ public sealed interface ScenarioEvent {
 
     /**
      * Makes a node's cluster exceed its admission. Until the faults stop, its profile claims the
-     * pod CIDR of the host. The cluster also sends a forged admission and forbidden exports to other clusters.
+     * pod CIDR of the host. The cluster also sends a forged admission and forbidden exports to
+     * other clusters.
      */
     record ClusterLimitsExceeded(long at, int node) implements NodeEvent {}
 

@@ -171,19 +171,45 @@ final class HostileNode {
             return;
         }
         var hostCidr = SimCluster.podCidr(0);
-        var admission = new ClusterAdmission(
-                cluster.name(), cluster.root(), new TreeSet<>(List.of(SimCluster.podCidr(cluster.number()), Cidr.parse("10.9.0.0/16"))),
-                new TreeSet<>(), Cidr.parse("244.9.0.0/16"), new TreeSet<>(), new TreeMap<>(), false);
-        var records = List.of(
-                cluster.authoritySigner().sign(ClusterAdmission.subject(SimCluster.name(0), cluster.name()), new Scope.ClusterSet(), version(), admission),
-                export(node, "kube-system", node.podCidr().address(5)),
-                export(node, SimGlobalServices.NAMESPACE, hostCidr.address(5)));
+        var admission =
+                new ClusterAdmission(
+                        cluster.name(),
+                        cluster.root(),
+                        new TreeSet<>(
+                                List.of(
+                                        SimCluster.podCidr(cluster.number()),
+                                        Cidr.parse("10.9.0.0/16"))),
+                        new TreeSet<>(),
+                        Cidr.parse("244.9.0.0/16"),
+                        new TreeSet<>(),
+                        new TreeMap<>(),
+                        false);
+        var records =
+                List.of(
+                        cluster.authoritySigner()
+                                .sign(
+                                        ClusterAdmission.subject(
+                                                SimCluster.name(0), cluster.name()),
+                                        new Scope.ClusterSet(),
+                                        version(),
+                                        admission),
+                        export(node, "kube-system", node.podCidr().address(5)),
+                        export(node, SimGlobalServices.NAMESPACE, hostCidr.address(5)));
         world.signatures().markDishonest(node.signer().key());
         for (var record : records) {
             world.signatures().register(record);
-            var datagram = SignedDatagram.sign(node.signer(), new GossipMessage.Push(List.of(record.bytes())));
+            var datagram =
+                    SignedDatagram.sign(
+                            node.signer(), new GossipMessage.Push(List.of(record.bytes())));
             for (var tunnel : plan.clusterPaths().tunnels()) {
-                world.forward(node.number(), new OverlayPacket(source, tunnel.address(), OverlayPacket.Kind.CONTROL, datagram.size() + 28, datagram));
+                world.forward(
+                        node.number(),
+                        new OverlayPacket(
+                                source,
+                                tunnel.address(),
+                                OverlayPacket.Kind.CONTROL,
+                                datagram.size() + 28,
+                                datagram));
             }
         }
     }
@@ -191,7 +217,19 @@ final class HostileNode {
     private SignedRecord export(SimNode connector, String namespace, IpAddress endpoint) {
         var cluster = connector.cluster().name();
         var spec = SimGlobalServices.spec(namespace, "forged", List.of());
-        var export = ExportedService.of(spec, List.of(new ServiceSpec.Pod(null, "forged", endpoint, ServiceSpec.PodAttributes.DEFAULT)));
-        return sign(connector, ExportedService.subject(cluster, spec.id()), new Scope.OfExports(cluster), export);
+        var export =
+                ExportedService.of(
+                        spec,
+                        List.of(
+                                new ServiceSpec.Pod(
+                                        null,
+                                        "forged",
+                                        endpoint,
+                                        ServiceSpec.PodAttributes.DEFAULT)));
+        return sign(
+                connector,
+                ExportedService.subject(cluster, spec.id()),
+                new Scope.OfExports(cluster),
+                export);
     }
 }

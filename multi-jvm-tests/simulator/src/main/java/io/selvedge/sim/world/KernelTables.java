@@ -124,7 +124,10 @@ public record KernelTables(
      * arrives.
      */
     boolean accepts(OverlayPacket packet) {
-        if (!filtered || (overlay.filtered() && packet.kind() != OverlayPacket.Kind.POD && packet.isBetweenControlAddresses())) {
+        if (!filtered
+                || (overlay.filtered()
+                        && packet.kind() != OverlayPacket.Kind.POD
+                        && packet.isBetweenControlAddresses())) {
             return true;
         }
         if (packet.kind() != OverlayPacket.Kind.POD

@@ -35,17 +35,25 @@ public record OverlayTables(
         var filter = host.filter().installed();
         return new OverlayTables(
                 !select(ip, IpResource.OverlayDevice.class).isEmpty(),
-                select(filter, FilterResource.FixedRules.class).stream().anyMatch(FilterResource.FixedRules::overlay),
+                select(filter, FilterResource.FixedRules.class).stream()
+                        .anyMatch(FilterResource.FixedRules::overlay),
                 select(host.paths().installed(), IpResource.OverlayRoute.class).stream()
-                        .map(each -> new Route(each.to(), each.outerSource(), each.outerDestination()))
+                        .map(each ->
+                                new Route(each.to(), each.outerSource(), each.outerDestination()))
                         .toList(),
                 select(ip, IpResource.InboundOverlayRule.class).isEmpty()
                         ? List.of()
                         : select(ip, IpResource.InboundOverlayRoute.class).stream()
-                                .map(each -> new Route(each.to(), each.outerSource(), each.outerDestination()))
+                                .map(each ->
+                                        new Route(
+                                                each.to(),
+                                                each.outerSource(),
+                                                each.outerDestination()))
                                 .toList(),
                 select(filter, FilterResource.OverlaySender.class),
-                select(filter, FilterResource.RemoteCidr.class).stream().map(FilterResource.RemoteCidr::cidr).toList());
+                select(filter, FilterResource.RemoteCidr.class).stream()
+                        .map(FilterResource.RemoteCidr::cidr)
+                        .toList());
     }
 
     private static <T> List<T> select(Collection<?> resources, Class<T> type) {
@@ -54,7 +62,9 @@ public record OverlayTables(
 
     /** Returns the route that encapsulates a packet, or null if the packet is routed as usual. */
     @Nullable Route route(OverlayPacket packet, boolean decapsulated) {
-        if (!device || (packet.isBetweenControlAddresses() && packet.kind() != OverlayPacket.Kind.DIRECT_ECHO)) {
+        if (!device
+                || (packet.isBetweenControlAddresses()
+                        && packet.kind() != OverlayPacket.Kind.DIRECT_ECHO)) {
             return null;
         }
         var route = decapsulated ? longestMatch(inbound, packet.destination()) : null;
@@ -62,14 +72,23 @@ public record OverlayTables(
     }
 
     private static @Nullable Route longestMatch(List<Route> routes, IpAddress to) {
-        return routes.stream().filter(route -> route.to().contains(to)).max(Comparator.comparingInt(route -> route.to().length())).orElse(null);
+        return routes.stream()
+                .filter(route -> route.to().contains(to))
+                .max(Comparator.comparingInt(route -> route.to().length()))
+                .orElse(null);
     }
 
-    /** Returns whether a packet from the given outer source is decapsulated and passes the source check. */
+    /**
+     * Returns whether a packet from the given outer source is decapsulated and passes the source
+     * check.
+     */
     boolean acceptsFrom(IpAddress outerSource, OverlayPacket inner) {
         return device
                 && filtered
-                && senders.stream().anyMatch(each -> each.sender().equals(outerSource) && each.source().contains(inner.source()))
+                && senders.stream()
+                        .anyMatch(each ->
+                                each.sender().equals(outerSource)
+                                        && each.source().contains(inner.source()))
                 && (inner.isBetweenControlAddresses()
                         || SimHost.anyContains(remoteCidrs, inner.source())
                         || SimHost.anyContains(remoteCidrs, inner.destination()));

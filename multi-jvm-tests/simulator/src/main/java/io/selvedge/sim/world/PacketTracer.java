@@ -53,7 +53,9 @@ public final class PacketTracer {
      */
     public PacketVerdict sendUnfiltered(int from, OverlayPacket packet) {
         var route = hosts.get(from).tables().overlay().route(packet, false);
-        return route == null ? new Dropped(from, "no overlay route") : sendThroughOverlay(from, route, packet, false);
+        return route == null
+                ? new Dropped(from, "no overlay route")
+                : sendThroughOverlay(from, route, packet, false);
     }
 
     private PacketVerdict send(int from, OverlayPacket packet, boolean updateState) {
@@ -67,11 +69,18 @@ public final class PacketTracer {
                 : new Dropped(from, "rejected by the sender's filter");
     }
 
-    private PacketVerdict sendThroughOverlay(int from, OverlayTables.Route first, OverlayPacket packet, boolean updateState) {
+    private PacketVerdict sendThroughOverlay(
+            int from, OverlayTables.Route first, OverlayPacket packet, boolean updateState) {
         int at = from;
         var route = first;
         for (int hop = 0; hop < MAX_OVERLAY_HOPS; hop++) {
-            var outer = new OverlayPacket(route.outerSource(), route.outerDestination(), OverlayPacket.Kind.CONTROL, packet.bytes() + 36, null);
+            var outer =
+                    new OverlayPacket(
+                            route.outerSource(),
+                            route.outerDestination(),
+                            OverlayPacket.Kind.CONTROL,
+                            packet.bytes() + 36,
+                            null);
             var verdict = sendThroughTunnels(at, outer, updateState);
             if (!(verdict instanceof Delivered)) {
                 return verdict;
@@ -89,7 +98,9 @@ public final class PacketTracer {
             }
             route = tables.overlay().route(packet, true);
             if (route == null) {
-                return egress(hosts.get(at), packet) instanceof Unencrypted ? new Leaked(at) : new Dropped(at, "no overlay route");
+                return egress(hosts.get(at), packet) instanceof Unencrypted
+                        ? new Leaked(at)
+                        : new Dropped(at, "no overlay route");
             }
         }
         return new Dropped(at, "routing loop in the overlay");
@@ -216,7 +227,9 @@ public final class PacketTracer {
         }
         var to = packet.destination();
         var direct = host.direct();
-        if (packet.kind() == OverlayPacket.Kind.DIRECT_ECHO && tables.probeRules() && !packet.isBetweenControlAddresses()) {
+        if (packet.kind() == OverlayPacket.Kind.DIRECT_ECHO
+                && tables.probeRules()
+                && !packet.isBetweenControlAddresses()) {
             var sa = direct == null ? null : direct.outbound(packet.source(), to);
             if (sa != null && direct != null) {
                 return new Tunneled(direct, sa);

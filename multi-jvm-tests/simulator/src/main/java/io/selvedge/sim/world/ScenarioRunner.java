@@ -143,11 +143,15 @@ public final class ScenarioRunner {
             case ScenarioEvent.ChildSasRekeyed(_, var node, var direct) ->
                     withDaemon(node, direct, SimIkeDaemon::rekeyAll);
             case ScenarioEvent.ClusterJoined(_, var node) -> world.clusterOf(node).requestJoin();
-            case ScenarioEvent.ClusterRemoved(_, var node) -> world.clusterOf(node).removeFromHost();
+            case ScenarioEvent.ClusterRemoved(_, var node) ->
+                    world.clusterOf(node).removeFromHost();
             case ScenarioEvent.ClusterLeft(_, var node) -> world.clusterOf(node).leave();
-            case ScenarioEvent.ClusterApiLost(_, var node, var millis) -> world.clusterOf(node).services().loseApi(millis);
-            case ScenarioEvent.GlobalPodsChanged(_, var node, var running) -> world.clusterOf(node).services().setRunning(node, running);
-            case ScenarioEvent.ClusterLimitsExceeded(_, var node) -> hostileNode.exceedAdmission(world.clusterOf(node));
+            case ScenarioEvent.ClusterApiLost(_, var node, var millis) ->
+                    world.clusterOf(node).services().loseApi(millis);
+            case ScenarioEvent.GlobalPodsChanged(_, var node, var running) ->
+                    world.clusterOf(node).services().setRunning(node, running);
+            case ScenarioEvent.ClusterLimitsExceeded(_, var node) ->
+                    hostileNode.exceedAdmission(world.clusterOf(node));
             case KeyMisused(_, var node, var kind) ->
                     hostileNode.misuse(world.nodes().get(node), kind);
         }

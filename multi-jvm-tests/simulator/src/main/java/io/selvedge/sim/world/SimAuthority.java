@@ -69,7 +69,8 @@ public final class SimAuthority {
         this.signatures = signatures;
         this.trustRoot = trustRoot;
         var random = new SplittableRandom(scenario.seed());
-        this.authority = new InMemoryAuthority(SimCluster.name(cluster), trustRoot.authority(), random);
+        this.authority =
+                new InMemoryAuthority(SimCluster.name(cluster), trustRoot.authority(), random);
         this.entities = new InMemoryEntityClient(authority);
         this.reconciler = new IntentReconciler(entities, SimCluster.name(cluster), random);
         scenario.communities().forEach(each -> communities.add(new TreeSet<>(each)));
@@ -80,11 +81,14 @@ public final class SimAuthority {
     /** Declares the current underlay address of each connector, as an operator would. */
     void updateConnectorAddresses() {
         scenario.nodesOf(cluster).stream().filter(scenario::isConnector).forEach(this::add);
-        fabric = new FabricIntent(fabric.cluster(), fabric.clusterCidrs(), fabric.serviceCidrs(), connectors);
+        fabric =
+                new FabricIntent(
+                        fabric.cluster(), fabric.clusterCidrs(), fabric.serviceCidrs(), connectors);
     }
 
     private FabricIntent fabric(String... pods) {
-        return new FabricIntent(SimCluster.name(cluster), cidrs(pods), cidrs("10.96.0.0/16"), connectors);
+        return new FabricIntent(
+                SimCluster.name(cluster), cidrs(pods), cidrs("10.96.0.0/16"), connectors);
     }
 
     private void add(int node) {
@@ -125,7 +129,8 @@ public final class SimAuthority {
      */
     void setExtraNodeCidr(int node, boolean added) {
         var first = SimCluster.podCidr(cluster, node).toString();
-        var second = cluster == 0 ? SimCluster.podCidr(0, 100 + node) : UNADMITTED_CIDR.block(24, node);
+        var second =
+                cluster == 0 ? SimCluster.podCidr(0, 100 + node) : UNADMITTED_CIDR.block(24, node);
         var pods = added ? cidrs(first, second.toString()) : cidrs(first);
         if (cluster > 0) {
             fabric = fabric(SimCluster.podCidr(cluster).toString(), UNADMITTED_CIDR.toString());
@@ -205,9 +210,7 @@ public final class SimAuthority {
      */
     List<SignedRecord> reconcile(Intent intent) {
         try {
-            reconciler.reconcile(
-                    new IntentReconciler.DesiredState(
-                            intent, keys, new TreeSet<>()));
+            reconciler.reconcile(new IntentReconciler.DesiredState(intent, keys, new TreeSet<>()));
         } catch (IntentReconciler.NoReplyException journalFailure) {
             // Records that were signed before the journal failed are still published.
         } catch (InterruptedException unexpected) {

@@ -4,7 +4,7 @@ package io.selvedge.sim.world;
 
 import io.selvedge.authority.clusterset.ClusterProfiles;
 import io.selvedge.authority.clusterset.ClusterRanges;
-import io.selvedge.authority.clusterset.ClusterSetPlanner;
+import io.selvedge.authority.clusterset.ClusterSetAssembler;
 import io.selvedge.authority.clusterset.ClusterSetState;
 import io.selvedge.authority.clusterset.JoinedHost;
 import io.selvedge.model.Cidr;
@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One cluster of a simulation, with its own root key and authority. In a cluster set it also runs
- * the production {@link ClusterSetPlanner}, in place of the controller and the join protocol. Its
+ * the production {@link ClusterSetAssembler}, in place of the controller and the join protocol. Its
  * {@link ClusterSetState} survives crashes, like the files in which a real authority stores it.
  */
 public final class SimCluster {
@@ -59,7 +59,9 @@ public final class SimCluster {
         this.number = number;
         this.authorityNode = world.scenario().nodesOf(number).getFirst();
         this.trustRoot = SimTrustRoot.create(world.signatures(), number);
-        this.authority = new SimAuthority(world.scenario(), world.underlay(), world.signatures(), trustRoot, number);
+        this.authority =
+                new SimAuthority(
+                        world.scenario(), world.underlay(), world.signatures(), trustRoot, number);
         this.services = new SimGlobalServices(world);
         this.joined = number == 0;
     }
@@ -119,7 +121,9 @@ public final class SimCluster {
         return world.nodes().get(authorityNode);
     }
 
-    /** Returns whether this cluster is the host, or should be a member according to the scenario. */
+    /**
+     * Returns whether this cluster is the host, or should be a member according to the scenario.
+     */
     public boolean isJoined() {
         return joined;
     }
@@ -195,10 +199,14 @@ public final class SimCluster {
         }
         if (services.hasApi()) {
             authority.updateConnectorAddresses();
-            authority.setServices(services.declared(authorityNode(), authority.intent().fabric().serviceCidrs()));
+            authority.setServices(
+                    services.declared(authorityNode(), authority.intent().fabric().serviceCidrs()));
         }
         continueJoin(view);
-        var missing = state.remoteRecords().stream().filter(record -> !ClusterSetPlanner.isStored(record, view)).toList();
+        var missing =
+                state.remoteRecords().stream()
+                        .filter(record -> !ClusterSetAssembler.isStored(record, view))
+                        .toList();
         if (!missing.isEmpty()) {
             authorityNode().publish(missing);
         }
@@ -222,15 +230,28 @@ public final class SimCluster {
         var admitted = hostView.clusterSet().clusters().get(name());
         var hostCluster = hostView.clusterSet().own();
         if (joinStep == JoinStep.REQUEST) {
-            var profile = ClusterProfiles.signForJoin(trustRoot.authority(), name(), view, List.of(trustRoot.bundle()), declared());
+            var profile =
+                    ClusterProfiles.signForJoin(
+                            trustRoot.authority(),
+                            name(),
+                            view,
+                            List.of(trustRoot.bundle()),
+                            declared());
             world.signatures().register(profile);
-            var ranges = ClusterRanges.of(Objects.requireNonNull(view.settings()).payload(), declared());
+            var ranges =
+                    ClusterRanges.of(Objects.requireNonNull(view.settings()).payload(), declared());
             host.state = host.state.admit(ranges, root(), profile);
             joinStep = JoinStep.REPLY;
-        } else if (joinStep == JoinStep.REPLY && admitted != null && hostCluster != null && !hostCluster.connectors().isEmpty()) {
-            var records = host.authority.published().stream()
-                    .filter(record -> record.scope() instanceof Scope.ClusterSet || record.scope() instanceof Scope.OfCluster)
-                    .toList();
+        } else if (joinStep == JoinStep.REPLY
+                && admitted != null
+                && hostCluster != null
+                && !hostCluster.connectors().isEmpty()) {
+            var records =
+                    host.authority.published().stream()
+                            .filter(record ->
+                                    record.scope() instanceof Scope.ClusterSet
+                                            || record.scope() instanceof Scope.OfCluster)
+                            .toList();
             state = state.with(new JoinedHost(host.name(), host.root(), records, false));
             joinStep = JoinStep.NONE;
         }
@@ -243,24 +264,45 @@ public final class SimCluster {
             return null;
         }
         var intent = with(authority.intent(), declared());
-        state = ClusterSetPlanner.nextState(intent, state, view, _ -> false);
-        var planned = ClusterSetPlanner.plan(intent, state, view, List.of(trustRoot.bundle()), world.timeline().now() < notifiesHostUntil).intent();
+        state = ClusterSetAssembler.nextState(intent, state, view, _ -> false);
+        var planned =
+                ClusterSetAssembler.plan(
+                                intent,
+                                state,
+                                view,
+                                List.of(trustRoot.bundle()),
+                                world.timeline().now() < notifiesHostUntil)
+                        .intent();
         if (!claimsHostCidr) {
             return planned;
         }
         var records = new TreeMap<>(planned.clusterSet().records());
-        records.replaceAll((_, payload) -> payload instanceof ClusterProfile profile ? withHostCidr(profile) : payload);
+        records.replaceAll((_, payload) ->
+                payload instanceof ClusterProfile profile ? withHostCidr(profile) : payload);
         return with(planned, planned.clusterSet().withRecords(records));
     }
 
     private static ClusterProfile withHostCidr(ClusterProfile profile) {
         var members = new TreeMap<>(profile.members());
-        members.replaceAll((_, cidrs) -> Stream.concat(cidrs.stream(), Stream.of(podCidr(0))).collect(Collectors.toCollection(TreeSet::new)));
-        return new ClusterProfile(profile.zone(), profile.region(), profile.trust(), profile.connectors(), members, profile.left());
+        members.replaceAll((_, cidrs) ->
+                Stream.concat(cidrs.stream(), Stream.of(podCidr(0)))
+                        .collect(Collectors.toCollection(TreeSet::new)));
+        return new ClusterProfile(
+                profile.zone(),
+                profile.region(),
+                profile.trust(),
+                profile.connectors(),
+                members,
+                profile.left());
     }
 
     private static Intent with(Intent intent, ClusterSetIntent clusterSet) {
-        return new Intent(intent.fabric(), intent.nodes(), intent.communities(), intent.services(), clusterSet);
+        return new Intent(
+                intent.fabric(),
+                intent.nodes(),
+                intent.communities(),
+                intent.services(),
+                clusterSet);
     }
 
     /** Returns the zone and the region, and on the host the Clusters and the shared Communities. */
@@ -268,14 +310,31 @@ public final class SimCluster {
         var clusters = new TreeMap<String, ClusterSetIntent.DeclaredCluster>();
         var shared = new TreeMap<String, SortedSet<String>>();
         if (number == 0) {
-            world.clusters().forEach(each -> clusters.put(each.name(), new ClusterSetIntent.DeclaredCluster(new TreeSet<>(), new TreeSet<>())));
+            world.clusters()
+                    .forEach(each ->
+                            clusters.put(
+                                    each.name(),
+                                    new ClusterSetIntent.DeclaredCluster(
+                                            new TreeSet<>(), new TreeSet<>())));
             for (int i = 0; i < authority.communities().size(); i++) {
-                var nodes = authority.communities().get(i).stream().map(world.nodes()::get).toList();
+                var nodes =
+                        authority.communities().get(i).stream().map(world.nodes()::get).toList();
                 if (nodes.stream().map(SimNode::cluster).distinct().count() > 1) {
-                    shared.put("c" + i, nodes.stream().map(node -> node.cluster().name() + "." + node.memberName()).collect(Collectors.toCollection(TreeSet::new)));
+                    shared.put(
+                            "c" + i,
+                            nodes.stream()
+                                    .map(node -> node.cluster().name() + "." + node.memberName())
+                                    .collect(Collectors.toCollection(TreeSet::new)));
                 }
             }
         }
-        return new ClusterSetIntent(zone(), region(), new TreeSet<>(), clusters, shared, new TreeSet<>(), new TreeMap<>());
+        return new ClusterSetIntent(
+                zone(),
+                region(),
+                new TreeSet<>(),
+                clusters,
+                shared,
+                new TreeSet<>(),
+                new TreeMap<>());
     }
 }

@@ -51,7 +51,10 @@ public final class SimGlobalServices {
         return running.get(node);
     }
 
-    /** Starts or stops a node's pod. A new pod takes the name of the last stopped pod, so it has moved. */
+    /**
+     * Starts or stops a node's pod. A new pod takes the name of the last stopped pod, so it has
+     * moved.
+     */
     void setRunning(int node, boolean runs) {
         var host = world.nodes().get(node);
         if (runs) {
@@ -91,19 +94,36 @@ public final class SimGlobalServices {
 
     List<RunningPod> podsOf(int node) {
         return Stream.ofNullable(running.get(node))
-                .map(address -> new RunningPod(NAMESPACE, nameOf(node), List.of(address), selector(), RunningPod.Readiness.UNKNOWN))
+                .map(address ->
+                        new RunningPod(
+                                NAMESPACE,
+                                nameOf(node),
+                                List.of(address),
+                                selector(),
+                                RunningPod.Readiness.UNKNOWN))
                 .toList();
     }
 
     /** Returns the Services that the API server lists, including the derived Services. */
-    SortedMap<String, Intent.ServiceIntent> declared(SimNode authorityNode, SortedSet<Cidr> serviceCidrs) {
+    SortedMap<String, Intent.ServiceIntent> declared(
+            SimNode authorityNode, SortedSet<Cidr> serviceCidrs) {
         var pods = new TreeMap<String, SortedSet<ServiceSpec.Pod>>();
-        running.forEach((node, address) -> pods.put(
-                SimAuthority.name(node),
-                new TreeSet<>(List.of(new ServiceSpec.Pod(null, nameOf(node), address, ServiceSpec.PodAttributes.DEFAULT)))));
+        running.forEach((node, address) ->
+                pods.put(
+                        SimAuthority.name(node),
+                        new TreeSet<>(
+                                List.of(
+                                        new ServiceSpec.Pod(
+                                                null,
+                                                nameOf(node),
+                                                address,
+                                                ServiceSpec.PodAttributes.DEFAULT)))));
         var services = new TreeMap<String, Intent.ServiceIntent>();
         if (addressesAssigned > 0) {
-            for (var spec : List.of(spec(NAMESPACE, CLUSTER_IP_SERVICE, List.of(CLUSTER_IP)), spec(NAMESPACE, HEADLESS_SERVICE, List.of()))) {
+            for (var spec :
+                    List.of(
+                            spec(NAMESPACE, CLUSTER_IP_SERVICE, List.of(CLUSTER_IP)),
+                            spec(NAMESPACE, HEADLESS_SERVICE, List.of()))) {
                 services.put(spec.id(), new Intent.ServiceIntent(spec, pods));
             }
         }
@@ -112,7 +132,10 @@ public final class SimGlobalServices {
         if (facts != null && facts.view().settings() != null) {
             imports.update(facts);
         }
-        return allocator.addTo(services, serviceCidrs, new DerivedServiceAllocator.Request(imports.derivedServices(), true));
+        return allocator.addTo(
+                services,
+                serviceCidrs,
+                new DerivedServiceAllocator.Request(imports.derivedServices(), true));
     }
 
     static ServiceSpec spec(String namespace, String name, List<IpAddress> clusterIps) {

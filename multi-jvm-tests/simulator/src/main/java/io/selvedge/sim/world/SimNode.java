@@ -47,7 +47,8 @@ public final class SimNode {
     SimNode(SimulatedFabric world, int number, Signer signer) {
         this.world = world;
         this.number = number;
-        this.subject = new Subject(SimCluster.name(world.scenario().clusterOf(number)), "u" + number);
+        this.subject =
+                new Subject(SimCluster.name(world.scenario().clusterOf(number)), "u" + number);
         this.signer = signer;
         this.clock = new NodeClock(world.timeline());
         this.random = new SplittableRandom(world.scenario().seed() * 7_919 + number);
@@ -84,7 +85,9 @@ public final class SimNode {
 
     /** Returns the name under which a shared Community lists this node's pods. */
     public String memberName() {
-        return world.scenario().isConnector(number) ? ClusterAdmission.CLOUD_MEMBER : SimAuthority.name(number);
+        return world.scenario().isConnector(number)
+                ? ClusterAdmission.CLOUD_MEMBER
+                : SimAuthority.name(number);
     }
 
     /** Returns the node's first pod CIDR. */

@@ -112,7 +112,9 @@ final class SimProber implements Prober {
                 answering.add(address);
                 node.later(world.roundTripMillis(), () -> listener.answered(address));
             } else {
-                node.later(clusterProbe == null ? TIMEOUT_MILLIS : ClusterProbe.TIMEOUT_MILLIS, () -> listener.missed(address));
+                node.later(
+                        clusterProbe == null ? TIMEOUT_MILLIS : ClusterProbe.TIMEOUT_MILLIS,
+                        () -> listener.missed(address));
                 if (answering.remove(address)) {
                     probeRate.startFastMode();
                 }

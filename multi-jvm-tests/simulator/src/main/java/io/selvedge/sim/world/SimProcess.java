@@ -197,8 +197,8 @@ public final class SimProcess {
     }
 
     /**
-     * Starts the authority on the cluster's first node once that node has a fabric address, and publishes all current
-     * records.
+     * Starts the authority on the cluster's first node once that node has a fabric address, and
+     * publishes all current records.
      */
     private void startAuthority() {
         if (node.equals(node.cluster().authorityNode()) && !hasAuthority) {

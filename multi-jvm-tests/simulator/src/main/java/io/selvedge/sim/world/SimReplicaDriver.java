@@ -68,7 +68,8 @@ final class SimReplicaDriver {
             var stored = node.store().open(node.random(), world.verifier()::verify);
             replica =
                     new RecordReplica(
-                            new RecordReplica.Identity(node.subject(), node.signer(), node.cluster().root()),
+                            new RecordReplica.Identity(
+                                    node.subject(), node.signer(), node.cluster().root()),
                             stored,
                             node.store().reserved(),
                             world.verifier(),
@@ -175,7 +176,8 @@ final class SimReplicaDriver {
                 store.drop(records);
             }
             case ReplicaEffect.Send(var to, var datagram) -> send(boundAddress, to, datagram);
-            case ReplicaEffect.SendRemote(var to, var datagram) -> send(controlAddress, to, datagram);
+            case ReplicaEffect.SendRemote(var to, var datagram) ->
+                    send(controlAddress, to, datagram);
             case ReplicaEffect.BindControlAddress(var address) -> controlAddress = address;
             case ReplicaEffect.Announce(var bytes) -> world.announce(node.number(), bytes);
             case ReplicaEffect.ViewUpdated(var view) -> {

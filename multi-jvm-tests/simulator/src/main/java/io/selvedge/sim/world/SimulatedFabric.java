@@ -27,8 +27,8 @@ import java.util.function.Supplier;
 
 /**
  * A complete simulated fabric that runs on one thread: the nodes, the underlay network, the
- * authority and the shared virtual clock. A scenario with several clusters has one authority
- * for each cluster. All randomness derives from the scenario's seed.
+ * authority and the shared virtual clock. A scenario with several clusters has one authority for
+ * each cluster. All randomness derives from the scenario's seed.
  */
 public final class SimulatedFabric {
     static final HostNetworkSettings DEFAULTS =
@@ -64,7 +64,7 @@ public final class SimulatedFabric {
     private final FakeSigner signatures = new FakeSigner();
     private final List<SimCluster> clusters = new ArrayList<>();
     private final List<SimNode> nodes = new ArrayList<>();
-    
+
     private final PacketTracer packetTracer;
     private final SimWorkloads workloads = new SimWorkloads(this);
     private final EventTrace trace;
@@ -96,7 +96,8 @@ public final class SimulatedFabric {
         for (int node = 0; node < size; node++) {
             nodes.add(new SimNode(this, node, signatures.signer(node)));
         }
-        packetTracer = new PacketTracer(nodes.stream().map(SimNode::host).toList(), scenario::clusterOf);
+        packetTracer =
+                new PacketTracer(nodes.stream().map(SimNode::host).toList(), scenario::clusterOf);
         links(scenario.links());
         clusters.forEach(SimCluster::start);
     }
@@ -163,7 +164,9 @@ public final class SimulatedFabric {
 
     /** Returns the simulated nodes that have not been removed from the desired state. */
     public List<SimNode> declaredNodes() {
-        return nodes.stream().filter(node -> node.cluster().authority().isDesired(node.number())).toList();
+        return nodes.stream()
+                .filter(node -> node.cluster().authority().isDesired(node.number()))
+                .toList();
     }
 
     /**
@@ -174,7 +177,8 @@ public final class SimulatedFabric {
         if (scenario.clusterOf(a) != scenario.clusterOf(b)) {
             return clusterOf(a).isJoined()
                     && clusterOf(b).isJoined()
-                    && simAuthority().communities().stream().anyMatch(each -> includes(each, a) && includes(each, b));
+                    && simAuthority().communities().stream()
+                            .anyMatch(each -> includes(each, a) && includes(each, b));
         }
         return scenario.isConnector(a)
                 || scenario.isConnector(b)
@@ -183,7 +187,10 @@ public final class SimulatedFabric {
 
     private boolean includes(Set<Integer> community, int node) {
         var member = nodes.get(node).memberName();
-        return community.stream().anyMatch(each -> scenario.clusterOf(each) == scenario.clusterOf(node) && nodes.get(each).memberName().equals(member));
+        return community.stream()
+                .anyMatch(each ->
+                        scenario.clusterOf(each) == scenario.clusterOf(node)
+                                && nodes.get(each).memberName().equals(member));
     }
 
     public void links(LinkFaults newLinks) {
@@ -317,8 +324,6 @@ public final class SimulatedFabric {
         }
         return String.join(", ", names);
     }
-
-    
 
     private Bytes flipRandomBit(Bytes bytes) {
         var array = bytes.toArray();

@@ -50,9 +50,16 @@ public final class ClusterProfiles {
      * @param signed stored records, including those of the {@link #trustWriters}
      */
     public static List<SignedRecord> trustRecords(View view, Collection<SignedRecord> signed) {
-        return SignedRecords.newest(signed.stream().filter(record -> record.scope() instanceof Scope.Fabric).toList()).stream()
-                .filter(record -> record.decode().filter(decoded -> isEmbedded(view, decoded)).isPresent())
-                .sorted(Comparator.comparing(record -> !record.header().type().equals(RecordType.TRUST_BUNDLE)))
+        return SignedRecords.newest(
+                        signed.stream()
+                                .filter(record -> record.scope() instanceof Scope.Fabric)
+                                .toList())
+                .stream()
+                .filter(record ->
+                        record.decode().filter(decoded -> isEmbedded(view, decoded)).isPresent())
+                .sorted(
+                        Comparator.comparing(
+                                record -> !record.header().type().equals(RecordType.TRUST_BUNDLE)))
                 .limit(ClusterProfile.MAX_TRUST_RECORDS)
                 .toList();
     }
@@ -61,7 +68,8 @@ public final class ClusterProfiles {
         var writer = record.header().writer();
         return switch (record.payload()) {
             case Payload.TrustBundle _ -> writer.equals(root(view));
-            case Payload.Revocation revocation -> view.isAuthority(revocation.revoked()) && view.isAuthority(writer);
+            case Payload.Revocation revocation ->
+                    view.isAuthority(revocation.revoked()) && view.isAuthority(writer);
             default -> false;
         };
     }
@@ -78,11 +86,17 @@ public final class ClusterProfiles {
      * @param members the names of this cluster's members of shared Communities
      */
     public static ClusterProfile build(
-            View view, List<SignedRecord> trust, ClusterSetIntent intent, Set<String> members, boolean left) {
+            View view,
+            List<SignedRecord> trust,
+            ClusterSetIntent intent,
+            Set<String> members,
+            boolean left) {
         var pods = new TreeMap<String, SortedSet<Cidr>>();
         members.forEach(member -> pods.put(member, new TreeSet<>()));
         var settings = view.settings();
-        var cloud = new ArrayList<Cidr>(settings == null ? List.of() : settings.payload().cloud().pods());
+        var cloud =
+                new ArrayList<Cidr>(
+                        settings == null ? List.of() : settings.payload().cloud().pods());
         for (var trusted : view.grants().values()) {
             var grant = trusted.payload();
             if (!grant.isEdge()) {
@@ -95,7 +109,8 @@ public final class ClusterProfiles {
         // Other clusters reject a profile that claims a prefix outside the admission.
         var own = view.clusterSet().own();
         if (own != null) {
-            pods.replaceAll((_, cidrs) -> Cidr.intersection(cidrs, Cidr.merged(own.admission().podCidrs())));
+            pods.replaceAll((_, cidrs) ->
+                    Cidr.intersection(cidrs, Cidr.merged(own.admission().podCidrs())));
         }
         return new ClusterProfile(
                 intent.zone(),
@@ -114,15 +129,26 @@ public final class ClusterProfiles {
      * @param signed stored records, including those of the {@link #trustWriters}
      */
     public static SignedRecord signForJoin(
-            Signer authority, String cluster, View view, Collection<SignedRecord> signed, ClusterSetIntent intent) {
+            Signer authority,
+            String cluster,
+            View view,
+            Collection<SignedRecord> signed,
+            ClusterSetIntent intent) {
         var scope = new Scope.OfCluster(cluster);
-        var previous = view.stored(scope).stream()
-                .filter(record -> record.header().writer().equals(authority.key()) && record.payload() instanceof ClusterProfile)
-                .max(Comparator.comparing(record -> record.header().version()))
-                .orElse(null);
+        var previous =
+                view.stored(scope).stream()
+                        .filter(record ->
+                                record.header().writer().equals(authority.key())
+                                        && record.payload() instanceof ClusterProfile)
+                        .max(Comparator.comparing(record -> record.header().version()))
+                        .orElse(null);
         var last = previous == null ? new RecordVersion(0, 0) : previous.header().version();
-        // The entity publishes only changes, so it would not restore members that were omitted here.
-        var members = previous != null && previous.payload() instanceof ClusterProfile profile ? profile.members().keySet() : Set.<String>of();
+        // The entity publishes only changes, so it would not restore members that were omitted
+        // here.
+        var members =
+                previous != null && previous.payload() instanceof ClusterProfile profile
+                        ? profile.members().keySet()
+                        : Set.<String>of();
         return authority.sign(
                 ClusterProfile.subject(cluster),
                 scope,
@@ -131,30 +157,40 @@ public final class ClusterProfiles {
     }
 
     /** Returns the connectors that have a trusted grant, the oldest first if there are too many. */
-    private static List<ClusterProfile.Connector> connectors(View view, Payload.FabricSettings settings) {
+    private static List<ClusterProfile.Connector> connectors(
+            View view, Payload.FabricSettings settings) {
         var byAddress = new TreeMap<IpAddress, Map.Entry<Payload.NodeGrant, List<IpAddress>>>();
-        settings.connectors().forEach((node, addresses) -> {
-            var grant = view.grant(node);
-            if (grant != null && grant.payload().isConnector()) {
-                byAddress.put(grant.payload().fabricAddress(), Map.entry(grant.payload(), addresses));
-            }
-        });
+        settings.connectors()
+                .forEach((node, addresses) -> {
+                    var grant = view.grant(node);
+                    if (grant != null && grant.payload().isConnector()) {
+                        byAddress.put(
+                                grant.payload().fabricAddress(),
+                                Map.entry(grant.payload(), addresses));
+                    }
+                });
         var offsets = new HashSet<Integer>();
         var connectors = new ArrayList<ClusterProfile.Connector>();
         for (var each : byAddress.values().stream().limit(ClusterProfile.MAX_CONNECTORS).toList()) {
             var grant = each.getKey();
-            // The offset follows from the fabric address, so it does not depend on other connectors.
-            int offset = Math.clamp(grant.fabricAddress().toBigInteger().intValue() & 0xffff, 1, MAX_OFFSET);
+            // The offset follows from the fabric address, so it does not depend on other
+            // connectors.
+            int offset =
+                    Math.clamp(
+                            grant.fabricAddress().toBigInteger().intValue() & 0xffff,
+                            1,
+                            MAX_OFFSET);
             while (!offsets.add(offset)) {
                 offset = offset % MAX_OFFSET + 1;
             }
-            connectors.add(new ClusterProfile.Connector(
-                    grant.name(),
-                    grant.recordKey(),
-                    grant.ikeKey(),
-                    offset,
-                    each.getValue().stream().limit(Payload.Endpoint.MAX_ADDRESSES).toList(),
-                    grant.publicPort() == 0 ? settings.ports().udp() : grant.publicPort()));
+            connectors.add(
+                    new ClusterProfile.Connector(
+                            grant.name(),
+                            grant.recordKey(),
+                            grant.ikeKey(),
+                            offset,
+                            each.getValue().stream().limit(Payload.Endpoint.MAX_ADDRESSES).toList(),
+                            grant.publicPort() == 0 ? settings.ports().udp() : grant.publicPort()));
         }
         return connectors;
     }

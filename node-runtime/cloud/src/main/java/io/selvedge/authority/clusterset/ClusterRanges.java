@@ -25,7 +25,9 @@ public record ClusterRanges(String name, SortedSet<Cidr> podCidrs, SortedSet<Cid
         reservedCidrs = Collections.unmodifiableSortedSet(new TreeSet<>(reservedCidrs));
     }
 
-    /** Returns the ranges of this cluster, from its published settings and its declared node CIDRs. */
+    /**
+     * Returns the ranges of this cluster, from its published settings and its declared node CIDRs.
+     */
     public static ClusterRanges of(Payload.FabricSettings settings, ClusterSetIntent intent) {
         var reserved = new TreeSet<>(settings.serviceCidrs());
         reserved.add(settings.fabricCidr());
@@ -46,7 +48,8 @@ public record ClusterRanges(String name, SortedSet<Cidr> podCidrs, SortedSet<Cid
         var found = new ArrayList<String>();
         var control = "the range %s, which is reserved for traffic between connectors";
         addOverlaps(found, podCidrs, pods(), List.of(ClusterAdmission.CONTROL_RANGE), control);
-        addOverlaps(found, reservedCidrs, reserved(), List.of(ClusterAdmission.CONTROL_RANGE), control);
+        addOverlaps(
+                found, reservedCidrs, reserved(), List.of(ClusterAdmission.CONTROL_RANGE), control);
         for (var other : others) {
             if (!other.name.equals(name)) {
                 addOverlaps(found, podCidrs, pods(), other.podCidrs, other.pods());
@@ -66,11 +69,18 @@ public record ClusterRanges(String name, SortedSet<Cidr> podCidrs, SortedSet<Cid
     }
 
     private static void addOverlaps(
-            List<String> found, Collection<Cidr> left, String leftText, Collection<Cidr> right, String rightText) {
+            List<String> found,
+            Collection<Cidr> left,
+            String leftText,
+            Collection<Cidr> right,
+            String rightText) {
         for (var one : left) {
             for (var other : right) {
                 if (one.overlaps(other)) {
-                    found.add(leftText.replace("%s", one.toString()) + " overlaps " + rightText.replace("%s", other.toString()));
+                    found.add(
+                            leftText.replace("%s", one.toString())
+                                    + " overlaps "
+                                    + rightText.replace("%s", other.toString()));
                 }
             }
         }

@@ -28,8 +28,13 @@ import org.jspecify.annotations.Nullable;
  * @param released whether the administrator has released the CIDRs since this cluster left, so that
  *     they are not retained again while the nodes still have the membership
  */
-public record ClusterSetState(SortedMap<String, JoinedMember> members, @Nullable JoinedHost host, SortedSet<Cidr> retainedCidrs, boolean released) {
-    public static final ClusterSetState EMPTY = new ClusterSetState(new TreeMap<>(), null, new TreeSet<>(), false);
+public record ClusterSetState(
+        SortedMap<String, JoinedMember> members,
+        @Nullable JoinedHost host,
+        SortedSet<Cidr> retainedCidrs,
+        boolean released) {
+    public static final ClusterSetState EMPTY =
+            new ClusterSetState(new TreeMap<>(), null, new TreeSet<>(), false);
 
     public ClusterSetState {
         members = Collections.unmodifiableSortedMap(new TreeMap<>(members));
@@ -65,7 +70,11 @@ public record ClusterSetState(SortedMap<String, JoinedMember> members, @Nullable
 
     /** Returns this state without the CIDRs of the cluster sets that this cluster has left. */
     public ClusterSetState withCidrsReleased() {
-        return new ClusterSetState(members, host, new TreeSet<>(), host != null && host.left() && activeMembers().isEmpty());
+        return new ClusterSetState(
+                members,
+                host,
+                new TreeSet<>(),
+                host != null && host.left() && activeMembers().isEmpty());
     }
 
     /**
@@ -75,7 +84,8 @@ public record ClusterSetState(SortedMap<String, JoinedMember> members, @Nullable
      */
     public List<String> overlaps(ClusterRanges joining, ClusterRanges own) {
         return joining.overlaps(
-                Stream.concat(Stream.of(own), activeMembers().stream().map(JoinedMember::ranges)).toList());
+                Stream.concat(Stream.of(own), activeMembers().stream().map(JoinedMember::ranges))
+                        .toList());
     }
 
     /**
@@ -85,17 +95,24 @@ public record ClusterSetState(SortedMap<String, JoinedMember> members, @Nullable
      * @param profile the signed profile from the join request
      * @throws IllegalArgumentException if all control CIDRs are in use
      */
-    public ClusterSetState admit(ClusterRanges joining, RecordPublicKey root, SignedRecord profile) {
+    public ClusterSetState admit(
+            ClusterRanges joining, RecordPublicKey root, SignedRecord profile) {
         var before = members.get(joining.name());
-        var used = members.values().stream().map(JoinedMember::controlIndex).collect(Collectors.toSet());
-        int index = before != null
-                ? before.controlIndex()
-                : IntStream.range(1, JoinedMember.CONTROL_CIDRS)
-                        .filter(each -> !used.contains(each))
-                        .findFirst()
-                        .orElseThrow(() -> new IllegalArgumentException(
-                                "a host can admit at most %d clusters, including removed clusters; reuse the name of a removed cluster"
-                                        .formatted(JoinedMember.CONTROL_CIDRS - 1)));
+        var used =
+                members.values().stream()
+                        .map(JoinedMember::controlIndex)
+                        .collect(Collectors.toSet());
+        int index =
+                before != null
+                        ? before.controlIndex()
+                        : IntStream.range(1, JoinedMember.CONTROL_CIDRS)
+                                .filter(each -> !used.contains(each))
+                                .findFirst()
+                                .orElseThrow(() ->
+                                        new IllegalArgumentException(
+                                                "a host can admit at most %d clusters, including removed clusters; reuse the name of a removed cluster"
+                                                        .formatted(
+                                                                JoinedMember.CONTROL_CIDRS - 1)));
         return with(new JoinedMember(joining, root, index, new TreeSet<>(), profile, false, false));
     }
 
@@ -103,7 +120,9 @@ public record ClusterSetState(SortedMap<String, JoinedMember> members, @Nullable
     public List<SignedRecord> remoteRecords() {
         return host != null && !host.left()
                 ? host.records()
-                : activeMembers().stream().flatMap(member -> Stream.ofNullable(member.profile())).toList();
+                : activeMembers().stream()
+                        .flatMap(member -> Stream.ofNullable(member.profile()))
+                        .toList();
     }
 
     /**
@@ -116,12 +135,21 @@ public record ClusterSetState(SortedMap<String, JoinedMember> members, @Nullable
      */
     public ClusterSetState recovered(String self, Payload published, boolean replace) {
         if (published instanceof ClusterMembership(var name, var root, var active, var retained)) {
-            var base = replace || host == null ? new ClusterSetState(members, host, retained, released && retained.isEmpty()) : this;
+            var base =
+                    replace || host == null
+                            ? new ClusterSetState(
+                                    members, host, retained, released && retained.isEmpty())
+                            : this;
             if (name.equals(self)) {
                 return replace && host != null ? base.with(host.asLeft()) : base;
             }
-            var records = host != null && host.root().equals(root) ? host.records() : List.<SignedRecord>of();
-            return host == null || replace ? base.with(new JoinedHost(name, root, records, !active)) : this;
+            var records =
+                    host != null && host.root().equals(root)
+                            ? host.records()
+                            : List.<SignedRecord>of();
+            return host == null || replace
+                    ? base.with(new JoinedHost(name, root, records, !active))
+                    : this;
         }
         if (!(published instanceof ClusterAdmission admission) || admission.name().equals(self)) {
             return this;
@@ -130,13 +158,17 @@ public record ClusterSetState(SortedMap<String, JoinedMember> members, @Nullable
         var same = before != null && before.root().equals(admission.root()) ? before : null;
         return before != null && !replace
                 ? this
-                : with(new JoinedMember(
-                        ClusterRanges.of(admission),
-                        admission.root(),
-                        (int) ClusterAdmission.CONTROL_RANGE.blockIndex(ClusterAdmission.CONTROL_LENGTH, admission.controlCidr().base()),
-                        admission.exportNamespaces(),
-                        same == null ? null : same.profile(),
-                        same != null && same.declared(),
-                        admission.removed()));
+                : with(
+                        new JoinedMember(
+                                ClusterRanges.of(admission),
+                                admission.root(),
+                                (int)
+                                        ClusterAdmission.CONTROL_RANGE.blockIndex(
+                                                ClusterAdmission.CONTROL_LENGTH,
+                                                admission.controlCidr().base()),
+                                admission.exportNamespaces(),
+                                same == null ? null : same.profile(),
+                                same != null && same.declared(),
+                                admission.removed()));
     }
 }

@@ -13,7 +13,8 @@ import java.util.List;
  *     authenticate the host before they have a tunnel to it
  * @param left whether this cluster has ended its membership
  */
-public record JoinedHost(String name, RecordPublicKey root, List<SignedRecord> records, boolean left) {
+public record JoinedHost(
+        String name, RecordPublicKey root, List<SignedRecord> records, boolean left) {
     public JoinedHost {
         records = List.copyOf(records);
     }

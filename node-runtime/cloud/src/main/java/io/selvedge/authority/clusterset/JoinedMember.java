@@ -33,12 +33,14 @@ public record JoinedMember(
         boolean removed) {
 
     /** The number of control CIDRs, which limits the size of a cluster set. */
-    static final int CONTROL_CIDRS = (int) ClusterAdmission.CONTROL_RANGE.blocks(ClusterAdmission.CONTROL_LENGTH);
+    static final int CONTROL_CIDRS =
+            (int) ClusterAdmission.CONTROL_RANGE.blocks(ClusterAdmission.CONTROL_LENGTH);
 
     public JoinedMember {
         if (controlIndex < 1 || controlIndex >= CONTROL_CIDRS) {
             throw new IllegalArgumentException(
-                    "the control index must be between 1 and %d, got %d".formatted(CONTROL_CIDRS - 1, controlIndex));
+                    "the control index must be between 1 and %d, got %d"
+                            .formatted(CONTROL_CIDRS - 1, controlIndex));
         }
         exportNamespaces = Collections.unmodifiableSortedSet(new TreeSet<>(exportNamespaces));
     }
@@ -48,17 +50,22 @@ public record JoinedMember(
     }
 
     public JoinedMember asRemoved() {
-        return new JoinedMember(ranges, root, controlIndex, exportNamespaces, profile, declared, true);
+        return new JoinedMember(
+                ranges, root, controlIndex, exportNamespaces, profile, declared, true);
     }
 
-    /** Returns this member as removed and without pod CIDRs, so that no node blocks them any longer. */
+    /**
+     * Returns this member as removed and without pod CIDRs, so that no node blocks them any longer.
+     */
     public JoinedMember withCidrsReleased() {
         var released = new ClusterRanges(name(), new TreeSet<>(), ranges.reservedCidrs());
-        return new JoinedMember(released, root, controlIndex, exportNamespaces, profile, declared, true);
+        return new JoinedMember(
+                released, root, controlIndex, exportNamespaces, profile, declared, true);
     }
 
     public JoinedMember withProfile(SignedRecord newer) {
-        return new JoinedMember(ranges, root, controlIndex, exportNamespaces, newer, declared, removed);
+        return new JoinedMember(
+                ranges, root, controlIndex, exportNamespaces, newer, declared, removed);
     }
 
     static Cidr controlCidr(int index) {

@@ -11,32 +11,49 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;
 
-/** Rejects a change of the Fabric that would make its ranges overlap those of an admitted cluster. */
+/**
+ * Rejects a change of the Fabric that would make its ranges overlap those of an admitted cluster.
+ */
 public final class RemoteRangeCheck {
     private RemoteRangeCheck() {}
 
     /**
-     * Returns the declared objects, with the Fabric rejected if it adds an overlapping range. Ranges
-     * that are already in effect are not checked, so another cluster cannot block unrelated changes.
+     * Returns the declared objects, with the Fabric rejected if it adds an overlapping range.
+     * Ranges that are already in effect are not checked, so another cluster cannot block unrelated
+     * changes.
      *
      * @param current the desired state in effect
      */
-    public static DeclaredObjects.Snapshot check(DeclaredObjects.Snapshot declared, View view, ClusterSetIntent current) {
+    public static DeclaredObjects.Snapshot check(
+            DeclaredObjects.Snapshot declared, View view, ClusterSetIntent current) {
         var settings = view.settings();
         if (settings == null || view.clusterSet().clusters().size() < 2) {
             return declared;
         }
         var before = ClusterRanges.of(settings.payload(), current);
-        var others = view.clusterSet().clusters().values().stream().map(each -> ClusterRanges.of(each.admission())).toList();
+        var others =
+                view.clusterSet().clusters().values().stream()
+                        .map(each -> ClusterRanges.of(each.admission()))
+                        .toList();
         var good = new ArrayList<DeclaredObject>();
         var rejections = new ArrayList<>(declared.rejections());
         for (var declaration : declared.declarations()) {
-            var overlaps = declaration instanceof DeclaredObject.OfFabric fabric ? added(fabric, before).overlaps(others) : List.<String>of();
+            var overlaps =
+                    declaration instanceof DeclaredObject.OfFabric fabric
+                            ? added(fabric, before).overlaps(others)
+                            : List.<String>of();
             if (overlaps.isEmpty()) {
                 good.add(declaration);
             }
-            overlaps.forEach(overlap -> rejections.add(new DeclaredObjects.Rejection(
-                    declaration.key(), declaration.location().error(overlap, "use a range that no other cluster of the cluster set uses"))));
+            overlaps.forEach(overlap ->
+                    rejections.add(
+                            new DeclaredObjects.Rejection(
+                                    declaration.key(),
+                                    declaration
+                                            .location()
+                                            .error(
+                                                    overlap,
+                                                    "use a range that no other cluster of the cluster set uses"))));
         }
         return new DeclaredObjects.Snapshot(good, rejections);
     }

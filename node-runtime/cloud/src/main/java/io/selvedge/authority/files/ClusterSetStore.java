@@ -47,7 +47,8 @@ import java.util.stream.Stream;
 public record ClusterSetStore(Path directory) {
     private static final String HOST_FILE = "host.properties";
     private static final String RESTORED_FILE = "restored";
-    private static final Pattern FILE_NAME = Pattern.compile("(?:host|member-([-a-z0-9]+))\\.properties");
+    private static final Pattern FILE_NAME =
+            Pattern.compile("(?:host|member-([-a-z0-9]+))\\.properties");
 
     /** Excludes the threads of this process, which a file lock does not. */
     private static final ReentrantLock THREAD_LOCK = new ReentrantLock();
@@ -80,11 +81,15 @@ public record ClusterSetStore(Path directory) {
                     joined = hostState(properties);
                 }
             } catch (MalformedRecord | IllegalArgumentException invalid) {
-                problems.add("%s is invalid: %s; remove the file, and join the cluster again if it is then missing"
-                        .formatted(directory.resolve(file.getKey()), invalid.getMessage()));
+                problems.add(
+                        "%s is invalid: %s; remove the file, and join the cluster again if it is then missing"
+                                .formatted(directory.resolve(file.getKey()), invalid.getMessage()));
             }
         }
-        return new Snapshot(new ClusterSetState(members, joined.host(), joined.retainedCidrs(), joined.released()), problems);
+        return new Snapshot(
+                new ClusterSetState(
+                        members, joined.host(), joined.retainedCidrs(), joined.released()),
+                problems);
     }
 
     /**
@@ -94,7 +99,11 @@ public record ClusterSetStore(Path directory) {
     public ClusterSetState update(UnaryOperator<ClusterSetState> change) throws IOException {
         Files.createDirectories(directory);
         THREAD_LOCK.lock();
-        try (var channel = FileChannel.open(directory.resolve(".lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+        try (var channel =
+                        FileChannel.open(
+                                directory.resolve(".lock"),
+                                StandardOpenOption.CREATE,
+                                StandardOpenOption.WRITE);
                 var _ = channel.lock()) {
             var before = read().state();
             var after = change.apply(before);
@@ -104,7 +113,9 @@ public record ClusterSetStore(Path directory) {
                 }
             }
             var host = after.host();
-            if (host != null && !(host.equals(before.host()) && retainedText(after).equals(retainedText(before)))) {
+            if (host != null
+                    && !(host.equals(before.host())
+                            && retainedText(after).equals(retainedText(before)))) {
                 write(HOST_FILE, text(host) + retainedText(after));
             }
             return after;
@@ -130,7 +141,9 @@ public record ClusterSetStore(Path directory) {
         switch (DirectorySnapshot.of(directory, FILE_NAME.asMatchPredicate())) {
             case DirectorySnapshot.Unreadable(var reason) -> throw new IOException(reason);
             case DirectorySnapshot.Complete all ->
-                    all.files().forEach((name, bytes) -> files.put(name, new String(bytes, StandardCharsets.UTF_8)));
+                    all.files()
+                            .forEach((name, bytes) ->
+                                    files.put(name, new String(bytes, StandardCharsets.UTF_8)));
         }
         return files;
     }
@@ -157,7 +170,8 @@ public record ClusterSetStore(Path directory) {
 
     private void write(String file, String text) throws IOException {
         if (!FILE_NAME.matcher(file).matches()) {
-            throw new IOException("'%s' is not a valid name for the file of a cluster".formatted(file));
+            throw new IOException(
+                    "'%s' is not a valid name for the file of a cluster".formatted(file));
         }
         AtomicFile.write(directory.resolve(file), text);
     }
@@ -165,15 +179,15 @@ public record ClusterSetStore(Path directory) {
     private static String text(JoinedMember member) {
         var profile = member.profile();
         return """
-                root=%s
-                pod-cidrs=%s
-                reserved-cidrs=%s
-                control-index=%d
-                export-namespaces=%s
-                declared=%b
-                removed=%b
-                profile=%s
-                """
+        root=%s
+        pod-cidrs=%s
+        reserved-cidrs=%s
+        control-index=%d
+        export-namespaces=%s
+        declared=%b
+        removed=%b
+        profile=%s
+        """
                 .formatted(
                         member.root().hex(),
                         joined(member.ranges().podCidrs()),
@@ -187,18 +201,24 @@ public record ClusterSetStore(Path directory) {
 
     private static String text(JoinedHost host) {
         return "name=%s\nroot=%s\nleft=%b\nrecords=%s\n"
-                .formatted(host.name(), host.root().hex(), host.left(), joined(host.records().stream().map(SignedRecord::bytes).toList()));
+                .formatted(
+                        host.name(),
+                        host.root().hex(),
+                        host.left(),
+                        joined(host.records().stream().map(SignedRecord::bytes).toList()));
     }
 
     private static String retainedText(ClusterSetState state) {
-        return "retained-cidrs=%s\nreleased=%b\n".formatted(joined(state.retainedCidrs()), state.released());
+        return "retained-cidrs=%s\nreleased=%b\n"
+                .formatted(joined(state.retainedCidrs()), state.released());
     }
 
     /** Returns the part of the state that the host's file contains. */
     private static ClusterSetState hostState(Properties file) throws MalformedRecord {
         file.putIfAbsent("retained-cidrs", "");
         file.putIfAbsent("released", "false");
-        return new ClusterSetState(new TreeMap<>(), host(file), cidrs(file, "retained-cidrs"), flag(file, "released"));
+        return new ClusterSetState(
+                new TreeMap<>(), host(file), cidrs(file, "retained-cidrs"), flag(file, "released"));
     }
 
     private static JoinedMember member(String name, Properties file) throws MalformedRecord {
@@ -214,7 +234,11 @@ public record ClusterSetStore(Path directory) {
     }
 
     private static JoinedHost host(Properties file) throws MalformedRecord {
-        return new JoinedHost(value(file, "name"), RecordPublicKey.ofHex(value(file, "root")), records(file, "records"), flag(file, "left"));
+        return new JoinedHost(
+                value(file, "name"),
+                RecordPublicKey.ofHex(value(file, "root")),
+                records(file, "records"),
+                flag(file, "left"));
     }
 
     private static List<SignedRecord> records(Properties file, String key) throws MalformedRecord {
@@ -226,7 +250,9 @@ public record ClusterSetStore(Path directory) {
     }
 
     private static SortedSet<Cidr> cidrs(Properties file, String key) {
-        return list(file, key).stream().map(Cidr::parse).collect(Collectors.toCollection(TreeSet::new));
+        return list(file, key).stream()
+                .map(Cidr::parse)
+                .collect(Collectors.toCollection(TreeSet::new));
     }
 
     private static boolean flag(Properties file, String key) {

@@ -64,7 +64,8 @@ public record RegistrationStore(Path directory) {
                 members.removeAll(revokedMembers);
                 return new CommunityIntent(name, members);
             });
-            return new Intent(intent.fabric(), nodes, communities, intent.services(), intent.clusterSet());
+            return new Intent(
+                    intent.fabric(), nodes, communities, intent.services(), intent.clusterSet());
         }
     }
 

@@ -77,17 +77,30 @@ public record AuthorityStorage(
                                 authority.bytes(),
                                 new SecureRandom());
         var head = new BackupHeader(cluster, root, authority, Instant.now(), encrypted);
-        BackupFile.ContentWriter rows = out -> {
-            try {
-                JournalBackups.export(journal, head, out);
-            } catch (JournalException failure) {
-                throw new IOException(failure.getMessage(), failure);
-            }
-        };
-        var clusterSet = directories == null ? new TreeMap<String, String>() : directories.clusterSet().files();
+        BackupFile.ContentWriter rows =
+                out -> {
+                    try {
+                        JournalBackups.export(journal, head, out);
+                    } catch (JournalException failure) {
+                        throw new IOException(failure.getMessage(), failure);
+                    }
+                };
+        var clusterSet =
+                directories == null
+                        ? new TreeMap<String, String>()
+                        : directories.clusterSet().files();
         return clusterSet.isEmpty()
                 ? new BackupFile(file).write(rows)
-                : new BackupFile(file).write(rows, new BackupHeader(cluster, root, authority, head.takenAt(), encrypted, clusterSet));
+                : new BackupFile(file)
+                        .write(
+                                rows,
+                                new BackupHeader(
+                                        cluster,
+                                        root,
+                                        authority,
+                                        head.takenAt(),
+                                        encrypted,
+                                        clusterSet));
     }
 
     /**
@@ -127,7 +140,8 @@ public record AuthorityStorage(
         var system = ActorSystem.create("import", EventRowCodec.settings());
         try {
             long rows =
-                    importRows(new NewEpochAppender(backup, new EventRowCodec(system), Instant.now()));
+                    importRows(
+                            new NewEpochAppender(backup, new EventRowCodec(system), Instant.now()));
             if (directories != null) {
                 directories.clusterSet().restore(backup.header().clusterSet());
             }

@@ -65,7 +65,8 @@ record BackupFile(Path path) {
      * accepts only a short header with its export request.
      */
     long write(ContentWriter content, BackupHeader header) throws IOException {
-        var rows = new BackupFile(path.resolveSibling("." + path.getFileName() + ".rows" + suffix()));
+        var rows =
+                new BackupFile(path.resolveSibling("." + path.getFileName() + ".rows" + suffix()));
         return write(out -> {
             try {
                 Files.deleteIfExists(rows.path);

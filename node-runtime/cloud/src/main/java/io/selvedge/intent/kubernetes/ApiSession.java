@@ -233,7 +233,8 @@ final class ApiSession implements AutoCloseable {
             String location,
             Map<String, Object> manifest,
             GenericKubernetesResource object) {
-        if ((kind == IntentKind.COMMUNITY || kind == IntentKind.CLUSTER) && object.getMetadata().getDeletionTimestamp() != null) {
+        if ((kind == IntentKind.COMMUNITY || kind == IntentKind.CLUSTER)
+                && object.getMetadata().getDeletionTimestamp() != null) {
             // A finalizer delays the removal of the object, but must not preserve its access.
             return new DeclaredObjects.Snapshot(List.of(), List.of());
         }

@@ -118,15 +118,15 @@ final class CustomResourceParser {
                 namespaces.add(ManifestValueParser.dnsLabel(item, "namespace"));
             }
         }
-        List<ValueWithLocation<Cidr>> podCidrs = cidrs == null ? List.of() : widest(ManifestValueParser.cidrs(cidrs));
+        List<ValueWithLocation<Cidr>> podCidrs =
+                cidrs == null ? List.of() : widest(ManifestValueParser.cidrs(cidrs));
         if (cidrs != null && podCidrs.size() > ClusterAdmission.MAX_POD_CIDRS) {
-            throw cidrs.fault("must list at most %d CIDRs".formatted(ClusterAdmission.MAX_POD_CIDRS), "list fewer, larger CIDRs");
+            throw cidrs.fault(
+                    "must list at most %d CIDRs".formatted(ClusterAdmission.MAX_POD_CIDRS),
+                    "list fewer, larger CIDRs");
         }
         return new DeclaredObject.OfCluster(
-                ManifestValueParser.clusterName(name),
-                name.location(),
-                podCidrs,
-                namespaces);
+                ManifestValueParser.clusterName(name), name.location(), podCidrs, namespaces);
     }
 
     /** Returns the CIDRs that are not contained in another CIDR of the list. */
@@ -214,7 +214,10 @@ final class CustomResourceParser {
     }
 
     private static String topology(@Nullable YamlField field) throws ManifestException {
-        return field == null ? "" : ManifestValueParser.labelValue(new ValueWithLocation<>(field.text(), field.location()));
+        return field == null
+                ? ""
+                : ManifestValueParser.labelValue(
+                        new ValueWithLocation<>(field.text(), field.location()));
     }
 
     private static ConnectorPorts ports(YamlField spec) throws ManifestException {

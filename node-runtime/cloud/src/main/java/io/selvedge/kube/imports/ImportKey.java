@@ -14,7 +14,8 @@ record ImportKey(ImportKind kind, String namespace, String name) implements Comp
 
     static ImportKey of(ImportKind kind, JsonNode object) {
         var metadata = object.path("metadata");
-        return new ImportKey(kind, metadata.path("namespace").asText(), metadata.path("name").asText());
+        return new ImportKey(
+                kind, metadata.path("namespace").asText(), metadata.path("name").asText());
     }
 
     /** Returns the API path of all objects of this kind in this namespace. */

@@ -54,16 +54,21 @@ final class ImportObjects {
         spec(global.putObject("spec"), service);
         status(global.putObject("status"), service);
         service.derived().forEach(derived -> objects.putAll(of(derived)));
-        objects.values().forEach(object -> labels(object).put(IntentKind.IMPORT_LABEL, service.name()));
+        objects.values()
+                .forEach(object -> labels(object).put(IntentKind.IMPORT_LABEL, service.name()));
         return objects;
     }
 
     /** Returns a Service without a selector, and its EndpointSlices. */
     static Map<ImportKey, ObjectNode> of(DerivedService service) {
         var objects = new TreeMap<ImportKey, ObjectNode>();
-        var spec = add(objects, ImportKind.SERVICE, service.namespace(), service.name()).putObject("spec");
+        var spec =
+                add(objects, ImportKind.SERVICE, service.namespace(), service.name())
+                        .putObject("spec");
         spec.put("type", "ClusterIP").putNull("selector").putNull("externalIPs");
-        spec.put("ipFamilyPolicy", service.families().size() > 1 ? "PreferDualStack" : "SingleStack");
+        spec.put(
+                "ipFamilyPolicy",
+                service.families().size() > 1 ? "PreferDualStack" : "SingleStack");
         if (service.families().size() == 1) {
             spec.putArray("ipFamilies").add(service.families().getFirst().apiName());
         }
@@ -84,18 +89,29 @@ final class ImportObjects {
      * are numbered, so that a failover replaces the endpoints with a single write.
      */
     private static void addSlices(
-            Map<ImportKey, ObjectNode> objects, DerivedService service, DerivedService.Family family) {
-        var groups = new LinkedHashMap<SortedMap<ServiceSpec.Port, Integer>, SortedSet<IpAddress>>();
+            Map<ImportKey, ObjectNode> objects,
+            DerivedService service,
+            DerivedService.Family family) {
+        var groups =
+                new LinkedHashMap<SortedMap<ServiceSpec.Port, Integer>, SortedSet<IpAddress>>();
         for (var backend : service.backends()) {
             if (DerivedService.Family.of(backend.address()) == family) {
-                groups.computeIfAbsent(backend.targets(), _ -> new TreeSet<>()).add(backend.address());
+                groups.computeIfAbsent(backend.targets(), _ -> new TreeSet<>())
+                        .add(backend.address());
             }
         }
         int number = 0;
         for (var group : groups.entrySet()) {
             for (var addresses :
-                    group.getValue().stream().gather(Gatherers.windowFixed(MAX_SLICE_ENDPOINTS)).toList()) {
-                var name = "%s-%s-%d".formatted(service.name(), family == DerivedService.Family.IPV6 ? "v6" : "v4", number++);
+                    group.getValue().stream()
+                            .gather(Gatherers.windowFixed(MAX_SLICE_ENDPOINTS))
+                            .toList()) {
+                var name =
+                        "%s-%s-%d"
+                                .formatted(
+                                        service.name(),
+                                        family == DerivedService.Family.IPV6 ? "v6" : "v4",
+                                        number++);
                 var slice = add(objects, ImportKind.SLICE, service.namespace(), name);
                 labels(slice)
                         .put(SERVICE_NAME_LABEL, service.name())
@@ -113,7 +129,9 @@ final class ImportObjects {
         }
     }
 
-    /** Fills in FabEdge's spec, which lists the pods of a headless service and otherwise ClusterIPs. */
+    /**
+     * Fills in FabEdge's spec, which lists the pods of a headless service and otherwise ClusterIPs.
+     */
     private static void spec(ObjectNode spec, ImportedService service) {
         spec.put("type", service.headless() ? "Headless" : "ClusterIP");
         ports(spec.putArray("ports"), service.ports().stream().limit(MAX_PORTS).toList());
@@ -129,12 +147,22 @@ final class ImportObjects {
                     exporter.endpoints().stream()
                             .collect(
                                     Collectors.groupingBy(
-                                            pod -> pod.name().isEmpty() ? String.valueOf(pod.address()) : pod.name(),
+                                            pod ->
+                                                    pod.name().isEmpty()
+                                                            ? String.valueOf(pod.address())
+                                                            : pod.name(),
                                             TreeMap::new,
                                             Collectors.toList()));
-            for (var same : pods.values().stream().limit(Math.max(0, MAX_ENDPOINTS - endpoints.size())).toList()) {
+            for (var same :
+                    pods.values().stream()
+                            .limit(Math.max(0, MAX_ENDPOINTS - endpoints.size()))
+                            .toList()) {
                 var pod = same.getFirst();
-                var addresses = same.stream().map(ServiceSpec.Pod::address).filter(Objects::nonNull).toList();
+                var addresses =
+                        same.stream()
+                                .map(ServiceSpec.Pod::address)
+                                .filter(Objects::nonNull)
+                                .toList();
                 var endpoint = addEndpoint(endpoints, exporter, addresses);
                 endpoint.put("hostname", orNull(pod.traits().hostname())).putNull("targetRef");
                 if (!pod.name().isEmpty()) {
@@ -147,11 +175,13 @@ final class ImportObjects {
         }
     }
 
-    private static ObjectNode addEndpoint(ArrayNode endpoints, Exporter exporter, List<IpAddress> addresses) {
+    private static ObjectNode addEndpoint(
+            ArrayNode endpoints, Exporter exporter, List<IpAddress> addresses) {
         var endpoint = endpoints.addObject().put("cluster", exporter.cluster());
         var texts = endpoint.putArray("addresses");
         addresses.stream().distinct().forEach(address -> texts.add(text(address)));
-        return endpoint.put("zone", orNull(exporter.zone())).put("region", orNull(exporter.region()));
+        return endpoint.put("zone", orNull(exporter.zone()))
+                .put("region", orNull(exporter.region()));
     }
 
     private static void status(ObjectNode status, ImportedService service) {
@@ -173,15 +203,23 @@ final class ImportObjects {
                         .map(Object::toString)
                         .orElse(null));
         var conditions = status.putArray("conditions");
-        addCondition(conditions, "Accepted", true, new Problem("Managed", "Selvedge derives this object from the exported Services"));
-        boolean ready = service.exporters().stream().anyMatch(each -> !each.isDown() && !each.endpoints().isEmpty());
+        addCondition(
+                conditions,
+                "Accepted",
+                true,
+                new Problem("Managed", "Selvedge derives this object from the exported Services"));
+        boolean ready =
+                service.exporters().stream()
+                        .anyMatch(each -> !each.isDown() && !each.endpoints().isEmpty());
         addCondition(
                 conditions,
                 "Ready",
                 ready,
                 new Problem(
                         ready ? "EndpointsAvailable" : "NoEndpoints",
-                        service.exporters().stream().map(ImportObjects::describe).collect(Collectors.joining("; "))));
+                        service.exporters().stream()
+                                .map(ImportObjects::describe)
+                                .collect(Collectors.joining("; "))));
         var conflicts = service.conflicts();
         addCondition(
                 conditions,
@@ -191,7 +229,9 @@ final class ImportObjects {
                         ? new Problem("NoConflicts", "all clusters export the same type and ports")
                         : new Problem(
                                 conflicts.getFirst().reason(),
-                                conflicts.stream().map(Problem::message).collect(Collectors.joining("\n"))));
+                                conflicts.stream()
+                                        .map(Problem::message)
+                                        .collect(Collectors.joining("\n"))));
         if (service.exportProblem() != null) {
             addCondition(conditions, "Exported", false, service.exportProblem());
         }
@@ -200,20 +240,27 @@ final class ImportObjects {
     private static String describe(Exporter exporter) {
         int count = exporter.endpoints().size();
         return !exporter.isDown()
-                ? "cluster %s has %d working endpoint%s".formatted(exporter.cluster(), count, count == 1 ? "" : "s")
+                ? "cluster %s has %d working endpoint%s"
+                        .formatted(exporter.cluster(), count, count == 1 ? "" : "s")
                 : "cluster %s is unreachable%s"
                         .formatted(
                                 exporter.cluster(),
-                                exporter.staleSince() == null ? "" : ", and its data is from " + exporter.staleSince());
+                                exporter.staleSince() == null
+                                        ? ""
+                                        : ", and its data is from " + exporter.staleSince());
     }
 
-    private static void addCondition(ArrayNode conditions, String type, boolean value, Problem details) {
+    private static void addCondition(
+            ArrayNode conditions, String type, boolean value, Problem details) {
         var message = details.message();
-        conditions.addObject()
+        conditions
+                .addObject()
                 .put("type", type)
                 .put("status", value ? "True" : "False")
                 .put("reason", details.reason())
-                .put("message", message.substring(0, Math.min(message.length(), MAX_MESSAGE_LENGTH)));
+                .put(
+                        "message",
+                        message.substring(0, Math.min(message.length(), MAX_MESSAGE_LENGTH)));
     }
 
     private static void ports(ArrayNode array, Collection<ServiceSpec.Port> ports) {
@@ -221,11 +268,19 @@ final class ImportObjects {
     }
 
     private static void addPort(ArrayNode array, ServiceSpec.Port port, int number) {
-        array.addObject().put("name", port.name()).put("protocol", port.protocol()).put("port", number);
+        array.addObject()
+                .put("name", port.name())
+                .put("protocol", port.protocol())
+                .put("port", number);
     }
 
-    private static ObjectNode add(Map<ImportKey, ObjectNode> objects, ImportKind kind, String namespace, String name) {
-        var object = JsonNodeFactory.instance.objectNode().put("apiVersion", kind.apiVersion()).put("kind", kind.kindName());
+    private static ObjectNode add(
+            Map<ImportKey, ObjectNode> objects, ImportKind kind, String namespace, String name) {
+        var object =
+                JsonNodeFactory.instance
+                        .objectNode()
+                        .put("apiVersion", kind.apiVersion())
+                        .put("kind", kind.kindName());
         object.putObject("metadata").put("namespace", namespace).put("name", name);
         labels(object).put(ImportKind.MANAGED_BY_LABEL, ImportKind.MANAGER);
         objects.put(new ImportKey(kind, namespace, name), object);
@@ -250,7 +305,9 @@ final class ImportObjects {
         return ZERO_GROUPS
                 .matcher(text)
                 .results()
-                .max(Comparator.comparingLong(run -> run.group().chars().filter(each -> each == '0').count()))
+                .max(
+                        Comparator.comparingLong(
+                                run -> run.group().chars().filter(each -> each == '0').count()))
                 .map(run -> text.substring(0, run.start()) + "::" + text.substring(run.end()))
                 .orElse(text);
     }

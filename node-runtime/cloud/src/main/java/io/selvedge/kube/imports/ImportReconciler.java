@@ -46,7 +46,8 @@ final class ImportReconciler {
      */
     private static final Duration DELETION_DELAY = Duration.ofSeconds(15);
 
-    private static final Backoff RETRIES = Backoff.between(Duration.ofSeconds(1), Duration.ofSeconds(16));
+    private static final Backoff RETRIES =
+            Backoff.between(Duration.ofSeconds(1), Duration.ofSeconds(16));
 
     private final Map<String, Set<ImportKey>> keysByOwner = new HashMap<>();
     private final NavigableMap<ImportKey, ObjectNode> desired = new TreeMap<>();
@@ -56,6 +57,7 @@ final class ImportReconciler {
     private final Map<ImportKey, Failure> failures = new TreeMap<>();
     private final Map<ImportKey, Long> deleteAt = new HashMap<>();
     private final NavigableSet<ImportKey> withoutNamespace = new TreeSet<>();
+
     /** The objects that were desired earlier in this run, until the desired state is complete. */
     private final Set<ImportKey> withdrawn = new HashSet<>();
 
@@ -75,7 +77,10 @@ final class ImportReconciler {
 
     /** Replaces the desired objects of one owner, such as a global service. */
     void desire(String owner, Map<ImportKey, ObjectNode> objects) {
-        var before = objects.isEmpty() ? keysByOwner.remove(owner) : keysByOwner.put(owner, Set.copyOf(objects.keySet()));
+        var before =
+                objects.isEmpty()
+                        ? keysByOwner.remove(owner)
+                        : keysByOwner.put(owner, Set.copyOf(objects.keySet()));
         for (var key : before == null ? Set.<ImportKey>of() : before) {
             if (!objects.containsKey(key)) {
                 desired.remove(key);
@@ -93,8 +98,8 @@ final class ImportReconciler {
     }
 
     /**
-     * Allows the deletion of objects from an earlier run. Before this call, they may be missing from
-     * the desired state only because the node is still loading its records.
+     * Allows the deletion of objects from an earlier run. Before this call, they may be missing
+     * from the desired state only because the node is still loading its records.
      */
     void markComplete() {
         if (!complete) {
@@ -116,7 +121,9 @@ final class ImportReconciler {
     void observe(ImportKind kind, ObjectNode object, boolean deleted) {
         var key = ImportKey.of(kind, object);
         var known = live.get(key);
-        if (known == null || version(object) > version(known) || (deleted && version(object) == version(known))) {
+        if (known == null
+                || version(object) > version(known)
+                || (deleted && version(object) == version(known))) {
             store(key, deleted ? null : object);
             changed.add(key);
         }
@@ -125,7 +132,9 @@ final class ImportReconciler {
     /** Records whether objects can be created in a namespace. */
     void observeNamespace(String namespace, boolean usable) {
         if (usable ? namespaces.add(namespace) : namespaces.remove(namespace)) {
-            desired.keySet().stream().filter(key -> key.namespace().equals(namespace)).forEach(changed::add);
+            desired.keySet().stream()
+                    .filter(key -> key.namespace().equals(namespace))
+                    .forEach(changed::add);
         }
     }
 
@@ -183,7 +192,8 @@ final class ImportReconciler {
                 failures.remove(key);
             } catch (KubernetesClientException failed) {
                 // A failing admission webhook causes an internal error for only some objects.
-                if (!KubeApiConnectionConfig.isObjectError(failed) && failed.getCode() != HttpURLConnection.HTTP_INTERNAL_ERROR) {
+                if (!KubeApiConnectionConfig.isObjectError(failed)
+                        && failed.getCode() != HttpURLConnection.HTTP_INTERNAL_ERROR) {
                     changed.add(key);
                     throw failed;
                 }
@@ -199,9 +209,14 @@ final class ImportReconciler {
         var backoff = before == null ? RETRIES : before.backoff().doubled();
         var message =
                 failed.getCode() == HttpURLConnection.HTTP_CONFLICT && !live.containsKey(key)
-                        ? "%s exists but is not managed by Selvedge: delete it, so that Selvedge can create it".formatted(key)
+                        ? "%s exists but is not managed by Selvedge: delete it, so that Selvedge can create it"
+                                .formatted(key)
                         : "failed to write %s: %s"
-                                .formatted(key, KubeApiConnectionConfig.describe(failed, "run 'kubectl apply -f deploy/chart/rbac'"));
+                                .formatted(
+                                        key,
+                                        KubeApiConnectionConfig.describe(
+                                                failed,
+                                                "run 'kubectl apply -f deploy/chart/rbac'"));
         failures.put(key, new Failure(message, backoff, millis + backoff.pause().toMillis()));
     }
 
@@ -243,11 +258,18 @@ final class ImportReconciler {
         var status = content.remove("status");
         boolean differs = existing == null || !matches(existing, content);
         if (existing == null) {
-            existing = write(api, key, "POST", key.collectionPath(), overlay(JsonNodeFactory.instance.objectNode(), content));
+            existing =
+                    write(
+                            api,
+                            key,
+                            "POST",
+                            key.collectionPath(),
+                            overlay(JsonNodeFactory.instance.objectNode(), content));
         } else if (differs) {
             existing = write(api, key, "PUT", key.path(), overlay(existing.deepCopy(), content));
         }
-        return (status instanceof ObjectNode fields && writeStatus(api, key, existing, fields, now)) || differs;
+        return (status instanceof ObjectNode fields && writeStatus(api, key, existing, fields, now))
+                || differs;
     }
 
     private boolean mayDelete(ImportKey key, JsonNode existing) {
@@ -255,7 +277,8 @@ final class ImportReconciler {
         return !key.equals(DNS_SERVICE)
                 && (complete
                         || withdrawn.contains(key)
-                        || (key.kind() == ImportKind.SLICE && desired.containsKey(ImportObjects.serviceOf(existing))));
+                        || (key.kind() == ImportKind.SLICE
+                                && desired.containsKey(ImportObjects.serviceOf(existing))));
     }
 
     /** Returns whether the primary IP family of a Service differs, which cannot be updated. */
@@ -264,17 +287,21 @@ final class ImportReconciler {
         return !family.isMissingNode() && !family.equals(existing.at("/spec/ipFamilies/0"));
     }
 
-    private boolean writeStatus(Api api, ImportKey key, ObjectNode existing, ObjectNode status, Instant now) {
+    private boolean writeStatus(
+            Api api, ImportKey key, ObjectNode existing, ObjectNode status, Instant now) {
         long generation = existing.at("/metadata/generation").asLong();
         status.put("observedGeneration", generation);
         for (var condition : status.path("conditions")) {
             var since = now.truncatedTo(ChronoUnit.SECONDS).toString();
             for (var before : existing.at("/status/conditions")) {
-                if (before.path("type").equals(condition.path("type")) && before.path("status").equals(condition.path("status"))) {
+                if (before.path("type").equals(condition.path("type"))
+                        && before.path("status").equals(condition.path("status"))) {
                     since = before.path("lastTransitionTime").asText();
                 }
             }
-            ((ObjectNode) condition).put("lastTransitionTime", since).put("observedGeneration", generation);
+            ((ObjectNode) condition)
+                    .put("lastTransitionTime", since)
+                    .put("observedGeneration", generation);
         }
         if (matches(existing.path("status"), status)) {
             return false;
@@ -285,7 +312,8 @@ final class ImportReconciler {
         return true;
     }
 
-    private ObjectNode write(Api api, ImportKey key, String method, String path, ObjectNode object) {
+    private ObjectNode write(
+            Api api, ImportKey key, String method, String path, ObjectNode object) {
         var stored = api.send(method, path, object);
         store(key, stored);
         return stored;
@@ -314,7 +342,12 @@ final class ImportReconciler {
         var before = object == null ? live.remove(key) : live.put(key, object);
         if (key.kind() == ImportKind.SERVICE && (before == null) != (object == null)) {
             var first = new ImportKey(ImportKind.SLICE, key.namespace(), key.name() + "-");
-            changed.addAll(desired.subMap(first, new ImportKey(ImportKind.SLICE, key.namespace(), key.name() + ".")).keySet());
+            changed.addAll(
+                    desired.subMap(
+                                    first,
+                                    new ImportKey(
+                                            ImportKind.SLICE, key.namespace(), key.name() + "."))
+                            .keySet());
         }
     }
 
@@ -322,17 +355,21 @@ final class ImportReconciler {
         return object.at("/metadata/resourceVersion").asLong();
     }
 
-    /** Returns whether an object has all desired values. Lists must have exactly the desired items. */
+    /**
+     * Returns whether an object has all desired values. Lists must have exactly the desired items.
+     */
     private static boolean matches(JsonNode existing, JsonNode target) {
         if (target.isNull()) {
             return existing.isMissingNode() || existing.isNull();
         }
         if (target.isObject()) {
-            return target.properties().stream().allMatch(field -> matches(existing.path(field.getKey()), field.getValue()));
+            return target.properties().stream()
+                    .allMatch(field -> matches(existing.path(field.getKey()), field.getValue()));
         }
         if (target.isArray()) {
             return existing.size() == target.size()
-                    && IntStream.range(0, target.size()).allMatch(at -> matches(existing.path(at), target.path(at)));
+                    && IntStream.range(0, target.size())
+                            .allMatch(at -> matches(existing.path(at), target.path(at)));
         }
         return existing.asText().equals(target.asText());
     }
@@ -348,7 +385,8 @@ final class ImportReconciler {
                 overlay(object.withObjectProperty(name), value);
             } else if (value.isArray()) {
                 var items = object.putArray(name);
-                value.forEach(item -> items.add(item.isObject() ? overlay(object.objectNode(), item) : item));
+                value.forEach(item ->
+                        items.add(item.isObject() ? overlay(object.objectNode(), item) : item));
             } else {
                 object.set(name, value);
             }

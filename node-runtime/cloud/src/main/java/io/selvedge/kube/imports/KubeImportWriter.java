@@ -28,23 +28,27 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Maintains the GlobalService objects, derived Services and EndpointSlices of a cluster. It watches
- * the managed objects and the namespaces, but only while there are objects to maintain. Calls block.
- * Not thread-safe.
+ * the managed objects and the namespaces, but only while there are objects to maintain. Calls
+ * block. Not thread-safe.
  */
 public final class KubeImportWriter implements AutoCloseable {
     private static final long PAGE_SIZE = 250;
 
-    /** The interval for listing all objects again, because a watch can fail without notification. */
+    /**
+     * The interval for listing all objects again, because a watch can fail without notification.
+     */
     private static final Duration RESYNC_INTERVAL = Duration.ofMinutes(5);
 
     private static final Duration COREFILE_CHECK_INTERVAL = Duration.ofSeconds(30);
     private static final Duration REPORT_ERRORS_AFTER = Duration.ofSeconds(4);
-    private static final ApiKind NAMESPACES = new NamespaceKind("v1", "Namespace", "namespaces", false);
+    private static final ApiKind NAMESPACES =
+            new NamespaceKind("v1", "Namespace", "namespaces", false);
 
     private final KubeApiConnectionConfig access;
     private final ImportReconciler reconciler = new ImportReconciler();
     private Backoff backoff = Backoff.between(Duration.ofMillis(500), Duration.ofSeconds(8));
     private @Nullable Session session;
+
     /** The time before which no list is needed as long as there are no objects to maintain. */
     private long idleUntil = Long.MIN_VALUE;
 
@@ -53,7 +57,9 @@ public final class KubeImportWriter implements AutoCloseable {
     private @Nullable String error;
     private @Nullable String corefileProblem;
 
-    private record NamespaceKind(String apiVersion, String kindName, String plural, boolean isNamespaced) implements ApiKind {}
+    private record NamespaceKind(
+            String apiVersion, String kindName, String plural, boolean isNamespaced)
+            implements ApiKind {}
 
     /** A connection with its watches, whose events wait in a queue for the writer's thread. */
     private record Session(KubeApiClient client, Queue<Runnable> events, long expiresAt) {}
@@ -67,7 +73,9 @@ public final class KubeImportWriter implements AutoCloseable {
         reconciler.desire(id, service == null ? Map.of() : ImportObjects.of(service));
     }
 
-    /** Sets the Service that leads to the connectors' DNS servers. Null deletes only its endpoints. */
+    /**
+     * Sets the Service that leads to the connectors' DNS servers. Null deletes only its endpoints.
+     */
     public void updateDns(@Nullable DerivedService service) {
         reconciler.desire("", service == null ? Map.of() : ImportObjects.of(service));
     }
@@ -78,8 +86,8 @@ public final class KubeImportWriter implements AutoCloseable {
     }
 
     /**
-     * Writes a batch of changes, and returns whether more changes are waiting. A failure is reported
-     * in {@link #problems} and retried by a later call.
+     * Writes a batch of changes, and returns whether more changes are waiting. A failure is
+     * reported in {@link #problems} and retried by a later call.
      *
      * @param millis the time of a monotonic clock
      */
@@ -94,7 +102,9 @@ public final class KubeImportWriter implements AutoCloseable {
         }
         try {
             var client = connect(millis);
-            boolean more = reconciler.reconcile((method, path, body) -> send(client, method, path, body), millis, now);
+            boolean more =
+                    reconciler.reconcile(
+                            (method, path, body) -> send(client, method, path, body), millis, now);
             backoff = backoff.reset();
             error = null;
             return more;
@@ -104,7 +114,11 @@ public final class KubeImportWriter implements AutoCloseable {
             if (backoff.pause().compareTo(REPORT_ERRORS_AFTER) >= 0 && !reconciler.isEmpty()) {
                 error =
                         "failed to update the objects of global services on the API server of %s: %s"
-                                .formatted(access, KubeApiConnectionConfig.describe(failed, "run 'kubectl apply -f deploy/chart/rbac'"));
+                                .formatted(
+                                        access,
+                                        KubeApiConnectionConfig.describe(
+                                                failed,
+                                                "run 'kubectl apply -f deploy/chart/rbac'"));
             }
             idleUntil = millis + RESYNC_INTERVAL.toMillis();
             retryAt = millis + backoff.pause().toMillis();
@@ -126,7 +140,14 @@ public final class KubeImportWriter implements AutoCloseable {
         } else if (session != null && millis >= corefileCheckAt) {
             corefileCheckAt = millis + COREFILE_CHECK_INTERVAL.toMillis();
             try {
-                var corefile = session.client().send("GET", "/api/v1/namespaces/kube-system/configmaps/coredns", null).at("/data/Corefile").asText();
+                var corefile =
+                        session.client()
+                                .send(
+                                        "GET",
+                                        "/api/v1/namespaces/kube-system/configmaps/coredns",
+                                        null)
+                                .at("/data/Corefile")
+                                .asText();
                 corefileProblem = corefileProblem(corefile, address);
             } catch (IOException unreadable) {
                 corefileProblem = null;
@@ -135,8 +156,17 @@ public final class KubeImportWriter implements AutoCloseable {
     }
 
     static @Nullable String corefileProblem(String corefile, String address) {
-        var words = corefile.replaceAll("#.*", "").lines().flatMap(line -> Stream.of(line.split("\\s+", -1)));
-        return corefile.isEmpty() || words.anyMatch(word -> word.equals("import") || word.equals(address) || word.equals(address + ":53") || word.equals("[" + address + "]:53") || word.endsWith(":1053"))
+        var words =
+                corefile.replaceAll("#.*", "")
+                        .lines()
+                        .flatMap(line -> Stream.of(line.split("\\s+", -1)));
+        return corefile.isEmpty()
+                        || words.anyMatch(word ->
+                                word.equals("import")
+                                        || word.equals(address)
+                                        || word.equals(address + ":53")
+                                        || word.equals("[" + address + "]:53")
+                                        || word.endsWith(":1053"))
                 ? null
                 : ("cloud pods cannot resolve global services, because CoreDNS does not forward"
                                 + " svc.global to %s: run 'kubectl -n kube-system edit configmap coredns' and add"
@@ -160,43 +190,66 @@ public final class KubeImportWriter implements AutoCloseable {
             return session.client();
         }
         disconnect();
-        var next = new Session(new KubeApiClient(access), new ConcurrentLinkedQueue<>(), millis + RESYNC_INTERVAL.toMillis());
+        var next =
+                new Session(
+                        new KubeApiClient(access),
+                        new ConcurrentLinkedQueue<>(),
+                        millis + RESYNC_INTERVAL.toMillis());
         session = next;
         reconciler.reset();
         for (var kind : ImportKind.values()) {
             try {
-                listAndWatch(next, kind, (object, deleted) -> reconciler.observe(kind, object, deleted));
+                listAndWatch(
+                        next, kind, (object, deleted) -> reconciler.observe(kind, object, deleted));
             } catch (KubernetesClientException failed) {
                 // Derived Services also work without the GlobalService CRD.
-                if (kind != ImportKind.GLOBAL_SERVICE || failed.getCode() != HttpURLConnection.HTTP_NOT_FOUND) {
+                if (kind != ImportKind.GLOBAL_SERVICE
+                        || failed.getCode() != HttpURLConnection.HTTP_NOT_FOUND) {
                     throw failed;
                 }
             }
         }
-        listAndWatch(next, NAMESPACES, (object, deleted) ->
-                reconciler.observeNamespace(KubeApiClient.name(object), !deleted && !object.path("metadata").hasNonNull("deletionTimestamp")));
+        listAndWatch(
+                next,
+                NAMESPACES,
+                (object, deleted) ->
+                        reconciler.observeNamespace(
+                                KubeApiClient.name(object),
+                                !deleted
+                                        && !object.path("metadata")
+                                                .hasNonNull("deletionTimestamp")));
         idleUntil = Long.MAX_VALUE;
         return next.client();
     }
 
-    private void listAndWatch(Session current, ApiKind kind, BiConsumer<ObjectNode, Boolean> observer) {
+    private void listAndWatch(
+            Session current, ApiKind kind, BiConsumer<ObjectNode, Boolean> observer) {
         var client = current.client();
-        long version = client.list(kind, PAGE_SIZE, object -> observer.accept(json(client, kind, object), false));
+        long version =
+                client.list(
+                        kind,
+                        PAGE_SIZE,
+                        object -> observer.accept(json(client, kind, object), false));
         client.watch(
                 kind,
                 version,
                 (action, object) -> {
                     if (action != Watcher.Action.BOOKMARK && action != Watcher.Action.ERROR) {
                         var json = json(client, kind, object);
-                        current.events().add(() -> observer.accept(json, action == Watcher.Action.DELETED));
+                        current.events()
+                                .add(() -> observer.accept(json, action == Watcher.Action.DELETED));
                     }
                 },
-                _ -> current.events().add(() -> {
-                    throw new KubernetesClientException("the watch of %s has ended".formatted(kind.plural()));
-                }));
+                _ ->
+                        current.events()
+                                .add(() -> {
+                                    throw new KubernetesClientException(
+                                            "the watch of %s has ended".formatted(kind.plural()));
+                                }));
     }
 
-    private static ObjectNode json(KubeApiClient client, ApiKind kind, GenericKubernetesResource object) {
+    private static ObjectNode json(
+            KubeApiClient client, ApiKind kind, GenericKubernetesResource object) {
         return client.fabric8()
                 .getKubernetesSerialization()
                 .convertValue(object, ObjectNode.class)
@@ -204,7 +257,8 @@ public final class KubeImportWriter implements AutoCloseable {
                 .put("kind", kind.kindName());
     }
 
-    private static ObjectNode send(KubeApiClient client, String method, String path, JsonNode body) {
+    private static ObjectNode send(
+            KubeApiClient client, String method, String path, JsonNode body) {
         var response = client.fabric8().raw(path, method, body.toString());
         return client.fabric8().getKubernetesSerialization().unmarshal(response, ObjectNode.class);
     }

@@ -155,7 +155,10 @@ public final class ClusterObjects implements ObjectListener {
      * Returns the operator's inputs. Returns null if Nodes and Clusters have not been listed yet,
      * if the Fabric does not exist, or if the Fabric has neither workloads nor pod pools.
      */
-    @Nullable OperatorInputs facts(Intent intent, Supplier<Map<String, NodeGrant>> granted, Map<String, SortedSet<Cidr>> admitted) {
+    @Nullable OperatorInputs facts(
+            Intent intent,
+            Supplier<Map<String, NodeGrant>> granted,
+            Map<String, SortedSet<Cidr>> admitted) {
         var fabric = fabrics.get(intent.fabric().cluster());
         if (fabric == null
                 || !listed.containsAll(Set.of(IntentKind.NODE, IntentKind.CLUSTER))

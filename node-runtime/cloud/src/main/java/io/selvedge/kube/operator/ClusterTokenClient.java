@@ -17,8 +17,8 @@ import java.util.Base64;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes the tokens of a host's Cluster objects, and reads a member's token from its Secret. A fabric
- * that has neither sends no requests. Thread-safe; the methods block.
+ * Writes the tokens of a host's Cluster objects, and reads a member's token from its Secret. A
+ * fabric that has neither sends no requests. Thread-safe; the methods block.
  */
 public final class ClusterTokenClient implements AutoCloseable {
     private static final Duration SECRET_POLL_INTERVAL = Duration.ofSeconds(10);
@@ -42,15 +42,21 @@ public final class ClusterTokenClient implements AutoCloseable {
     /** Sets {@code spec.token} of a Cluster object, or removes the field if the token is empty. */
     public synchronized void writeToken(String cluster, String token) throws IOException {
         var object = KubeApiClient.JSON.createObjectNode();
-        object.put("apiVersion", IntentKind.CLUSTER.apiVersion()).put("kind", IntentKind.CLUSTER.kindName());
+        object.put("apiVersion", IntentKind.CLUSTER.apiVersion())
+                .put("kind", IntentKind.CLUSTER.kindName());
         object.putObject("metadata").put("name", cluster);
         var patch = KubeApiClient.JSON.createObjectNode();
         patch.putObject("spec").put("token", token.isEmpty() ? null : token);
         try {
-            var _ = client().resource(IntentKind.CLUSTER, object).patch(PatchContext.of(PatchType.JSON_MERGE), patch.toString());
+            var _ =
+                    client().resource(IntentKind.CLUSTER, object)
+                            .patch(PatchContext.of(PatchType.JSON_MERGE), patch.toString());
         } catch (KubernetesClientException failed) {
             close();
-            throw new IOException(KubeApiConnectionConfig.describe(failed, "run 'kubectl apply -f deploy/chart/rbac'"), failed);
+            throw new IOException(
+                    KubeApiConnectionConfig.describe(
+                            failed, "run 'kubectl apply -f deploy/chart/rbac'"),
+                    failed);
         }
     }
 
@@ -69,14 +75,23 @@ public final class ClusterTokenClient implements AutoCloseable {
                 // The operator's Role may list Secrets, but not get them.
                 var secrets =
                         client().list(
-                                "/api/v1/namespaces/%s/secrets?fieldSelector=metadata.name%%3D%s"
-                                        .formatted(ManagedResourceKind.NAMESPACE, URLEncoder.encode(name, StandardCharsets.UTF_8)));
-                var encoded = secrets.isEmpty() ? "" : secrets.getFirst().at("/data/token").asText();
-                memberToken = new String(Base64.getDecoder().decode(encoded), StandardCharsets.UTF_8);
+                                        "/api/v1/namespaces/%s/secrets?fieldSelector=metadata.name%%3D%s"
+                                                .formatted(
+                                                        ManagedResourceKind.NAMESPACE,
+                                                        URLEncoder.encode(
+                                                                name, StandardCharsets.UTF_8)));
+                var encoded =
+                        secrets.isEmpty() ? "" : secrets.getFirst().at("/data/token").asText();
+                memberToken =
+                        new String(Base64.getDecoder().decode(encoded), StandardCharsets.UTF_8);
                 secretError = null;
             } catch (IOException failed) {
                 close();
-                secretError = new IOException("failed to read the Secret %s: %s".formatted(name, failed.getMessage()), failed);
+                secretError =
+                        new IOException(
+                                "failed to read the Secret %s: %s"
+                                        .formatted(name, failed.getMessage()),
+                                failed);
             }
         }
         if (secretError != null && memberToken.isEmpty()) {

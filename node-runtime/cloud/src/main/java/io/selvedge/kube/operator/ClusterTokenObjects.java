@@ -23,14 +23,19 @@ public final class ClusterTokenObjects implements ObjectListener {
     private volatile String secretName = "";
 
     @Override
-    public void onUpdate(IntentKind kind, GenericKubernetesResource object, DeclaredObjects.Snapshot declared) {
+    public void onUpdate(
+            IntentKind kind, GenericKubernetesResource object, DeclaredObjects.Snapshot declared) {
         var metadata = object.getMetadata();
         if (kind == IntentKind.FABRIC) {
-            secretName = Objects.requireNonNullElse(metadata.getAnnotations(), Map.<String, String>of()).getOrDefault(SECRET_ANNOTATION, "");
+            secretName =
+                    Objects.requireNonNullElse(metadata.getAnnotations(), Map.<String, String>of())
+                            .getOrDefault(SECRET_ANNOTATION, "");
         } else if (kind == IntentKind.CLUSTER && metadata.getDeletionTimestamp() != null) {
             tokens.remove(metadata.getName());
         } else if (kind == IntentKind.CLUSTER) {
-            tokens.put(metadata.getName(), object.get("spec", "token") instanceof String token ? token : "");
+            tokens.put(
+                    metadata.getName(),
+                    object.get("spec", "token") instanceof String token ? token : "");
         }
     }
 
@@ -48,7 +53,9 @@ public final class ClusterTokenObjects implements ObjectListener {
         }
     }
 
-    /** Returns the token of each Cluster object by name, with an empty string for a missing field. */
+    /**
+     * Returns the token of each Cluster object by name, with an empty string for a missing field.
+     */
     public Map<String, String> tokens() {
         return Map.copyOf(tokens);
     }

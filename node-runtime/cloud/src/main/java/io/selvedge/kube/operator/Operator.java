@@ -77,7 +77,9 @@ public record Operator(ClusterObjects objects, Host host)
     @Override
     public @Nullable OperatorInputs facts() {
         var intent = host.intent();
-        return intent == null || !isLeader() ? null : objects.facts(intent, host::grants, host.admittedCidrs());
+        return intent == null || !isLeader()
+                ? null
+                : objects.facts(intent, host::grants, host.admittedCidrs());
     }
 
     @Override

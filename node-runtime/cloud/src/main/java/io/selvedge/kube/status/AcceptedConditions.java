@@ -25,7 +25,9 @@ record AcceptedConditions(ClusterIntent desired) {
     /** The Ready condition of a foreign GlobalService. */
     static final StatusCondition UNSUPPORTED =
             new StatusCondition(
-                    Status.FALSE, "Unsupported", "the object has no effect; see the Accepted condition");
+                    Status.FALSE,
+                    "Unsupported",
+                    "the object has no effect; see the Accepted condition");
 
     /** The kinds on which Selvedge writes a status. All other kinds only get Events. */
     static final Set<IntentKind> KINDS_WITH_STATUS =
@@ -55,7 +57,8 @@ record AcceptedConditions(ClusterIntent desired) {
             return new StatusCondition(
                     Status.FALSE,
                     "Terminating",
-                    "the %s is being deleted and has no effect".formatted(object.kind().kindName()));
+                    "the %s is being deleted and has no effect"
+                            .formatted(object.kind().kindName()));
         }
         boolean isFabric = object.kind() == IntentKind.FABRIC;
         var errors =
@@ -147,9 +150,16 @@ record AcceptedConditions(ClusterIntent desired) {
                         : null;
         if (community != null) {
             var members = new TreeSet<>(community.members());
-            intent.clusterSet().communities().getOrDefault(community.name(), new TreeSet<>()).stream()
+            intent
+                    .clusterSet()
+                    .communities()
+                    .getOrDefault(community.name(), new TreeSet<>())
+                    .stream()
                     .filter(member -> !member.startsWith(intent.fabric().cluster() + "."))
-                    .filter(member -> desired.errors().stream().noneMatch(error -> error.problem().contains("member " + member + " ")))
+                    .filter(member ->
+                            desired.errors().stream()
+                                    .noneMatch(error ->
+                                            error.problem().contains("member " + member + " ")))
                     .forEach(members::add);
             return members.isEmpty()
                     ? "No member is in effect."

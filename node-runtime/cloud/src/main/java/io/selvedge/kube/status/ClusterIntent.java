@@ -75,7 +75,12 @@ record ClusterIntent(
                         rejections,
                         all,
                         AcceptanceOutcome.of(declared, all, good),
-                        new Intent(intent.fabric(), intent.nodes(), intent.communities(), new TreeMap<>(), intent.clusterSet()));
+                        new Intent(
+                                intent.fabric(),
+                                intent.nodes(),
+                                intent.communities(),
+                                new TreeMap<>(),
+                                intent.clusterSet()));
             }
             case IntentResult.Rejected(var errors) ->
                     new ClusterIntent(declarations, rejections, errors, Map.of(), null);

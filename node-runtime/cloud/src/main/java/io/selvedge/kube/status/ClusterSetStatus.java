@@ -18,7 +18,10 @@ public record ClusterSetStatus(Map<String, Condition> joined, Map<String, Condit
     /** The value of one condition. */
     public record Condition(boolean isTrue, String reason, String message) {
         StatusCondition toStatus() {
-            return new StatusCondition(isTrue ? Status.TRUE : Status.FALSE, reason, AcceptedConditions.truncate(message));
+            return new StatusCondition(
+                    isTrue ? Status.TRUE : Status.FALSE,
+                    reason,
+                    AcceptedConditions.truncate(message));
         }
     }
 
@@ -34,7 +37,9 @@ public record ClusterSetStatus(Map<String, Condition> joined, Map<String, Condit
      * @param conditions the other conditions; if empty, the object is not ready to get a status
      */
     static SortedMap<ConditionType, StatusCondition> addTo(
-            SortedMap<ConditionType, StatusCondition> conditions, ObservedKubeObject object, @Nullable ClusterSetStatus status) {
+            SortedMap<ConditionType, StatusCondition> conditions,
+            ObservedKubeObject object,
+            @Nullable ClusterSetStatus status) {
         var types =
                 switch (object.kind()) {
                     case FABRIC -> List.of(ConditionType.JOINED);
@@ -45,8 +50,13 @@ public record ClusterSetStatus(Map<String, Condition> joined, Map<String, Condit
         for (var type : conditions.isEmpty() ? List.<ConditionType>of() : types) {
             var value =
                     status == null
-                            ? Optional.ofNullable(object.conditions().get(type)).map(ObservedKubeObject.StoredCondition::value)
-                            : Optional.ofNullable((type == ConditionType.JOINED ? status.joined : status.ready).get(object.name()))
+                            ? Optional.ofNullable(object.conditions().get(type))
+                                    .map(ObservedKubeObject.StoredCondition::value)
+                            : Optional.ofNullable(
+                                            (type == ConditionType.JOINED
+                                                            ? status.joined
+                                                            : status.ready)
+                                                    .get(object.name()))
                                     .map(Condition::toStatus);
             value.ifPresent(condition -> all.put(type, condition));
         }

@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.status;
 
-
 /** The types of status condition that Selvedge sets on Kubernetes objects. */
 enum ConditionType {
     /** Indicates whether the whole spec of the object is valid and in effect. */

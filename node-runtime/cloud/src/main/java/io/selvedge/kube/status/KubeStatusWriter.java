@@ -289,7 +289,12 @@ public final class KubeStatusWriter implements ObjectListener, AutoCloseable {
                         intent.withRejections(rejections).withNodeWarnings(nodeWarnings),
                         snapshot.keySet(),
                         poll);
-        var found = debouncer.dueChanges(snapshot.values(), object -> ClusterSetStatus.addTo(calculator.of(object), object, clusterSet), now(), wallClock());
+        var found =
+                debouncer.dueChanges(
+                        snapshot.values(),
+                        object -> ClusterSetStatus.addTo(calculator.of(object), object, clusterSet),
+                        now(),
+                        wallClock());
         if (!found.changes().isEmpty()) {
             write(found.changes());
         }

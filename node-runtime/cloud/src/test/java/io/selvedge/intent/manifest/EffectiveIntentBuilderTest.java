@@ -293,7 +293,10 @@ class EffectiveIntentBuilderTest {
     @Test
     void rejectsClusterWithTooManyCidrs() throws IOException {
         var cidrs = IntStream.range(0, 17).mapToObj("172.20.%d.0/24"::formatted).toList();
-        write("c.yaml", "{ apiVersion: fabedge.io/v1alpha1, kind: Cluster, metadata: { name: c }, spec: { cidrs: %s } }".formatted(cidrs));
+        write(
+                "c.yaml",
+                "{ apiVersion: fabedge.io/v1alpha1, kind: Cluster, metadata: { name: c }, spec: { cidrs: %s } }"
+                        .formatted(cidrs));
 
         assertThat(reload().errors()).singleElement().asString().contains("at most 16 CIDRs");
     }
@@ -310,7 +313,9 @@ class EffectiveIntentBuilderTest {
 
         var stored = ManifestDirectoryTest.loaded(effective.stored("intent")).clusterSet();
         assertThat(List.of(stored.zone(), stored.region())).containsExactly("pudong", "east");
-        assertThat(stored.clusters().values()).flatExtracting(cluster -> cluster.exportNamespaces()).containsExactly("shop");
+        assertThat(stored.clusters().values())
+                .flatExtracting(cluster -> cluster.exportNamespaces())
+                .containsExactly("shop");
     }
 
     @Test

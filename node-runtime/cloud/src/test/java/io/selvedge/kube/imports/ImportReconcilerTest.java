@@ -29,8 +29,10 @@ import org.junit.jupiter.api.Test;
 class ImportReconcilerTest {
     private static final String NEAREST = DerivedServiceNames.nearest("till");
     private static final ImportKey SERVICE = new ImportKey(ImportKind.SERVICE, "shop", NEAREST);
-    private static final ImportKey SLICE = new ImportKey(ImportKind.SLICE, "shop", NEAREST + "-v4-0");
-    private static final ImportKey GLOBAL = new ImportKey(ImportKind.GLOBAL_SERVICE, "shop", "till");
+    private static final ImportKey SLICE =
+            new ImportKey(ImportKind.SLICE, "shop", NEAREST + "-v4-0");
+    private static final ImportKey GLOBAL =
+            new ImportKey(ImportKind.GLOBAL_SERVICE, "shop", "till");
 
     private final ImportFixture fixture = new ImportFixture();
     private final Map<String, ObjectNode> stored = new TreeMap<>();
@@ -52,7 +54,10 @@ class ImportReconcilerTest {
     /** Behaves like an API server without validation, defaults and watches. */
     private ObjectNode send(String method, String path, JsonNode body) {
         var object = (ObjectNode) body.deepCopy();
-        var target = method.equals("POST") ? path + "/" + object.at("/metadata/name").asText() : path.replace("/status", "");
+        var target =
+                method.equals("POST")
+                        ? path + "/" + object.at("/metadata/name").asText()
+                        : path.replace("/status", "");
         requests.add(method + " " + target);
         if (method.equals("DELETE")) {
             return Objects.requireNonNull(stored.remove(target));
@@ -69,7 +74,8 @@ class ImportReconcilerTest {
     private List<String> reconcile() {
         requests.clear();
         millis += 60_000;
-        assertThat(reconciler.reconcile(this::send, millis, Instant.ofEpochMilli(millis))).isFalse();
+        assertThat(reconciler.reconcile(this::send, millis, Instant.ofEpochMilli(millis)))
+                .isFalse();
         return List.copyOf(requests);
     }
 
@@ -116,7 +122,13 @@ class ImportReconcilerTest {
     private static DerivedService dnsService() {
         var targets = new TreeMap<>(Map.of(new ServiceSpec.Port("dns", "UDP", 53, 53, 0), 1053));
         var backend = new DerivedService.Backend(IpAddress.parse("fd00:0:0:1::1"), targets);
-        return new DerivedService("selvedge", "fabdns", new TreeSet<>(targets.keySet()), 0, List.of(DerivedService.Family.IPV6), List.of(backend));
+        return new DerivedService(
+                "selvedge",
+                "fabdns",
+                new TreeSet<>(targets.keySet()),
+                0,
+                List.of(DerivedService.Family.IPV6),
+                List.of(backend));
     }
 
     @Test
@@ -150,9 +162,12 @@ class ImportReconcilerTest {
         desireTill();
 
         assertThat(reconcile()).noneMatch(request -> request.contains("/services/"));
-        assertThat(get(SLICE).toString()).contains("10.102.0.7", "9090").doesNotContain("10.100.0.7");
+        assertThat(get(SLICE).toString())
+                .contains("10.102.0.7", "9090")
+                .doesNotContain("10.100.0.7");
         assertThat(get(GLOBAL).at("/status/staleSince").asText()).isEqualTo("2026-01-01T00:00:00Z");
-        assertThat(get(GLOBAL).at("/status/conditions/1/lastTransitionTime").asText()).isEqualTo("1970-01-01T00:01:00Z");
+        assertThat(get(GLOBAL).at("/status/conditions/1/lastTransitionTime").asText())
+                .isEqualTo("1970-01-01T00:01:00Z");
     }
 
     @Test
@@ -164,7 +179,9 @@ class ImportReconcilerTest {
         assertThat(reconcile()).allMatch(request -> request.startsWith("POST"));
         assertThat(reconcile()).containsExactly("POST " + SERVICE.path(), "POST " + GLOBAL.path());
         assertThat(stored).doesNotContainKey(SLICE.path());
-        assertThat(reconciler.problems()).hasSize(2).allMatch(problem -> problem.contains("is not managed by Selvedge"));
+        assertThat(reconciler.problems())
+                .hasSize(2)
+                .allMatch(problem -> problem.contains("is not managed by Selvedge"));
 
         stored.values().removeIf(JsonNode::isEmpty);
         reconcile();
@@ -176,7 +193,10 @@ class ImportReconcilerTest {
     void revertsEditsButPreservesClusterIp() {
         reconcile();
         var edited = get(SERVICE).deepCopy();
-        edited.withObject("/spec").put("clusterIP", "10.96.7.7").putObject("selector").put("app", "till");
+        edited.withObject("/spec")
+                .put("clusterIP", "10.96.7.7")
+                .putObject("selector")
+                .put("app", "till");
         edited.withObject("/metadata").put("resourceVersion", Long.toString(++version));
         reconciler.observe(ImportKind.SERVICE, edited, false);
 
@@ -188,7 +208,10 @@ class ImportReconcilerTest {
     void waitsForMissingNamespace() {
         reconciler.observeNamespace("shop", false);
         assertThat(reconcile()).isEmpty();
-        assertThat(reconciler.problems()).singleElement().asString().contains("kubectl create namespace shop");
+        assertThat(reconciler.problems())
+                .singleElement()
+                .asString()
+                .contains("kubectl create namespace shop");
 
         reconciler.observeNamespace("shop", true);
         reconcile();
@@ -201,8 +224,11 @@ class ImportReconcilerTest {
         var block = "svc.global:53 {\n  forward . 10.96.7.70 {\n force_tcp }\n}";
 
         assertThat(KubeImportWriter.corefileProblem(block, "10.96.7.70")).isNull();
-        assertThat(KubeImportWriter.corefileProblem(block, "10.96.7.7")).contains("svc.global to 10.96.7.7:");
-        assertThat(KubeImportWriter.corefileProblem("# forward . 10.96.7.7", "10.96.7.7")).isNotNull();
-        assertThat(KubeImportWriter.corefileProblem("import custom/*.server", "10.96.7.7")).isNull();
+        assertThat(KubeImportWriter.corefileProblem(block, "10.96.7.7"))
+                .contains("svc.global to 10.96.7.7:");
+        assertThat(KubeImportWriter.corefileProblem("# forward . 10.96.7.7", "10.96.7.7"))
+                .isNotNull();
+        assertThat(KubeImportWriter.corefileProblem("import custom/*.server", "10.96.7.7"))
+                .isNull();
     }
 }

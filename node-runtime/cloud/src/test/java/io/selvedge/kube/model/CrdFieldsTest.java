@@ -85,7 +85,8 @@ class CrdFieldsTest {
 
             assertThat(fields)
                     .isNotEmpty()
-                    .filteredOn(field -> !kind.equals("Cluster") || !CLUSTER_OUTPUT.matcher(field).matches())
+                    .filteredOn(field ->
+                            !kind.equals("Cluster") || !CLUSTER_OUTPUT.matcher(field).matches())
                     .filteredOn(
                             field -> !isReported(sample, field) && !isImplemented(sample, field))
                     .as("fields of %s that are ignored without a warning, or lack a sample", kind)

@@ -189,8 +189,7 @@ record IpBatch(
             case IpResource.EdgeRoute route -> last.add("route del " + edgeRoute(route));
             case IpResource.PathRoute route -> last.add("route del " + pathRoute(route));
             case IpResource.ProbeRoute route -> last.add("route del " + probeRoute(route));
-            case IpResource.OverlayRoute route ->
-                    last.add("route del " + overlaySelector(route));
+            case IpResource.OverlayRoute route -> last.add("route del " + overlaySelector(route));
             case IpResource.InboundOverlayRoute route ->
                     last.add(
                             "route del "

@@ -49,8 +49,9 @@ public final class CharonIpsec implements IpsecBackend, AutoCloseable {
     private final TreeMap<String, String> idsByKey = new TreeMap<>();
 
     /**
-     * The resource keys of the connections to remote clusters that the daemon has rejected. They are
-     * reported as loaded, so that an invalid key in one cluster's profile is no fault of this node.
+     * The resource keys of the connections to remote clusters that the daemon has rejected. They
+     * are reported as loaded, so that an invalid key in one cluster's profile is no fault of this
+     * node.
      */
     private final Set<String> skipped = ConcurrentHashMap.newKeySet();
 

@@ -60,7 +60,8 @@ final class XfrmChildConfig {
         // identical policies. Every other peer gets its own reqid, so that the SAs of peers that
         // share a NAT address are not confused.
         var reserved = remoteConnectorReqid(remote);
-        long ownReqid = reserved.isPresent() ? reserved.getAsInt() : checksum(connection.remoteId());
+        long ownReqid =
+                reserved.isPresent() ? reserved.getAsInt() : checksum(connection.remoteId());
         child.put("reqid", Long.toString(relays ? interfaceId : ownReqid))
                 .put("if_id_in", Integer.toString(interfaceId))
                 .put("if_id_out", Integer.toString(interfaceId));
@@ -80,7 +81,9 @@ final class XfrmChildConfig {
      */
     static OptionalInt remoteConnectorReqid(SortedSet<Cidr> remote) {
         return remote.size() == 1 && ClusterAdmission.CONTROL_RANGE.contains(remote.first())
-                ? OptionalInt.of(REQID_REMOTE_CONNECTOR | (int) ClusterAdmission.CONTROL_RANGE.index(remote.first().base()))
+                ? OptionalInt.of(
+                        REQID_REMOTE_CONNECTOR
+                                | (int) ClusterAdmission.CONTROL_RANGE.index(remote.first().base()))
                 : OptionalInt.empty();
     }
 

@@ -51,7 +51,8 @@ public record BootFilter(String script) implements HostResource {
         var boot = new TreeMap<String, PlannedResource<BootFilter>>();
         for (var planned : filter.tailMap("skeleton ").values()) {
             if (planned.resource() instanceof FixedRules skeleton) {
-                // The overlay does not exist at boot, and the host's nft may be too old for its sets.
+                // The overlay does not exist at boot, and the host's nft may be too old for its
+                // sets.
                 var atBoot = skeleton.overlay() ? skeleton.inClusterSet(false) : skeleton;
                 var rules = new BootFilter(NftScript.replaceTable(atBoot, elements));
                 var reason =

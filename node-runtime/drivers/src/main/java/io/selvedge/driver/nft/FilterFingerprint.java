@@ -33,15 +33,15 @@ final class FilterFingerprint {
             Digests.sha256Hex(
                     NftScript.replaceTable(
                             new FilterResource.FixedRules(
-                                    new TreeSet<>(List.of("tun")),
-                                    new TreeSet<>(List.of("local")),
-                                    1,
-                                    2,
-                                    3,
-                                    4,
-                                    true,
-                                    new TreeSet<>(List.of(Cidr.parse("10.0.0.0/8"))),
-                                    new TreeSet<>(List.of(IpAddress.parse("10.0.0.1"))))
+                                            new TreeSet<>(List.of("tun")),
+                                            new TreeSet<>(List.of("local")),
+                                            1,
+                                            2,
+                                            3,
+                                            4,
+                                            true,
+                                            new TreeSet<>(List.of(Cidr.parse("10.0.0.0/8"))),
+                                            new TreeSet<>(List.of(IpAddress.parse("10.0.0.1"))))
                                     .inClusterSet(true),
                             List.of()));
 

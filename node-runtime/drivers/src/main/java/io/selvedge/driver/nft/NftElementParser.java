@@ -89,7 +89,9 @@ final class NftElementParser {
         if (text.startsWith("0x")) {
             return address(new BigInteger(text.substring(2), 16), bits);
         }
-        return value instanceof Number ? address(new BigInteger(text), bits) : IpAddress.parse(text);
+        return value instanceof Number
+                ? address(new BigInteger(text), bits)
+                : IpAddress.parse(text);
     }
 
     /** Returns the smallest list of prefixes that exactly covers an address range. */

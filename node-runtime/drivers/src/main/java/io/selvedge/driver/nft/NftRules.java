@@ -81,7 +81,8 @@ final class NftRules {
         rules.deniedChain();
         FloodProtectionRules.chains(skeleton)
                 .forEach((name, lines) -> rules.chain(name, "", lines.toArray(String[]::new)));
-        rules.overlay.chains()
+        rules.overlay
+                .chains()
                 .forEach((name, lines) -> rules.chain(name, "", lines.toArray(String[]::new)));
         rules.baseChains();
         rules.policyChain();
@@ -427,7 +428,8 @@ final class NftRules {
      * blocked.
      */
     private String mssClampRule() {
-        return "tcp flags syn oifname %s tcp option maxseg size set rt mtu".formatted(encryptedDevices);
+        return "tcp flags syn oifname %s tcp option maxseg size set rt mtu"
+                .formatted(encryptedDevices);
     }
 
     /**

@@ -163,7 +163,8 @@ chain leaving_%1$s { type nat hook postrouting priority srcnat - 5; %7$s }
             if (sender.isV6() == v6) {
                 NON_POD_MATCHES.forEach(match ->
                         toGateway.append(
-                                "IP daddr @clusters_IP %s snat IP to %s;".formatted(match, sender)));
+                                "IP daddr @clusters_IP %s snat IP to %s;"
+                                        .formatted(match, sender)));
             }
         }
         chains.append(

@@ -60,8 +60,8 @@ record OverlayRules(FixedRules skeleton) {
     }
 
     /**
-     * Returns the source check. The first word of the VXLAN-GPE header must announce an IPv4 or IPv6
-     * packet, so that the inner source is at the expected offset.
+     * Returns the source check. The first word of the VXLAN-GPE header must announce an IPv4 or
+     * IPv6 packet, so that the inner source is at the expected offset.
      */
     private static List<String> senderRules() {
         var lines = new ArrayList<String>();
@@ -126,7 +126,9 @@ record OverlayRules(FixedRules skeleton) {
 
     /** Returns the rules for decrypted packets, which must not bypass the source check. */
     List<String> fromTunnel() {
-        var lines = new ArrayList<>(rules("IP saddr @remoteN " + SPOOFED, "IP daddr @remoteN " + SPOOFED));
+        var lines =
+                new ArrayList<>(
+                        rules("IP saddr @remoteN " + SPOOFED, "IP daddr @remoteN " + SPOOFED));
         if (skeleton.overlay()) {
             lines.addAll(untrackOuter());
         }

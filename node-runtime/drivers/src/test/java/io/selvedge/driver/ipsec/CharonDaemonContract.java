@@ -178,14 +178,40 @@ abstract class CharonDaemonContract extends IpsecBackendContract {
 
     @Test
     void skipsRemoteConnectorWithInvalidKeyAndUsesOwnKeyUnderTwoIdentities() throws IOException {
-        var invalid = connection("left@one", LEFT_KEY, "right@two", IkeKey.ofHex("01".repeat(91)), true, cidrs("244.0.0.1/32"), cidrs("244.1.0.1/32"));
+        var invalid =
+                connection(
+                        "left@one",
+                        LEFT_KEY,
+                        "right@two",
+                        IkeKey.ofHex("01".repeat(91)),
+                        true,
+                        cidrs("244.0.0.1/32"),
+                        cidrs("244.1.0.1/32"));
         var here = cidrs("100.71.0.1/32");
         var there = cidrs("100.71.0.2/32");
-        var second = connection("left@one", LEFT_KEY, "right@three", RIGHT_KEY.publicKey(), true, here, there);
+        var second =
+                connection(
+                        "left@one",
+                        LEFT_KEY,
+                        "right@three",
+                        RIGHT_KEY.publicKey(),
+                        true,
+                        here,
+                        there);
         connect();
 
         apply(left, LEFT_KEY.publicKey(), leftToRight(), invalid, second);
-        apply(right, RIGHT_KEY.publicKey(), connection("right@three", RIGHT_KEY, "left@one", LEFT_KEY.publicKey(), false, there, here));
+        apply(
+                right,
+                RIGHT_KEY.publicKey(),
+                connection(
+                        "right@three",
+                        RIGHT_KEY,
+                        "left@one",
+                        LEFT_KEY.publicKey(),
+                        false,
+                        there,
+                        here));
         left.initiate(invalid);
         left.initiate(second);
 

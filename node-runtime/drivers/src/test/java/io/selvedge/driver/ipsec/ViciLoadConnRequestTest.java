@@ -67,9 +67,24 @@ class ViciLoadConnRequestTest {
             var reqids = new TreeSet<String>();
             for (int cluster = 0; cluster < 1_024; cluster++) {
                 var address = ClusterAdmission.CONTROL_RANGE.block(16, cluster).address(10);
-                var connection = new Connection("cloud1@own", OWN, "cloud1@remote", PEER, List.of(), 500, false, own, new TreeSet<>(List.of(address.asCidr())));
+                var connection =
+                        new Connection(
+                                "cloud1@own",
+                                OWN,
+                                "cloud1@remote",
+                                PEER,
+                                List.of(),
+                                500,
+                                false,
+                                own,
+                                new TreeSet<>(List.of(address.asCidr())));
                 reqids.add(
-                        ViciLoadConnRequest.of(connection, CharonSettings.relay(Path.of("/run/x"), Path.of("/no/charon")), esp, 0)
+                        ViciLoadConnRequest.of(
+                                        connection,
+                                        CharonSettings.relay(
+                                                Path.of("/run/x"), Path.of("/no/charon")),
+                                        esp,
+                                        0)
                                 .section(connection.name())
                                 .section("children")
                                 .section(connection.child())

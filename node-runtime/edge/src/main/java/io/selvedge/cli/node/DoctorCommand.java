@@ -45,7 +45,8 @@ public final class DoctorCommand implements Callable<Integer> {
         var nodes = answer.objects("nodes");
         var problems = answer.texts("problems");
         var clusters = ClusterTable.of(answer);
-        output.print(spec.commandLine().getOut(), () -> text(nodes, clusters, problems), answer::fields);
+        output.print(
+                spec.commandLine().getOut(), () -> text(nodes, clusters, problems), answer::fields);
         return (problems.isEmpty()
                                 && !clusters.hasFailure()
                                 && nodes.stream().allMatch(DoctorCommand::isHealthy)
@@ -63,7 +64,8 @@ public final class DoctorCommand implements Callable<Integer> {
         return node.number("healthy") == node.number("tunnels");
     }
 
-    private static String text(List<JsonFieldReader> nodes, ClusterTable clusters, List<String> problems) {
+    private static String text(
+            List<JsonFieldReader> nodes, ClusterTable clusters, List<String> problems) {
         var table = new TextTable("NODE", "HEALTH", "TUNNELS", "RECORDS");
         var findings = new StringBuilder();
         for (var node : nodes) {

@@ -125,7 +125,14 @@ public final class ResolveCommand implements Callable<Integer> {
                         Stream.of(fields)
                                 .map(each -> each.toUpperCase(Locale.ROOT))
                                 .toArray(String[]::new));
-        rows.forEach(row -> table.row(Stream.of(fields).map(field -> field.equals("node") ? ServiceCommand.location(row) : row.text(field)).toArray(String[]::new)));
+        rows.forEach(row ->
+                table.row(
+                        Stream.of(fields)
+                                .map(field ->
+                                        field.equals("node")
+                                                ? ServiceCommand.location(row)
+                                                : row.text(field))
+                                .toArray(String[]::new)));
         return rows.isEmpty() ? "" : "\n" + table.toCompactString();
     }
 }

@@ -20,7 +20,13 @@ public record ClusterTable(List<JsonFieldReader> clusters) {
     /** Returns the table after an empty line, or an empty string if there are no clusters. */
     public String table() {
         var table = new TextTable("CLUSTER", "STATE", "PATH", "SINCE", "DATA");
-        clusters.forEach(cluster -> table.row(cluster.text("name"), state(cluster), path(cluster), cluster.time("since"), data(cluster)));
+        clusters.forEach(cluster ->
+                table.row(
+                        cluster.text("name"),
+                        state(cluster),
+                        path(cluster),
+                        cluster.time("since"),
+                        data(cluster)));
         return clusters.isEmpty() ? "" : "\n" + table.toCompactString();
     }
 
@@ -28,7 +34,8 @@ public record ClusterTable(List<JsonFieldReader> clusters) {
     public String findings() {
         return clusters.stream()
                 .filter(cluster -> !cluster.text("problem").isEmpty())
-                .map(cluster -> "%s %s\n".formatted(cluster.flag("failed") ? "!" : "-", finding(cluster)))
+                .map(cluster ->
+                        "%s %s\n".formatted(cluster.flag("failed") ? "!" : "-", finding(cluster)))
                 .collect(Collectors.joining());
     }
 
@@ -37,10 +44,14 @@ public record ClusterTable(List<JsonFieldReader> clusters) {
         return clusters.stream().anyMatch(cluster -> finding(cluster).equals(warning));
     }
 
-    /** Returns the state of the path for a cluster that has joined, and otherwise its membership. */
+    /**
+     * Returns the state of the path for a cluster that has joined, and otherwise its membership.
+     */
     public static String state(JsonFieldReader cluster) {
         var membership = cluster.text("membership");
-        return membership.isEmpty() || membership.equals("joined") ? cluster.text("state") : membership;
+        return membership.isEmpty() || membership.equals("joined")
+                ? cluster.text("state")
+                : membership;
     }
 
     private static String finding(JsonFieldReader cluster) {
@@ -50,7 +61,8 @@ public record ClusterTable(List<JsonFieldReader> clusters) {
     private static String path(JsonFieldReader cluster) {
         var via = cluster.text("via");
         return switch (state(cluster)) {
-            case "direct", "relayed" -> "to " + cluster.text("connector") + (via.isEmpty() ? "" : " through " + via);
+            case "direct", "relayed" ->
+                    "to " + cluster.text("connector") + (via.isEmpty() ? "" : " through " + via);
             case "unused" -> "no shared Community";
             default -> "none";
         };
@@ -59,12 +71,17 @@ public record ClusterTable(List<JsonFieldReader> clusters) {
     private static String data(JsonFieldReader cluster) {
         return switch (state(cluster)) {
             case "direct", "relayed" -> "current";
-            case "down" -> cluster.text("dataAgeSeconds").isEmpty() ? "age unknown" : age(cluster.number("dataAgeSeconds")) + " old";
+            case "down" ->
+                    cluster.text("dataAgeSeconds").isEmpty()
+                            ? "age unknown"
+                            : age(cluster.number("dataAgeSeconds")) + " old";
             default -> "";
         };
     }
 
     private static String age(long seconds) {
-        return seconds < 120 ? seconds + " s" : seconds < 7200 ? seconds / 60 + " min" : seconds / 3600 + " h";
+        return seconds < 120
+                ? seconds + " s"
+                : seconds < 7200 ? seconds / 60 + " min" : seconds / 3600 + " h";
     }
 }

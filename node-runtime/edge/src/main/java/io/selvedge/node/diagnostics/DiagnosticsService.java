@@ -140,7 +140,8 @@ public final class DiagnosticsService {
                         case Explain(var from, var to, var within) ->
                                 pairs.explain(state, from, to, new QueryDeadline(within));
                         case Checks(var within) -> checks(state, new QueryDeadline(within));
-                        case Clusters() -> Map.of("clusters", RemoteClusterReport.ofFabric(statusRegistry));
+                        case Clusters() ->
+                                Map.of("clusters", RemoteClusterReport.ofFabric(statusRegistry));
                         case Convergence(var change) -> convergence(state, change);
                         case Service(var name, var from) -> queryRouter.service(state, name, from);
                         case Resolve(var name, var type, var from) ->

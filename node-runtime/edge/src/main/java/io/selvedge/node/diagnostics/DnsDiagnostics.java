@@ -98,7 +98,8 @@ record DnsDiagnostics(StatusRegistry statusRegistry, View view) {
         fields.put(
                 "endpoints",
                 reply.objects("endpoints").stream()
-                        .map(each -> each.textsOf("pod", "node", "cluster", "address", "verdict", "why"))
+                        .map(each ->
+                                each.textsOf("pod", "node", "cluster", "address", "verdict", "why"))
                         .toList());
         fields.put("more", reply.number("more"));
         fields.put("notes", reply.texts("notes"));
@@ -186,7 +187,10 @@ record DnsDiagnostics(StatusRegistry statusRegistry, View view) {
         var exporter = listed.candidate().exporter();
         if (exporter != null && exporter.isRemote()) {
             return ServiceDiagnostics.remoteReason(
-                    listed.isWorking() && listed.omitted() ? EndpointSelector.Verdict.NOT_NEAREST : listed.verdict(), exporter);
+                    listed.isWorking() && listed.omitted()
+                            ? EndpointSelector.Verdict.NOT_NEAREST
+                            : listed.verdict(),
+                    exporter);
         }
         if (listed.verdict() != EndpointSelector.Verdict.CHOSEN) {
             return ServiceDiagnostics.exclusionReason(listed.verdict(), listed.candidate());

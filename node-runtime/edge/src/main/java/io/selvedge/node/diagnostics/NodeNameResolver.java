@@ -64,15 +64,25 @@ record NodeNameResolver(Function<String, Optional<String>> absenceReason) {
     /** Returns the pods of another cluster that the text refers to, or null for any other text. */
     @Nullable RemoteTarget remote(ViewAndPlan state, String text) {
         var target = RemoteTarget.parse(state.view(), text);
-        if (target == null || target.address() != null || state.view().clusterSet().clusters().containsKey(target.cluster())) {
+        if (target == null
+                || target.address() != null
+                || state.view().clusterSet().clusters().containsKey(target.cluster())) {
             return target;
         }
         // The name of a local node may contain dots too, and may be misspelled.
-        var dotted = state.view().grants().values().stream().map(grant -> grant.payload().name()).filter(name -> name.contains(".")).toList();
-        return DidYouMean.suggestions(text, dotted).isEmpty() && absenceReason.apply(text).isEmpty() ? target : null;
+        var dotted =
+                state.view().grants().values().stream()
+                        .map(grant -> grant.payload().name())
+                        .filter(name -> name.contains("."))
+                        .toList();
+        return DidYouMean.suggestions(text, dotted).isEmpty() && absenceReason.apply(text).isEmpty()
+                ? target
+                : null;
     }
 
-    /** Finds a node of this cluster by the name that it has in a Community, {@code CLUSTER.NODE}. */
+    /**
+     * Finds a node of this cluster by the name that it has in a Community, {@code CLUSTER.NODE}.
+     */
     private static @Nullable Subject findMember(ViewAndPlan state, String text) {
         var settings = state.view().settings();
         if (settings == null || !text.startsWith(settings.payload().cluster() + ".")) {

@@ -58,13 +58,15 @@ record NodePairDiagnostics(
         if (source != null && destination != null) {
             throw new QueryException(
                     400,
-                    "neither %s nor %s is in this cluster: run the command in the cluster of one of them".formatted(from, to));
+                    "neither %s nor %s is in this cluster: run the command in the cluster of one of them"
+                            .formatted(from, to));
         }
         if (source != null) {
             return explainRemote(state, nodeResolver.node(state, to), source, true, deadline);
         }
         if (destination != null) {
-            return explainRemote(state, nodeResolver.node(state, from), destination, false, deadline);
+            return explainRemote(
+                    state, nodeResolver.node(state, from), destination, false, deadline);
         }
         var one = nodeResolver.node(state, from);
         var other = nodeResolver.node(state, to);
@@ -110,7 +112,11 @@ record NodePairDiagnostics(
                             checkPod(state, directions.getFirst(), one, to, deadline),
                             checkPod(state, directions.getLast(), other, from, deadline));
         }
-        return body(List.of(name(state, one), name(state, other)), List.of(one.toString(), other.toString()), directions, deadline);
+        return body(
+                List.of(name(state, one), name(state, other)),
+                List.of(one.toString(), other.toString()),
+                directions,
+                deadline);
     }
 
     /**
@@ -120,16 +126,23 @@ record NodePairDiagnostics(
      * @param inbound whether the user named the remote pods first
      */
     private Map<String, @Nullable Object> explainRemote(
-            ViewAndPlan state, Subject node, RemoteTarget target, boolean inbound, QueryDeadline deadline) {
+            ViewAndPlan state,
+            Subject node,
+            RemoteTarget target,
+            boolean inbound,
+            QueryDeadline deadline) {
         var name = name(state, node);
         var outbound = queryRemotePath(state, node, target, deadline);
         var links = new ArrayList<>(outbound.links());
         var returning = new ArrayList<CheckResult>();
-        if (outbound.problem() == null && links.stream().noneMatch(link -> link.state() == State.FAILED)) {
+        if (outbound.problem() == null
+                && links.stream().noneMatch(link -> link.state() == State.FAILED)) {
             var echo = checkRemoteEcho(state, node, target, deadline);
             links.add(echo);
             if (echo.state() == State.OK) {
-                returning.add(new CheckResult(Check.PROBES, State.OK, "the echo reply arrived", List.of(), ""));
+                returning.add(
+                        new CheckResult(
+                                Check.PROBES, State.OK, "the echo reply arrived", List.of(), ""));
             }
         }
         var directions =
@@ -144,48 +157,77 @@ record NodePairDiagnostics(
     }
 
     /** Returns the node's own explanation, unless the records already show a failure. */
-    private PathExplanation queryRemotePath(ViewAndPlan state, Subject node, RemoteTarget target, QueryDeadline deadline) {
+    private PathExplanation queryRemotePath(
+            ViewAndPlan state, Subject node, RemoteTarget target, QueryDeadline deadline) {
         var self = state.plan().self();
         if (node.equals(self)) {
             return explainLocally(state, target.text());
         }
         var name = name(state, node);
         if (!isCloud(state, self)) {
-            return new PathExplanation(name, target.name(), List.of(), name + " only accepts this query from cloud nodes: run the command on a cloud node");
+            return new PathExplanation(
+                    name,
+                    target.name(),
+                    List.of(),
+                    name
+                            + " only accepts this query from cloud nodes: run the command on a cloud node");
         }
         var records = RemoteConnectivityExplainer.checkRecords(state.view(), node, target);
         if (records.getLast().state() == State.FAILED) {
             return new PathExplanation(name, target.name(), records, null);
         }
-        Function<String, PathExplanation> noResponse = reason -> new PathExplanation(name, target.name(), records, name + " " + reason);
+        Function<String, PathExplanation> noResponse =
+                reason -> new PathExplanation(name, target.name(), records, name + " " + reason);
         var reply =
                 remoteNodes.query(
-                        state, node, new PeerRequest.Path(target.text()), reported -> PathExplanation.of(name, target.name(), reported), noResponse);
-        return deadline.await(name, reply).orElseGet(() -> noResponse.apply("has not responded yet"));
+                        state,
+                        node,
+                        new PeerRequest.Path(target.text()),
+                        reported -> PathExplanation.of(name, target.name(), reported),
+                        noResponse);
+        return deadline.await(name, reply)
+                .orElseGet(() -> noResponse.apply("has not responded yet"));
     }
 
-    private CheckResult checkRemoteEcho(ViewAndPlan state, Subject node, RemoteTarget target, QueryDeadline deadline) {
+    private CheckResult checkRemoteEcho(
+            ViewAndPlan state, Subject node, RemoteTarget target, QueryDeadline deadline) {
         var address = target.echoAddress(state.view().clusterSet(), grant(state, node).podCidrs());
         if (address == null) {
             return new CheckResult(
-                    Check.PROBES, State.UNKNOWN, "no ping was sent between the pods", List.of(), "to test the whole path, name a node with pods and the address of a remote pod");
+                    Check.PROBES,
+                    State.UNKNOWN,
+                    "no ping was sent between the pods",
+                    List.of(),
+                    "to test the whole path, name a node with pods and the address of a remote pod");
         }
-        var answered = deadline.await("the echo reply", pings.check(state, node, address)).flatMap(result -> result);
+        var answered =
+                deadline.await("the echo reply", pings.check(state, node, address))
+                        .flatMap(result -> result);
         if (answered.isEmpty()) {
-            return new CheckResult(Check.PROBES, State.UNKNOWN, "the ping to %s has no result yet".formatted(address), List.of(), "");
+            return new CheckResult(
+                    Check.PROBES,
+                    State.UNKNOWN,
+                    "the ping to %s has no result yet".formatted(address),
+                    List.of(),
+                    "");
         }
         return answered.get()
                 ? new CheckResult(Check.PROBES, State.OK, address + " answers pings", List.of(), "")
                 : new CheckResult(
                         Check.PROBES,
                         State.FAILED,
-                        "%s does not answer pings, although there is a route to cluster %s".formatted(address, target.cluster()),
+                        "%s does not answer pings, although there is a route to cluster %s"
+                                .formatted(address, target.cluster()),
                         List.of(),
-                        "check that the pod and its node are running, and run 'selvedge doctor' in cluster " + target.cluster());
+                        "check that the pod and its node are running, and run 'selvedge doctor' in cluster "
+                                + target.cluster());
     }
 
     private static Map<String, @Nullable Object> body(
-            List<String> names, List<String> subjects, List<PathExplanation> directions, QueryDeadline deadline) {
+            List<String> names,
+            List<String> subjects,
+            List<PathExplanation> directions,
+            QueryDeadline deadline) {
         var body = new LinkedHashMap<String, @Nullable Object>();
         body.put("from", names.getFirst());
         body.put("to", names.getLast());
@@ -289,10 +331,14 @@ record NodePairDiagnostics(
                         statusRegistry.tunnels().health(),
                         statusRegistry.faults().active(),
                         MonotonicClock.nowMillis());
-        var remote = state.view().grant(state.plan().self()) == null ? null : RemoteTarget.parse(state.view(), to);
+        var remote =
+                state.view().grant(state.plan().self()) == null
+                        ? null
+                        : RemoteTarget.parse(state.view(), to);
         return PathExplanation.of(
                 remote == null
                         ? ConnectivityExplainer.explain(now, to)
-                        : RemoteConnectivityExplainer.explain(now, statusRegistry.clusters().paths(), remote));
+                        : RemoteConnectivityExplainer.explain(
+                                now, statusRegistry.clusters().paths(), remote));
     }
 }

@@ -26,8 +26,7 @@ record NodeQueryRouter(
      * service.schema.json}. The local node is used unless {@code from} names another node or a pod.
      */
     Map<String, @Nullable Object> service(ViewAndPlan state, String text, @Nullable String from) {
-        var service =
-                ServiceDiagnostics.findService(statusRegistry.serviceState(), text);
+        var service = ServiceDiagnostics.findService(statusRegistry.serviceState(), text);
         var body = new LinkedHashMap<String, @Nullable Object>();
         body.put("service", service);
         body.putAll(

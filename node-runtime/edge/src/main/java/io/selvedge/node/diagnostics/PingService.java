@@ -136,7 +136,8 @@ final class PingService {
         var address = request.to();
         if (ConnectivityExplainer.find(state.view(), address.toString()) == null
                 && cloud(state).pods().stream().noneMatch(pods -> pods.contains(address))
-                && state.view().clusterSet().remoteCidrs().stream().noneMatch(pods -> pods.contains(address))) {
+                && state.view().clusterSet().remoteCidrs().stream()
+                        .noneMatch(pods -> pods.contains(address))) {
             return Map.of(
                     PROBLEM,
                     ("%s does not know a node or pod with the address %s: the two"

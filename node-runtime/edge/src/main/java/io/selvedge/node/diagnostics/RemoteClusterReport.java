@@ -26,7 +26,9 @@ final class RemoteClusterReport {
         var paths = statusRegistry.clusters().paths();
         return state == null
                 ? List.of()
-                : RemoteClusterStatus.ofNode(state.view(), state.plan().self(), paths).values().stream()
+                : RemoteClusterStatus.ofNode(state.view(), state.plan().self(), paths)
+                        .values()
+                        .stream()
                         .map(each -> fields(each, paths.get(each.name())))
                         .toList();
     }
@@ -37,7 +39,9 @@ final class RemoteClusterReport {
         var paths = statusRegistry.clusters().paths();
         return state == null
                 ? List.of()
-                : RemoteClusterStatus.ofFabric(state.view(), state.plan().self(), paths).values().stream()
+                : RemoteClusterStatus.ofFabric(state.view(), state.plan().self(), paths)
+                        .values()
+                        .stream()
                         .map(each -> fields(each, paths.get(each.name())))
                         .toList();
     }
@@ -56,7 +60,11 @@ final class RemoteClusterReport {
             if (path.problem() != null) {
                 warnings.add("cluster %s: %s".formatted(path.name(), path.problem()));
             } else {
-                var failed = path.tunnels().stream().filter(each -> !each.healthy()).map(ClusterPath.Tunnel::connector).toList();
+                var failed =
+                        path.tunnels().stream()
+                                .filter(each -> !each.healthy())
+                                .map(ClusterPath.Tunnel::connector)
+                                .toList();
                 if (!failed.isEmpty()) {
                     warnings.add(
                             "cluster %s is reachable, but there is no healthy tunnel to %s; check that the remote connector is running and that one end accepts IKE on its public address"
@@ -67,7 +75,8 @@ final class RemoteClusterReport {
         return warnings;
     }
 
-    private static Map<String, @Nullable Object> fields(RemoteClusterStatus cluster, @Nullable ClusterPath path) {
+    private static Map<String, @Nullable Object> fields(
+            RemoteClusterStatus cluster, @Nullable ClusterPath path) {
         var route = cluster.route();
         var state = cluster.state();
         var age = cluster.dataAge(Instant.now());
@@ -76,12 +85,18 @@ final class RemoteClusterReport {
         fields.put("membership", lower(cluster.membership()));
         fields.put("state", state == null ? "unused" : lower(state));
         fields.put("failed", cluster.isFailed());
-        fields.put("connector", route == null || route.connector().isEmpty() ? null : route.connector());
+        fields.put(
+                "connector",
+                route == null || route.connector().isEmpty() ? null : route.connector());
         fields.put("via", cluster.via());
         fields.put("since", Objects.toString(cluster.since(), null));
         fields.put("dataAgeSeconds", age == null ? null : age.toSeconds());
         fields.put("problem", cluster.problem());
-        fields.put("tunnels", path == null ? List.of() : path.tunnels().stream().map(RemoteClusterReport::tunnel).toList());
+        fields.put(
+                "tunnels",
+                path == null
+                        ? List.of()
+                        : path.tunnels().stream().map(RemoteClusterReport::tunnel).toList());
         return fields;
     }
 
@@ -89,7 +104,8 @@ final class RemoteClusterReport {
         var endpoint = state.endpoint();
         var tunnel = new LinkedHashMap<String, @Nullable Object>();
         tunnel.put("connector", state.connector());
-        tunnel.put("state", state.healthy() ? "healthy" : endpoint == null ? "down" : "unresponsive");
+        tunnel.put(
+                "state", state.healthy() ? "healthy" : endpoint == null ? "down" : "unresponsive");
         tunnel.put("address", endpoint == null ? null : endpoint.address().toString());
         return tunnel;
     }

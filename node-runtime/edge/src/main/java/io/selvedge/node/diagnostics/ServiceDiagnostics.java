@@ -77,7 +77,10 @@ final class ServiceDiagnostics {
     static String findService(StatusRegistry.ServiceState state, String text) {
         var inputs = state.inputs();
         var ids = new TreeSet<>(state.services().names().toList());
-        ids.addAll(inputs == null ? Set.of() : new ImportedServices(inputs.view(), inputs.exports()).names());
+        ids.addAll(
+                inputs == null
+                        ? Set.of()
+                        : new ImportedServices(inputs.view(), inputs.exports()).names());
         var named =
                 ids.stream()
                         .filter(id -> id.equals(text) || id.endsWith("/" + text))
@@ -152,7 +155,10 @@ final class ServiceDiagnostics {
         var global = table == null ? null : table.global(service);
         boolean imported = global != null && global.service().exporters().getLast().isRemote();
         if (trusted == null) {
-            notes.add(imported ? "the service exists only in other clusters" : "the node has not received this service yet");
+            notes.add(
+                    imported
+                            ? "the service exists only in other clusters"
+                            : "the node has not received this service yet");
         } else if (planner == null) {
             notes.add(
                     "the node has no service rules: another CNI plugin manages its"
@@ -213,11 +219,22 @@ final class ServiceDiagnostics {
     }
 
     /** Adds the selection for a global Service's name, and the state of its exporters. */
-    private void addGlobal(ServiceFrontendPlanner table, GlobalServicePlanner global, List<Map<String, Object>> ports, List<String> notes) {
+    private void addGlobal(
+            ServiceFrontendPlanner table,
+            GlobalServicePlanner global,
+            List<Map<String, Object>> ports,
+            List<String> notes) {
         var service = global.service();
         var name = "%s.%s.svc.global".formatted(service.name(), service.namespace());
-        var derived = service.isHeadless() ? null : table.planner(service.namespace() + "/" + DerivedServiceNames.nearest(service.name()));
-        var selections = derived == null ? List.<ServicePlanner.Selection>of() : derived.selections();
+        var derived =
+                service.isHeadless()
+                        ? null
+                        : table.planner(
+                                service.namespace()
+                                        + "/"
+                                        + DerivedServiceNames.nearest(service.name()));
+        var selections =
+                derived == null ? List.<ServicePlanner.Selection>of() : derived.selections();
         for (var each : selections.size() <= PORTS_MAX ? selections : representatives(selections)) {
             var fields = port(each);
             fields.put("at", name + " at " + fields.get("at"));
@@ -230,8 +247,14 @@ final class ServiceDiagnostics {
         for (var each : remote.subList(0, Math.min(remote.size(), NOTES_MAX))) {
             notes.add(
                     "cluster %s (zone '%s', region '%s') exports %d endpoints and is %s"
-                            .formatted(each.cluster(), each.zone(), each.region(), each.spec().pods().size(),
-                                    table.locality().imports().reaches(each.cluster()) ? "reachable" : "down"));
+                            .formatted(
+                                    each.cluster(),
+                                    each.zone(),
+                                    each.region(),
+                                    each.spec().pods().size(),
+                                    table.locality().imports().reaches(each.cluster())
+                                            ? "reachable"
+                                            : "down"));
         }
         if (remote.size() > NOTES_MAX) {
             notes.add("%d more clusters export the service".formatted(remote.size() - NOTES_MAX));
@@ -244,7 +267,11 @@ final class ServiceDiagnostics {
         var endpoints = new ArrayList<Map<String, Object>>();
         for (var each : all.subList(0, Math.min(all.size(), ENDPOINTS_MAX))) {
             var verdict =
-                    !each.isWorking() ? each.verdict() : each.isPublished() ? EndpointSelector.Verdict.CHOSEN : EndpointSelector.Verdict.NOT_NEAREST;
+                    !each.isWorking()
+                            ? each.verdict()
+                            : each.isPublished()
+                                    ? EndpointSelector.Verdict.CHOSEN
+                                    : EndpointSelector.Verdict.NOT_NEAREST;
             var fields = identity(view, each.candidate());
             fields.put("address", each.candidate().address().toString());
             fields.put("verdict", kebab(verdict));
@@ -254,13 +281,19 @@ final class ServiceDiagnostics {
         }
         var fields = new LinkedHashMap<String, Object>();
         fields.put("at", name);
-        fields.put("rule", all.stream().anyMatch(DnsRankedEndpoint::isWorking) ? "nearest-clusters" : "refused");
+        fields.put(
+                "rule",
+                all.stream().anyMatch(DnsRankedEndpoint::isWorking)
+                        ? "nearest-clusters"
+                        : "refused");
         fields.put("more", all.size() - endpoints.size());
         fields.put("endpoints", endpoints);
         return fields;
     }
 
-    /** Returns the fields that name an endpoint's pod, its node and, if it is remote, its cluster. */
+    /**
+     * Returns the fields that name an endpoint's pod, its node and, if it is remote, its cluster.
+     */
     static Map<String, Object> identity(View view, EndpointCandidate endpoint) {
         var pod = endpoint.pod();
         var grant = pod.node() == null ? null : view.grant(pod.node());
@@ -284,8 +317,11 @@ final class ServiceDiagnostics {
                                 case CLUSTER, ALL -> "";
                             };
             case NOT_ALLOWED -> "the endpoint shares no Community with this node";
-            case DOWN -> "no connector that this node can use has a route to cluster " + exporter.cluster();
-            case FLAPPING -> "the path to the connector is losing packets or has only just recovered";
+            case DOWN ->
+                    "no connector that this node can use has a route to cluster "
+                            + exporter.cluster();
+            case FLAPPING ->
+                    "the path to the connector is losing packets or has only just recovered";
             case DRAINING -> "the pod is terminating, or its cluster prefers other endpoints";
             case UNREADY -> "not ready according to cluster " + exporter.cluster();
             default -> "a nearer cluster has working endpoints";
@@ -374,8 +410,8 @@ final class ServiceDiagnostics {
                                     port.objects("endpoints").stream()
                                             .map(each ->
                                                     each.textsOf(
-                                                            "pod", "node", "cluster", "address", "verdict",
-                                                            "why", "since"))
+                                                            "pod", "node", "cluster", "address",
+                                                            "verdict", "why", "since"))
                                             .toList());
                             return entry;
                         })

@@ -21,7 +21,11 @@ final class ClusterMetrics {
         var all =
                 state == null
                         ? List.<RemoteClusterStatus>of()
-                        : RemoteClusterStatus.ofNode(state.view(), state.plan().self(), statusRegistry.clusters().paths()).values();
+                        : RemoteClusterStatus.ofNode(
+                                        state.view(),
+                                        state.plan().self(),
+                                        statusRegistry.clusters().paths())
+                                .values();
         var joined = all.stream().filter(each -> each.route() != null).toList();
         text.family(Metric.CLUSTER_REACHABLE);
         joined.forEach(each -> text.add(each.state() != State.DOWN, each.name()));
@@ -32,7 +36,9 @@ final class ClusterMetrics {
             }
         }
         text.family(Metric.CLUSTER_DATA_AGE_SECONDS);
-        joined.forEach(each -> Stream.ofNullable(each.dataAge(now)).forEach(age -> text.add(age.toSeconds(), each.name())));
+        joined.forEach(each ->
+                Stream.ofNullable(each.dataAge(now))
+                        .forEach(age -> text.add(age.toSeconds(), each.name())));
         text.family(Metric.CLUSTER_UNTRUSTED);
         all.stream()
                 .filter(each -> each.membership() != Membership.JOINED)
@@ -42,10 +48,15 @@ final class ClusterMetrics {
         statusRegistry
                 .clusterRejections()
                 .counts()
-                .forEach((cluster, counts) -> counts.forEach((reason, count) -> text.add(count, cluster, EnumNames.kebab(reason))));
+                .forEach((cluster, counts) ->
+                        counts.forEach((reason, count) ->
+                                text.add(count, cluster, EnumNames.kebab(reason))));
     }
 
-    private static void services(PrometheusWriter text, StatusRegistry statusRegistry, List<RemoteClusterStatus> joined) {
+    private static void services(
+            PrometheusWriter text,
+            StatusRegistry statusRegistry,
+            List<RemoteClusterStatus> joined) {
         var inputs = statusRegistry.serviceState().inputs();
         text.family(Metric.CLUSTER_IMPORTED_SERVICES);
         if (inputs != null) {
@@ -54,8 +65,16 @@ final class ClusterMetrics {
         }
         text.family(Metric.CLUSTER_EXPORTED_SERVICES);
         var own = inputs == null ? null : inputs.view().grant(inputs.plan().self());
-        if (inputs != null && own != null && own.payload().isConnector() && inputs.view().clusterSet().isMember()) {
-            text.add(inputs.exports().of(inputs.view().clusterSet().self(), own.payload().name()).names().distinct().count());
+        if (inputs != null
+                && own != null
+                && own.payload().isConnector()
+                && inputs.view().clusterSet().isMember()) {
+            text.add(
+                    inputs.exports()
+                            .of(inputs.view().clusterSet().self(), own.payload().name())
+                            .names()
+                            .distinct()
+                            .count());
         }
     }
 }

@@ -68,13 +68,36 @@ enum Metric {
             "Number of gossip messages and records that were rejected, by reason",
             "reason"),
 
-    CLUSTER_REACHABLE(Type.GAUGE, "1 if the node has a path to a remote cluster that it should reach, otherwise 0", "remote_cluster"),
-    CLUSTER_PATH(Type.GAUGE, "Path to a remote cluster: 1 for the current path, 0 for the other paths", "remote_cluster", "path"),
-    CLUSTER_DATA_AGE_SECONDS(Type.GAUGE, "Time since contact with a remote cluster was lost; 0 while it is reachable, and absent if it was never reached", "remote_cluster"),
-    CLUSTER_UNTRUSTED(Type.GAUGE, "1 for each cluster of the cluster set that the node does not trust, labeled with the reason", "remote_cluster", "reason"),
-    CLUSTER_IMPORTED_SERVICES(Type.GAUGE, "Number of Services that the node imports from a remote cluster", "remote_cluster"),
-    CLUSTER_EXPORTED_SERVICES(Type.GAUGE, "Number of Services that the node exports; only on the connectors of a cluster set"),
-    CLUSTER_REJECTED_TOTAL(Type.COUNTER, "Number of gossip messages and records from a remote cluster that a connector rejected, by reason", "remote_cluster", "reason"),
+    CLUSTER_REACHABLE(
+            Type.GAUGE,
+            "1 if the node has a path to a remote cluster that it should reach, otherwise 0",
+            "remote_cluster"),
+    CLUSTER_PATH(
+            Type.GAUGE,
+            "Path to a remote cluster: 1 for the current path, 0 for the other paths",
+            "remote_cluster",
+            "path"),
+    CLUSTER_DATA_AGE_SECONDS(
+            Type.GAUGE,
+            "Time since contact with a remote cluster was lost; 0 while it is reachable, and absent if it was never reached",
+            "remote_cluster"),
+    CLUSTER_UNTRUSTED(
+            Type.GAUGE,
+            "1 for each cluster of the cluster set that the node does not trust, labeled with the reason",
+            "remote_cluster",
+            "reason"),
+    CLUSTER_IMPORTED_SERVICES(
+            Type.GAUGE,
+            "Number of Services that the node imports from a remote cluster",
+            "remote_cluster"),
+    CLUSTER_EXPORTED_SERVICES(
+            Type.GAUGE,
+            "Number of Services that the node exports; only on the connectors of a cluster set"),
+    CLUSTER_REJECTED_TOTAL(
+            Type.COUNTER,
+            "Number of gossip messages and records from a remote cluster that a connector rejected, by reason",
+            "remote_cluster",
+            "reason"),
     INTENT_UNCONFIRMED_OBJECTS(
             Type.GAUGE,
             "Number of Kubernetes objects whose deletion or change needs confirmation; only on"

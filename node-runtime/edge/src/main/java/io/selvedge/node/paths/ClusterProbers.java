@@ -28,13 +28,15 @@ final class ClusterProbers implements AutoCloseable {
         void probed(ClusterProbe kind, IpAddress address, boolean answered);
     }
 
-    ClusterProbers(Function<ClusterProbe, PathController.ProberFactory> factories, Listener listener) {
+    ClusterProbers(
+            Function<ClusterProbe, PathController.ProberFactory> factories, Listener listener) {
         this.factories = factories;
         this.listener = listener;
     }
 
     /** Sets the addresses that are probed from this connector's control address. */
-    void watch(@Nullable IpAddress controlAddress, Map<ClusterProbe, SortedSet<IpAddress>> targets) {
+    void watch(
+            @Nullable IpAddress controlAddress, Map<ClusterProbe, SortedSet<IpAddress>> targets) {
         if (!Objects.equals(controlAddress, source)) {
             close();
             source = controlAddress;
@@ -42,7 +44,8 @@ final class ClusterProbers implements AutoCloseable {
         for (var kind : ClusterProbe.values()) {
             var addresses = targets.getOrDefault(kind, Collections.emptySortedSet());
             if (controlAddress != null && !addresses.isEmpty()) {
-                probers.computeIfAbsent(kind, _ -> open(kind, controlAddress)).watch(addresses, addresses);
+                probers.computeIfAbsent(kind, _ -> open(kind, controlAddress))
+                        .watch(addresses, addresses);
             } else if (probers.containsKey(kind)) {
                 probers.remove(kind).close();
             }

@@ -299,7 +299,9 @@ public final class PathController implements AutoCloseable {
             allRoutes.putAll(remote.routes());
             applyRoutes(observed, allRoutes, decision);
             applyClusterDecision(remote, current);
-            for (var action : Stream.concat(decision.actions().stream(), remote.actions().stream()).toList()) {
+            for (var action :
+                    Stream.concat(decision.actions().stream(), remote.actions().stream())
+                            .toList()) {
                 if (!unavailable.contains(action.daemon())) {
                     execute(action);
                 }
@@ -428,7 +430,9 @@ public final class PathController implements AutoCloseable {
     }
 
     private void applyRoutes(
-            ObservedPaths observed, SortedMap<String, PlannedResource<IpResource>> allRoutes, PathDecision decision)
+            ObservedPaths observed,
+            SortedMap<String, PlannedResource<IpResource>> allRoutes,
+            PathDecision decision)
             throws IOException {
         var diff = HostResourceDiff.between(observed.routes(), allRoutes);
         var desired = new TreeSet<>(allRoutes.keySet());

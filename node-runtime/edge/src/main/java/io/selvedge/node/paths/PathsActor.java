@@ -198,7 +198,8 @@ public final class PathsActor extends AbstractBehavior<PathsActor.Command> {
     private Behavior<Command> reconcile() {
         pending.set(false);
         long startedAt = MonotonicClock.nowMillis();
-        if (controller.plan() == null || !(throttle.isDue(startedAt) || controller.hasClusterPathChanged())) {
+        if (controller.plan() == null
+                || !(throttle.isDue(startedAt) || controller.hasClusterPathChanged())) {
             return this;
         }
         boolean succeeded = true;

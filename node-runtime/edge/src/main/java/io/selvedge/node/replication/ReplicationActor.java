@@ -308,7 +308,10 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
                         exports -> handle(new ReplicaInput.ExportsChanged(exports.parts())))
                 .onMessage(
                         UpdateRemoteConnectors.class,
-                        remote -> handle(new ReplicaInput.RemoteConnectorsChanged(remote.reachable())))
+                        remote ->
+                                handle(
+                                        new ReplicaInput.RemoteConnectorsChanged(
+                                                remote.reachable())))
                 .onMessage(GetRecords.class, this::onGetRecords)
                 .onMessage(
                         UpdateReachable.class,
@@ -389,7 +392,10 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
                         (from, datagram) -> {
                             var cluster = controlCidrOf(from);
                             if (!ClusterAdmission.CONTROL_RANGE.contains(from)
-                                    || !rates.tryTake(cluster, SignedDatagram.cost(datagram.size()), clock.instant())) {
+                                    || !rates.tryTake(
+                                            cluster,
+                                            SignedDatagram.cost(datagram.size()),
+                                            clock.instant())) {
                                 remoteDatagrams.shed();
                             } else if (remoteDatagrams.tryAcquire(cluster, datagram.size())) {
                                 actor.tell(new RemoteIncoming(from, datagram));
@@ -414,7 +420,10 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
     }
 
     private Behavior<Command> onTick() throws IOException {
-        int overrun = datagrams.takeOverrun() + announcements.takeOverrun() + remoteDatagrams.takeOverrun();
+        int overrun =
+                datagrams.takeOverrun()
+                        + announcements.takeOverrun()
+                        + remoteDatagrams.takeOverrun();
         if (overrun > 0) {
             handle(new ReplicaInput.QueueOverflowed(overrun));
         }
@@ -474,7 +483,8 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
                 }
                 case ReplicaEffect.Delete(var records) -> file.drop(records);
                 case ReplicaEffect.Send(var to, var datagram) -> send(socket, to, datagram);
-                case ReplicaEffect.SendRemote(var to, var datagram) -> send(controlSocket, to, datagram);
+                case ReplicaEffect.SendRemote(var to, var datagram) ->
+                        send(controlSocket, to, datagram);
                 case ReplicaEffect.BindControlAddress(var address) -> bindControlAddress(address);
                 case ReplicaEffect.Announce(var announcement) -> lan.announce(announcement);
                 case ReplicaEffect.ViewUpdated(var view) -> onViewChanged(view);

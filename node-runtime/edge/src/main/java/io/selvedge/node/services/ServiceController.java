@@ -184,7 +184,9 @@ public final class ServiceController {
             return CONFLICT_CHECK_MILLIS;
         }
         var peerLinks = links.at(millis);
-        var inputs = new ServiceDnsSnapshot(now.services(), now.view(), now.plan(), peerLinks, now.exports());
+        var inputs =
+                new ServiceDnsSnapshot(
+                        now.services(), now.view(), now.plan(), peerLinks, now.exports());
         deps.dns().accept(inputs);
         publishExports(inputs, now, millis);
         var previous = frontends == null ? null : frontends.locality();
@@ -212,7 +214,10 @@ public final class ServiceController {
         deps.statusRegistry()
                 .publish(
                         new StatusRegistry.ServiceState(
-                                now.services(), locality, pods == null ? "" : pods.source(), inputs));
+                                now.services(),
+                                locality,
+                                pods == null ? "" : pods.source(),
+                                inputs));
         return Math.clamp(due - millis, 1, CONFLICT_CHECK_MILLIS);
     }
 
@@ -323,7 +328,8 @@ public final class ServiceController {
         }
     }
 
-    private void publishExports(ServiceDnsSnapshot inputs, NodeEffect.UpdateServices now, long millis) {
+    private void publishExports(
+            ServiceDnsSnapshot inputs, NodeEffect.UpdateServices now, long millis) {
         var parts = exporter.next(inputs, now.peers(), millis);
         if (parts != null) {
             deps.core().accept(new NodeInput.LocalExportsChanged(parts));

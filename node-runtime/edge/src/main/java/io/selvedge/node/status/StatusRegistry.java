@@ -146,7 +146,10 @@ public final class StatusRegistry {
      *     the services have been loaded
      */
     public record ServiceState(
-            TrustedServices services, @Nullable EndpointLocality locality, String podSource, @Nullable ServiceDnsSnapshot inputs) {}
+            TrustedServices services,
+            @Nullable EndpointLocality locality,
+            String podSource,
+            @Nullable ServiceDnsSnapshot inputs) {}
 
     /**
      * The key in {@link #faults()} of the fault that is raised when this node is no longer admitted
@@ -176,7 +179,8 @@ public final class StatusRegistry {
     private volatile long dnsGapSeconds;
     private volatile List<UplinkState> uplinks = List.of();
     private volatile Replication replication = EMPTY;
-    private volatile ServiceState serviceState = new ServiceState(TrustedServices.NONE, null, "", null);
+    private volatile ServiceState serviceState =
+            new ServiceState(TrustedServices.NONE, null, "", null);
     private volatile @Nullable ServiceDnsSnapshot serviceInputs;
     private volatile @Nullable ViewAndPlan viewAndPlan;
     private volatile HostState host = new HostState(null, false);

@@ -34,7 +34,11 @@ import org.junit.jupiter.api.Test;
 /** Runs the service controller with global Services, and checks its rules and explanations. */
 class GlobalServiceDiagnosticsTest {
     private static final ServiceFrontend.MatchKey DERIVED =
-            new ServiceFrontend.MatchKey(ServiceFrontend.Kind.CLUSTER_IP, IpAddress.parse("10.96.0.9"), ServiceFrontend.Protocol.TCP, 80);
+            new ServiceFrontend.MatchKey(
+                    ServiceFrontend.Kind.CLUSTER_IP,
+                    IpAddress.parse("10.96.0.9"),
+                    ServiceFrontend.Protocol.TCP,
+                    80);
 
     private final GlobalServiceFixture set = new GlobalServiceFixture();
     private final MemoryServiceTable table = new MemoryServiceTable();
@@ -42,7 +46,15 @@ class GlobalServiceDiagnosticsTest {
     private final List<NodeInput> published = new ArrayList<>();
     private final ServiceController controller =
             new ServiceController(
-                    new ServiceController.Dependencies(true, table, new DriverOperationCounter(), status, published::add, _ -> {}, InstantSource.system(), () -> 0));
+                    new ServiceController.Dependencies(
+                            true,
+                            table,
+                            new DriverOperationCounter(),
+                            status,
+                            published::add,
+                            _ -> {},
+                            InstantSource.system(),
+                            () -> 0));
 
     @Test
     void failsOverAndExplainsChoice() {
@@ -68,7 +80,9 @@ class GlobalServiceDiagnosticsTest {
         reconcile(EDGE);
 
         assertThat(explanation())
-                .contains("verdict=chosen, why=in cluster shanghai, which is in the same zone", "verdict=not-nearest, why=a nearer cluster");
+                .contains(
+                        "verdict=chosen, why=in cluster shanghai, which is in the same zone",
+                        "verdict=not-nearest, why=a nearer cluster");
     }
 
     @Test
@@ -77,15 +91,27 @@ class GlobalServiceDiagnosticsTest {
         reconcile(CONNECTOR);
         reconcile(CONNECTOR);
 
-        assertThat(published).containsExactly(new NodeInput.LocalExportsChanged(Map.of(TILL, ExportedService.of(till(), List.of(pod(BEIJING, EDGE))).spec())));
+        assertThat(published)
+                .containsExactly(
+                        new NodeInput.LocalExportsChanged(
+                                Map.of(
+                                        TILL,
+                                        ExportedService.of(till(), List.of(pod(BEIJING, EDGE)))
+                                                .spec())));
     }
 
     private void reconcile(int node) {
-        controller.update(new NodeEffect.UpdateServices(set.services, set.view, set.snapshot(node).plan(), Map.of(), set.exports));
+        controller.update(
+                new NodeEffect.UpdateServices(
+                        set.services, set.view, set.snapshot(node).plan(), Map.of(), set.exports));
         controller.reconcile();
     }
 
     private String explanation() {
-        return ServiceDiagnostics.local(status, set.view, ServiceDiagnostics.findService(status.serviceState(), "till")).toString();
+        return ServiceDiagnostics.local(
+                        status,
+                        set.view,
+                        ServiceDiagnostics.findService(status.serviceState(), "till"))
+                .toString();
     }
 }

@@ -47,34 +47,43 @@ class RemoteClusterDiagnosticsTest {
         assertThat(body.object("broken")).isNull();
         assertThat(body.objects("paths").getFirst().objects("links"))
                 .map(link -> link.text("link") + " " + link.text("state"))
-                .containsExactly("admission ok", "community ok", "profile ok", "path ok", "probes ok");
+                .containsExactly(
+                        "admission ok", "community ok", "profile ok", "path ok", "probes ok");
         assertThat(explain("10.101.0.7", "edge1").text("from")).isEqualTo("shanghai.connector");
-        assertThat(explain("beijing.connector", "shanghai.cloud1").text("to")).isEqualTo("shanghai.connector");
+        assertThat(explain("beijing.connector", "shanghai.cloud1").text("to"))
+                .isEqualTo("shanghai.connector");
         assertThat(pinged).containsExactly("10.101.1.254", "10.101.0.7");
     }
 
     @Test
     void reportsClusterThatIsNotAdmitted() throws IOException {
-        assertThat(broken("edge1", "paris.edge1")).contains("admission: cluster paris is not admitted", "cluster invite paris");
+        assertThat(broken("edge1", "paris.edge1"))
+                .contains("admission: cluster paris is not admitted", "cluster invite paris");
 
         remove(SUZHOU);
-        assertThat(broken("edge1", "suzhou.connector")).contains("admission: ", "the host has removed the cluster");
+        assertThat(broken("edge1", "suzhou.connector"))
+                .contains("admission: ", "the host has removed the cluster");
         assertThat(broken("edge1", "10.102.1.7")).contains("admission: ", "suzhou");
 
         remove(BEIJING);
-        assertThat(broken("edge1", "shanghai.edge1")).contains("admission: cluster beijing is not admitted");
+        assertThat(broken("edge1", "shanghai.edge1"))
+                .contains("admission: cluster beijing is not admitted");
     }
 
     @Test
     void reportsMissingCommunityAndProfileEntry() throws IOException {
-        assertThat(broken("edge1", "shanghai.edge2")).contains("community: ", "add beijing.edge1 and shanghai.edge2");
-        assertThat(broken("10.101.9.7", "cloud1")).contains("community: 10.101.9.7 belongs to cluster shanghai");
+        assertThat(broken("edge1", "shanghai.edge2"))
+                .contains("community: ", "add beijing.edge1 and shanghai.edge2");
+        assertThat(broken("10.101.9.7", "cloud1"))
+                .contains("community: 10.101.9.7 belongs to cluster shanghai");
 
         set.share(SHANGHAI, "edge2");
-        assertThat(broken("edge1", "shanghai.edge2")).contains("profile: the profile of cluster shanghai lists no pod CIDR");
+        assertThat(broken("edge1", "shanghai.edge2"))
+                .contains("profile: the profile of cluster shanghai lists no pod CIDR");
 
         set.share(BEIJING, "connector");
-        assertThat(broken("edge1", "suzhou.edge1")).contains("community: ", "beijing.edge1 is in no shared Community");
+        assertThat(broken("edge1", "suzhou.edge1"))
+                .contains("community: ", "beijing.edge1 is in no shared Community");
         assertThat(pinged).isEmpty();
     }
 
@@ -84,12 +93,14 @@ class RemoteClusterDiagnosticsTest {
         assertThat(broken("edge1", "10.101.1.7")).contains("probes: 10.101.1.7 does not answer");
 
         route("shanghai", ClusterRoutes.State.DOWN);
-        assertThat(broken("edge1", "shanghai.edge1")).contains("path: no route to cluster shanghai: no tunnel");
+        assertThat(broken("edge1", "shanghai.edge1"))
+                .contains("path: no route to cluster shanghai: no tunnel");
     }
 
     @Test
     void rejectsTwoRemoteEndsAndUnknownAddress() throws IOException {
-        assertThat(query("explain", "shanghai.edge1", "suzhou.edge1").text("problem")).contains("neither");
+        assertThat(query("explain", "shanghai.edge1", "suzhou.edge1").text("problem"))
+                .contains("neither");
         assertThat(query("explain", "edge1", "192.0.2.1").text("problem")).contains("not found");
     }
 
@@ -109,7 +120,11 @@ class RemoteClusterDiagnosticsTest {
                 .containsPattern("berlin +direct +to cloud1 +current")
                 .containsPattern("shanghai +down +none .* 10 min old")
                 .containsPattern("suzhou +removed");
-        assertThat(clusters.findings()).contains("! cluster shanghai: no tunnel", "- cluster suzhou: the host has removed", "cluster invite suzhou");
+        assertThat(clusters.findings())
+                .contains(
+                        "! cluster shanghai: no tunnel",
+                        "- cluster suzhou: the host has removed",
+                        "cluster invite suzhou");
         var connector = checks.objects("nodes").getFirst();
         assertThat(connector.text("health")).isEqualTo(before.text("health"));
         assertThat(connector.texts("errors")).isEmpty();
@@ -118,12 +133,28 @@ class RemoteClusterDiagnosticsTest {
 
     private void route(String cluster, ClusterRoutes.State state) {
         var route = new ClusterRoutes.Route(state, "cloud1", Instant.now().getEpochSecond() - 600);
-        paths.put(cluster, new ClusterPath(cluster, route, null, state == ClusterRoutes.State.DOWN ? "no tunnel" : null, List.of()));
+        paths.put(
+                cluster,
+                new ClusterPath(
+                        cluster,
+                        route,
+                        null,
+                        state == ClusterRoutes.State.DOWN ? "no tunnel" : null,
+                        List.of()));
     }
 
     private void remove(TestCluster cluster) {
         var old = cluster.admission();
-        var removed = new ClusterAdmission(old.name(), old.root(), old.podCidrs(), old.reservedCidrs(), old.controlCidr(), old.exportNamespaces(), old.communities(), true);
+        var removed =
+                new ClusterAdmission(
+                        old.name(),
+                        old.root(),
+                        old.podCidrs(),
+                        old.reservedCidrs(),
+                        old.controlCidr(),
+                        old.exportNamespaces(),
+                        old.communities(),
+                        true);
         set.replace(BEIJING.admit(removed, 99));
     }
 
@@ -139,7 +170,9 @@ class RemoteClusterDiagnosticsTest {
     }
 
     private JsonFieldReader query(String... words) throws IOException {
-        var reply = UntrustedReply.parse(Objects.requireNonNull(node(CONNECTOR).answer(List.of(words))));
+        var reply =
+                UntrustedReply.parse(
+                        Objects.requireNonNull(node(CONNECTOR).answer(List.of(words))));
         return Objects.requireNonNull(new JsonFieldReader(reply.fields()).object("body"));
     }
 
@@ -147,11 +180,15 @@ class RemoteClusterDiagnosticsTest {
         var status = new StatusRegistry();
         status.publish(new StatusRegistry.ViewAndPlan(set.view, set.snapshot(node).plan()));
         status.publish(new StatusRegistry.Clusters(new TreeMap<>(paths)));
-        var connector = Objects.requireNonNull(set.view.grant(BEIJING.subject(CONNECTOR))).payload().fabricAddress();
+        var connector =
+                Objects.requireNonNull(set.view.grant(BEIJING.subject(CONNECTOR)))
+                        .payload()
+                        .fabricAddress();
         return new DiagnosticsService(
                 status,
                 new ChangeLog(System::nanoTime),
-                (_, line, _) -> CompletableFuture.completedStage(node(EDGE).answerRemote(connector, line)),
+                (_, line, _) ->
+                        CompletableFuture.completedStage(node(EDGE).answerRemote(connector, line)),
                 (_, to, _) -> {
                     pinged.add(to.toString());
                     return List.of(roundTrip);

@@ -30,14 +30,38 @@ class ClusterMetricsTest {
         var set = new GlobalServiceFixture();
         set.export(SHANGHAI, till(pod(SHANGHAI, EDGE)));
         var old = GlobalServiceFixture.BERLIN.admission();
-        set.replace(TestCluster.BEIJING.admit(new ClusterAdmission(old.name(), old.root(), old.podCidrs(), old.reservedCidrs(), old.controlCidr(), old.exportNamespaces(), old.communities(), true), 9));
+        set.replace(
+                TestCluster.BEIJING.admit(
+                        new ClusterAdmission(
+                                old.name(),
+                                old.root(),
+                                old.podCidrs(),
+                                old.reservedCidrs(),
+                                old.controlCidr(),
+                                old.exportNamespaces(),
+                                old.communities(),
+                                true),
+                        9));
         set.exports = set.exports.with("beijing", "cloud1", set.exports.of("shanghai", "cloud1"));
         var inputs = set.snapshot(CONNECTOR);
         var status = new StatusRegistry();
         status.publish(new StatusRegistry.ViewAndPlan(set.view, inputs.plan()));
         status.publish(new StatusRegistry.ServiceState(set.services, null, "", inputs));
-        status.publish(new StatusRegistry.Clusters(new TreeMap<>(Map.of("shanghai", path("shanghai", ClusterRoutes.State.RELAYED), "suzhou", path("suzhou", ClusterRoutes.State.DOWN)))));
-        status.publish(new StatusRegistry.ClusterRejections(new TreeMap<>(Map.of("suzhou", new TreeMap<>(Map.of(RejectionReason.BAD_SIGNATURE, 3L))))));
+        status.publish(
+                new StatusRegistry.Clusters(
+                        new TreeMap<>(
+                                Map.of(
+                                        "shanghai",
+                                        path("shanghai", ClusterRoutes.State.RELAYED),
+                                        "suzhou",
+                                        path("suzhou", ClusterRoutes.State.DOWN)))));
+        status.publish(
+                new StatusRegistry.ClusterRejections(
+                        new TreeMap<>(
+                                Map.of(
+                                        "suzhou",
+                                        new TreeMap<>(
+                                                Map.of(RejectionReason.BAD_SIGNATURE, 3L))))));
         var text = new PrometheusWriter();
 
         ClusterMetrics.write(text, status, Instant.ofEpochSecond(1_090));
@@ -45,16 +69,27 @@ class ClusterMetricsTest {
         var scraped = PrometheusScrape.parse(text.toString());
         var shanghai = "remote_cluster=\"shanghai\"";
         var suzhou = "remote_cluster=\"suzhou\"";
-        assertThat(scraped.family(Metric.CLUSTER_REACHABLE).samples()).containsOnly(entry(shanghai, 1.0), entry(suzhou, 0.0));
-        assertThat(scraped.family(Metric.CLUSTER_PATH).samples()).hasSize(6).contains(entry(shanghai + ",path=\"relayed\"", 1.0), entry(shanghai + ",path=\"direct\"", 0.0));
-        assertThat(scraped.family(Metric.CLUSTER_DATA_AGE_SECONDS).samples()).containsOnly(entry(shanghai, 0.0), entry(suzhou, 90.0));
-        assertThat(scraped.family(Metric.CLUSTER_UNTRUSTED).samples()).containsOnly(entry("remote_cluster=\"berlin\",reason=\"removed\"", 1.0));
-        assertThat(scraped.family(Metric.CLUSTER_IMPORTED_SERVICES).samples()).containsOnly(entry(shanghai, 1.0), entry(suzhou, 0.0));
-        assertThat(scraped.family(Metric.CLUSTER_EXPORTED_SERVICES).samples().values()).containsExactly(1.0);
-        assertThat(scraped.family(Metric.CLUSTER_REJECTED_TOTAL).samples()).containsOnly(entry(suzhou + ",reason=\"bad-signature\"", 3.0));
+        assertThat(scraped.family(Metric.CLUSTER_REACHABLE).samples())
+                .containsOnly(entry(shanghai, 1.0), entry(suzhou, 0.0));
+        assertThat(scraped.family(Metric.CLUSTER_PATH).samples())
+                .hasSize(6)
+                .contains(
+                        entry(shanghai + ",path=\"relayed\"", 1.0),
+                        entry(shanghai + ",path=\"direct\"", 0.0));
+        assertThat(scraped.family(Metric.CLUSTER_DATA_AGE_SECONDS).samples())
+                .containsOnly(entry(shanghai, 0.0), entry(suzhou, 90.0));
+        assertThat(scraped.family(Metric.CLUSTER_UNTRUSTED).samples())
+                .containsOnly(entry("remote_cluster=\"berlin\",reason=\"removed\"", 1.0));
+        assertThat(scraped.family(Metric.CLUSTER_IMPORTED_SERVICES).samples())
+                .containsOnly(entry(shanghai, 1.0), entry(suzhou, 0.0));
+        assertThat(scraped.family(Metric.CLUSTER_EXPORTED_SERVICES).samples().values())
+                .containsExactly(1.0);
+        assertThat(scraped.family(Metric.CLUSTER_REJECTED_TOTAL).samples())
+                .containsOnly(entry(suzhou + ",reason=\"bad-signature\"", 3.0));
     }
 
     private static ClusterPath path(String name, ClusterRoutes.State state) {
-        return new ClusterPath(name, new ClusterRoutes.Route(state, "cloud1", 1_000), null, null, List.of());
+        return new ClusterPath(
+                name, new ClusterRoutes.Route(state, "cloud1", 1_000), null, null, List.of());
     }
 }

@@ -109,7 +109,9 @@ class NodeMetricsTest {
             assertThat(family.type()).isEqualTo(metric.type().toString());
             assertThat(family.help()).isEqualTo(metric.help());
             // This node is in no cluster set. ClusterMetricsTest covers the other case.
-            assertThat(family.samples().isEmpty()).as("%s", metric).isEqualTo(metric.name().startsWith("CLUSTER_"));
+            assertThat(family.samples().isEmpty())
+                    .as("%s", metric)
+                    .isEqualTo(metric.name().startsWith("CLUSTER_"));
             if (metric.type() != Metric.Type.HISTOGRAM) {
                 assertThat(family.samples().keySet())
                         .allSatisfy(labels ->

@@ -86,9 +86,19 @@ class ClusterTunnelsNetnsIT {
             NetworkNamespace.wire(host, "wan", internet, cluster.name());
             internet.exec("ip link set %s master wan".formatted(cluster.name()));
             host.exec("ip address add %s/24 dev wan".formatted(cluster.publicAddress()));
-            var settings = new CharonSettings(dir.resolve(cluster.name()), Path.of("/usr/sbin/charon-systemd"), List.of("ip", "netns", "exec", host.name()));
+            var settings =
+                    new CharonSettings(
+                            dir.resolve(cluster.name()),
+                            Path.of("/usr/sbin/charon-systemd"),
+                            List.of("ip", "netns", "exec", host.name()));
             charon = new CharonDaemon(settings, EspBackend.AUTO);
-            ipsec = new CharonIpsec(charon, List.of(new LocalIkeKeyPair(keys.ikeKey(), Bytes.of(keys.privateKey().getEncoded()))));
+            ipsec =
+                    new CharonIpsec(
+                            charon,
+                            List.of(
+                                    new LocalIkeKeyPair(
+                                            keys.ikeKey(),
+                                            Bytes.of(keys.privateKey().getEncoded()))));
             paths = newController();
             connectors.add(this);
         }
@@ -102,13 +112,19 @@ class ClusterTunnelsNetnsIT {
                             ledger,
                             new FlightRecorder(MonotonicClock::nowMillis),
                             input -> {
-                                if (input instanceof NodeInput.LocalRecordChanged(ClusterRoutes routes)) {
+                                if (input
+                                        instanceof
+                                        NodeInput.LocalRecordChanged(ClusterRoutes routes)) {
                                     set.setReport(cluster, 0, routes);
                                 }
                             },
                             probers(Purpose.PATH),
                             probers(Purpose.CONNECTOR),
-                            kind -> probers(kind == ClusterProbe.SLOW ? Purpose.IDLE_CLUSTER : Purpose.CLUSTER),
+                            kind ->
+                                    probers(
+                                            kind == ClusterProbe.SLOW
+                                                    ? Purpose.IDLE_CLUSTER
+                                                    : Purpose.CLUSTER),
                             UdpIkeProber::new,
                             _ -> _ -> {},
                             InstantSource.system()),
@@ -118,15 +134,25 @@ class ClusterTunnelsNetnsIT {
 
         PathController.ProberFactory probers(Purpose purpose) {
             return (source, tos, listener) ->
-                    new FpingProber(commands, source, tos, purpose, listener, new ProbeRate(MonotonicClock::nowMillis, () -> false));
+                    new FpingProber(
+                            commands,
+                            source,
+                            tos,
+                            purpose,
+                            listener,
+                            new ProbeRate(MonotonicClock::nowMillis, () -> false));
         }
 
         void applyPlan() throws IOException {
             var plan = set.plan(cluster, 0);
             charon.ensureRunning();
             var forwarders = Fabrics.DEFAULTS.forwardingDevices();
-            apply(new IpDriver(commands, HostNetworkSettings.sysctls(), forwarders, probe), plan.ip());
-            apply(new NftDriver(commands, Files.createDirectories(dir.resolve(cluster.name()))), plan.filter());
+            apply(
+                    new IpDriver(commands, HostNetworkSettings.sysctls(), forwarders, probe),
+                    plan.ip());
+            apply(
+                    new NftDriver(commands, Files.createDirectories(dir.resolve(cluster.name()))),
+                    plan.filter());
             apply(ipsec, plan.relay());
             paths.setPlan(plan);
         }
@@ -152,7 +178,9 @@ class ClusterTunnelsNetnsIT {
 
         List<Long> saIds(Connector other) throws IOException {
             return ipsec.listSas().stream()
-                    .filter(sa -> IkeSas.isUsable(sa) && sa.remoteId().endsWith("@" + other.cluster.name()))
+                    .filter(sa ->
+                            IkeSas.isUsable(sa)
+                                    && sa.remoteId().endsWith("@" + other.cluster.name()))
                     .map(sa -> sa.children().getFirst().id())
                     .toList();
         }
@@ -163,11 +191,15 @@ class ClusterTunnelsNetnsIT {
 
         /** Drops the packets that match an nftables expression, in place of any earlier match. */
         void block(String match) {
-            host.exec("nft -f -", "table inet cut\ndelete table inet cut\ntable inet cut { chain in { type filter hook input priority -500; %s drop; }; }\n".formatted(match));
+            host.exec(
+                    "nft -f -",
+                    "table inet cut\ndelete table inet cut\ntable inet cut { chain in { type filter hook input priority -500; %s drop; }; }\n"
+                            .formatted(match));
         }
     }
 
-    private static <R extends HostResource> void apply(Driver<R> driver, SortedMap<String, PlannedResource<R>> desired) throws IOException {
+    private static <R extends HostResource> void apply(
+            Driver<R> driver, SortedMap<String, PlannedResource<R>> desired) throws IOException {
         driver.apply(HostResourceDiff.between(driver.observe(), desired));
     }
 
@@ -176,7 +208,12 @@ class ClusterTunnelsNetnsIT {
         long start = MonotonicClock.nowMillis();
         while (!condition.call()) {
             assertThat(MonotonicClock.nowMillis() - start)
-                    .as(() -> description + ": " + connectors.stream().map(each -> each.paths.clusterPaths()).toList())
+                    .as(() ->
+                            description
+                                    + ": "
+                                    + connectors.stream()
+                                            .map(each -> each.paths.clusterPaths())
+                                            .toList())
                     .isLessThan(40_000);
             for (var connector : connectors) {
                 connector.poll();
@@ -209,9 +246,22 @@ class ClusterTunnelsNetnsIT {
 
         // Both members initiate at the same time.
         for (var member : List.of(shanghai, suzhou)) {
-            member.ipsec.initiate(set.plan(member.cluster, 0).clusterPaths().tunnels().getLast().outbound().getFirst());
+            member.ipsec.initiate(
+                    set.plan(member.cluster, 0)
+                            .clusterPaths()
+                            .tunnels()
+                            .getLast()
+                            .outbound()
+                            .getFirst());
         }
-        runUntil("one direct tunnel", () -> shanghai.sees(suzhou, State.DIRECT) && suzhou.sees(shanghai, State.DIRECT) && beijing.sees(suzhou, State.DIRECT) && shanghai.saIds(suzhou).size() == 1 && suzhou.saIds(shanghai).size() == 1);
+        runUntil(
+                "one direct tunnel",
+                () ->
+                        shanghai.sees(suzhou, State.DIRECT)
+                                && suzhou.sees(shanghai, State.DIRECT)
+                                && beijing.sees(suzhou, State.DIRECT)
+                                && shanghai.saIds(suzhou).size() == 1
+                                && suzhou.saIds(shanghai).size() == 1);
         shanghai.pingPods(suzhou);
 
         // Neither a new address in the profile nor a restart changes the tunnel or a route.
@@ -228,7 +278,9 @@ class ClusterTunnelsNetnsIT {
         assertThat(shanghai.saIds(suzhou)).isEqualTo(sas);
 
         shanghai.block("ip saddr " + SUZHOU.publicAddress());
-        runUntil("relay", () -> shanghai.sees(suzhou, State.RELAYED) && suzhou.sees(shanghai, State.RELAYED));
+        runUntil(
+                "relay",
+                () -> shanghai.sees(suzhou, State.RELAYED) && suzhou.sees(shanghai, State.RELAYED));
         shanghai.pingPods(suzhou);
 
         beijing.block("iifname wan");
@@ -237,7 +289,9 @@ class ClusterTunnelsNetnsIT {
         // Shanghai cannot reach the address in Suzhou's profile, so Suzhou has to initiate.
         suzhou.host.exec("ip address flush dev wan");
         suzhou.host.exec("ip address add 198.51.100.77/24 dev wan");
-        runUntil("new address", () -> shanghai.sees(suzhou, State.DIRECT) && suzhou.sees(shanghai, State.DIRECT));
+        runUntil(
+                "new address",
+                () -> shanghai.sees(suzhou, State.DIRECT) && suzhou.sees(shanghai, State.DIRECT));
         suzhou.pingPods(shanghai);
     }
 }
