@@ -186,7 +186,8 @@ final class ClusterSetController {
             throws IOException, InterruptedException, ExecutionException, TimeoutException {
         var own = clusterSet.own();
         var host = clusterSet.clusters().get(clusterSet.host());
-        if (!state.isMember() || own == null || host == null) {
+        // Just after a join, the view may still describe the cluster set that this cluster hosted.
+        if (!state.isMember() || own == null || host == null || clusterSet.isHost()) {
             return;
         }
         var versions =

@@ -265,6 +265,24 @@ class ClusterSetControllerTest {
     }
 
     @Test
+    void previousHostJoinsItsPreviousMember() throws Exception {
+        connect();
+        declare("");
+        leave();
+        dropHostRecords();
+        member.moreYaml = cluster("beijing", "") + ALL;
+        host.join(member);
+        host.gossip(member);
+
+        for (var side : List.of(host, member)) {
+            assertThat(side.view().clusterSet().host()).isEqualTo("shanghai");
+            assertThat(side.cluster("beijing").podCidrs("all")).hasSize(1);
+            assertThat(side.cluster("shanghai").podCidrs("all")).hasSize(2);
+            assertThat(side.problems).isEmpty();
+        }
+    }
+
+    @Test
     void hostBlocksTheCidrsOfARemovedMemberUntilTheyAreReleased() throws Exception {
         connect();
         declare("");
