@@ -113,9 +113,14 @@ uninstall:
   # connector. If false, a later installation reuses them.
   authority: false
 
+globalServices:
+  # Whether the connector may write the Services, EndpointSlices and GlobalService objects that
+  # global services need, in any namespace. Set it to false if the cluster uses no global services.
+  writeObjects: true
+
 # Installs admission policies that reject overlapping CIDRs, and prevent kubelets from changing the
-# fabedge.io annotations of their Nodes. A third policy limits the cloud node to writing the Services
-# and EndpointSlices of global services.
+# fabedge.io annotations of their Nodes. They also limit the connector's write access to the objects
+# of global services and to the tokens in Cluster objects.
 admission: true
 
 monitoring:

@@ -25,6 +25,11 @@
 {{- end }}]
 {{- end }}
 
+{{/* Is empty if globalServices.writeObjects is false. 'helm upgrade --reuse-values' may omit the value. */}}
+{{- define "selvedge.writesGlobalServices" -}}
+{{- if dig "writeObjects" true (.Values.globalServices | default dict) }}true{{ end }}
+{{- end }}
+
 {{/* Lists the FabEdge values that are set but ignored, one per line. */}}
 {{- define "selvedge.ignored" -}}
 {{- range $part, $names := dict

@@ -46,9 +46,18 @@ public final class DerivedServiceNames {
         return "-" + (cluster.length() <= MAX_CLUSTER_LENGTH ? cluster : Digests.shortHex(cluster));
     }
 
-    /** Returns whether a Service name, without its namespace, is reserved for derived Services. */
+    /**
+     * Returns whether a Service name, without its namespace, is reserved for derived Services: its
+     * hash is correct, or the name may be shortened, so that its hash cannot be checked.
+     */
     public static boolean isDerived(String name) {
-        return name.startsWith(PREFIX) && DERIVED.matcher(name).matches();
+        if (!name.startsWith(PREFIX)) {
+            return false;
+        }
+        var matcher = DERIVED.matcher(name);
+        return matcher.matches()
+                && (matcher.group(2).length() >= MAX_SERVICE_LENGTH
+                        || serviceOf(name, _ -> Stream.empty()) != null);
     }
 
     /**

@@ -83,32 +83,37 @@ public final class ServiceFrontendPlanner {
             return null;
         }
         var spec = trusted.spec();
-        if (!DerivedServiceNames.isDerived(spec.name())) {
+        var global = DerivedServiceNames.isDerived(spec.name()) ? globalNameOf(spec) : null;
+        if (global == null) {
             return new ServicePlanner(spec, claimsOf(service), locality);
         }
-        var target = targetOf(spec);
+        var target = targetOf(spec, global);
         return target == null
                 ? new ServicePlanner(spec.withPods(List.of()), List.of(), locality)
                 : target.derived(spec);
     }
 
     /**
+     * Returns the name of the global Service whose hash is in the name of a derived Service. Null
+     * means that the name may only resemble that of a derived Service.
+     */
+    private @Nullable String globalNameOf(ServiceSpec derived) {
+        var prefix = derived.namespace() + "/";
+        return DerivedServiceNames.serviceOf(
+                derived.name(),
+                start ->
+                        Stream.concat(
+                                        services.namesWithPrefix(prefix + start),
+                                        locality.imports().namesWithPrefix(prefix + start))
+                                .map(id -> id.substring(prefix.length())));
+    }
+
+    /**
      * Returns the global Service, or one cluster's part of it, to which a derived Service leads.
      */
-    private @Nullable GlobalServicePlanner targetOf(ServiceSpec derived) {
+    private @Nullable GlobalServicePlanner targetOf(ServiceSpec derived, String name) {
         var prefix = derived.namespace() + "/";
         var imports = locality.imports();
-        var name =
-                DerivedServiceNames.serviceOf(
-                        derived.name(),
-                        start ->
-                                Stream.concat(
-                                                services.namesWithPrefix(prefix + start),
-                                                imports.namesWithPrefix(prefix + start))
-                                        .map(id -> id.substring(prefix.length())));
-        if (name == null) {
-            return null;
-        }
         var nearest = DerivedServiceNames.nearest(name);
         if (derived.name().equals(nearest)) {
             return global(prefix + name);

@@ -84,6 +84,17 @@ class GlobalServicePlannerTest {
     }
 
     @Test
+    void retainsEndpointsOfServiceWhoseNameOnlyResemblesDerivedService() {
+        for (var end : List.of("till", "a-service-with-a-very-long-name")) {
+            var name = "global-0123456789abcdef-" + end;
+            set.put(service("shop", name, "10.96.0.12").withPods(List.of(pod(BEIJING, EDGE))));
+
+            assertThat(backends(name, 80)).as(name).containsExactly("10.100.1.7:8080");
+        }
+        assertThat(DerivedServiceNames.isDerived("global-0123456789abcdef-till")).isFalse();
+    }
+
+    @Test
     void usesOnlyEndpointsThatShareCommunityWithNode() {
         set.share(SHANGHAI, "edge1");
         assertThat(backends(NEAREST, 80)).containsExactly("10.102.0.7:8080");

@@ -174,6 +174,21 @@ class ChartIT {
                 .doesNotContain(token);
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "admission=false, true",
+        "globalServices=null, true",
+        "globalServices.writeObjects=false, false"
+    })
+    void grantsWriteAccessForGlobalServicesUnlessDisabled(String value, boolean granted)
+            throws Exception {
+        var manifests =
+                helmOrFail(
+                        "helm4", "template", CHART, REQUIRED_VALUES, CIDR_VALUES, "--set=" + value);
+        assertThat(manifests.contains("kind: ClusterRole, name: selvedge-imports"))
+                .isEqualTo(granted);
+    }
+
     @Test
     void documentsEveryFabEdgeValue() throws IOException {
         var page = Files.readString(Path.of("../../docs/reference/helm-values.md"));

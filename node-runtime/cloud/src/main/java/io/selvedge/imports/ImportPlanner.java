@@ -28,9 +28,11 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.SequencedSet;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -64,13 +66,17 @@ public final class ImportPlanner {
     /** The local Services that have the label of a global Service. */
     private final Set<String> labeled = new HashSet<>();
 
-    /** The global service of each derived Service, both as {@code namespace/name}. */
-    private final Map<String, String> owners = new HashMap<>();
-
+    private final DerivedServiceQuota quota = new DerivedServiceQuota();
     private final SortedMap<String, String> exportProblems = new TreeMap<>();
 
     /** The global services that lack a derived Service because the limit is reached. */
     private final SortedSet<String> overLimit = new TreeSet<>();
+
+    /** The global services that the current update still has to plan, in order. */
+    private final SequencedSet<String> pending = new LinkedHashSet<>();
+
+    /** Whether the services in {@link #overLimit} may fit now. */
+    private boolean quotaFreed;
 
     private @Nullable Inputs inputs;
 
@@ -82,21 +88,29 @@ public final class ImportPlanner {
             return changed;
         }
         var now = new Inputs(facts);
-        for (var id : affected(before, now)) {
-            var next = plan(id, now);
-            var previous = next == null ? services.remove(id) : services.put(id, next);
-            if (!Objects.equals(previous, next)) {
-                Stream.ofNullable(previous)
-                        .flatMap(each -> each.derived().stream())
-                        .forEach(each -> owners.remove(each.id()));
-                Stream.ofNullable(next)
-                        .flatMap(each -> each.derived().stream())
-                        .forEach(each -> owners.put(each.id(), id));
-                changed.add(id);
-            }
+        // The ClusterIPs from before a restart have precedence if the limit is reached.
+        var affected = affected(before, now);
+        affected.stream().filter(now::hasDerivedService).forEach(pending::add);
+        pending.addAll(affected);
+        quotaFreed = before != null && before.maxDerived < now.maxDerived;
+        planPending(now, changed);
+        if (quotaFreed) {
+            pending.addAll(overLimit);
+            planPending(now, changed);
         }
         inputs = now;
         return changed;
+    }
+
+    private void planPending(Inputs now, Set<String> changed) {
+        while (!pending.isEmpty()) {
+            var id = pending.removeFirst();
+            var next = plan(id, now);
+            var previous = next == null ? services.remove(id) : services.put(id, next);
+            if (!Objects.equals(previous, next)) {
+                changed.add(id);
+            }
+        }
     }
 
     /** Returns the global service {@code namespace/name}, or null if it does not exist. */
@@ -123,8 +137,9 @@ public final class ImportPlanner {
         if (!overLimit.isEmpty()) {
             problems.addFirst(
                     ("%d global services, such as %s, resolve to pods instead of a ClusterIP, because"
-                                    + " the limit of derived Services is reached: export fewer Services")
-                            .formatted(overLimit.size(), overLimit.getFirst()));
+                                    + " the limit of derived Services is reached, and cluster %s uses the most:"
+                                    + " export fewer Services, or set spec.exportNamespaces of its Cluster")
+                            .formatted(overLimit.size(), overLimit.getFirst(), quota.largestUser()));
         }
         if (inputs != null) {
             problems.addAll(0, inputs.facts.exports().problems().values());
@@ -181,7 +196,7 @@ public final class ImportPlanner {
             } else if (labeled.remove(id)) {
                 ids.add(id);
             }
-            Stream.ofNullable(owners.get(id)).forEach(ids::add);
+            Stream.ofNullable(quota.serviceOf(id)).forEach(ids::add);
         }
         if (before == null
                 || !before.routes.equals(now.routes)
@@ -193,9 +208,6 @@ public final class ImportPlanner {
             return ids;
         }
         ids.addAll(now.imported.changedSince(before.imported));
-        if (owners.size() < now.maxDerived) {
-            ids.addAll(overLimit);
-        }
         if (before.facts.view() != now.facts.view()
                 || before.facts.plan() != now.facts.plan()
                 || !before.facts.links().equals(now.facts.links())) {
@@ -211,22 +223,31 @@ public final class ImportPlanner {
         exportProblems.compute(id, (_, _) -> problem == null ? null : problem.message());
         overLimit.remove(id);
         var merged = now.imported.get(id, local);
+        var needed = new TreeMap<String, GlobalService>();
+        if (merged != null) {
+            needed.putAll(merged.derivedServices());
+        }
+        var previous = services.get(id);
+        for (var each : previous == null ? List.<DerivedService>of() : previous.derived()) {
+            quotaFreed |= !needed.containsKey(each.name()) && quota.release(each.id());
+        }
         if (merged == null) {
             return null;
         }
         var derived = new ArrayList<DerivedService>();
-        merged.derivedServices()
-                .forEach((name, service) -> {
-                    var derivedId = merged.namespace() + "/" + name;
-                    if (owners.containsKey(derivedId)
-                            || owners.size() < now.maxDerived
-                            || now.local(derivedId) != null) {
-                        owners.put(derivedId, id);
-                        derived.add(now.derive(name, service));
-                    } else {
-                        overLimit.add(id);
-                    }
-                });
+        needed.forEach((name, service) -> {
+            var exporters =
+                    service.merged().stream()
+                            .filter(GlobalService.Exporter::isRemote)
+                            .map(GlobalService.Exporter::cluster)
+                            .toList();
+            var derivedId = merged.namespace() + "/" + name;
+            if (quota.claim(derivedId, id, exporters, now.maxDerived, pending::add)) {
+                derived.add(now.derive(name, service));
+            } else {
+                overLimit.add(id);
+            }
+        });
         return new ImportedService(
                 merged.namespace(),
                 merged.name(),
@@ -352,6 +373,12 @@ public final class ImportPlanner {
         @Nullable ServiceSpec local(String id) {
             var trusted = facts.services().get(id);
             return trusted == null ? null : trusted.spec();
+        }
+
+        boolean hasDerivedService(String id) {
+            int name = id.indexOf('/') + 1;
+            return local(id.substring(0, name) + DerivedServiceNames.nearest(id.substring(name)))
+                    != null;
         }
 
         /** Returns the endpoints of a local Service that are ready and whose node responds. */

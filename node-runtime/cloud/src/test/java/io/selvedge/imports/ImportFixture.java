@@ -6,6 +6,8 @@ import static io.selvedge.testing.TestCluster.BEIJING;
 import static io.selvedge.testing.TestCluster.SHANGHAI;
 import static io.selvedge.testing.TestCluster.SUZHOU;
 
+import io.selvedge.model.ClusterAdmission;
+import io.selvedge.model.ClusterMembership;
 import io.selvedge.model.ClusterRoutes;
 import io.selvedge.model.ExportedService;
 import io.selvedge.model.IpAddress;
@@ -37,9 +39,9 @@ public final class ImportFixture {
     /** The time at which every route last changed, in seconds: 2026-01-01T00:00:00Z. */
     private static final long SINCE = 1_767_225_600;
 
-    private final ImportPlanner planner = new ImportPlanner();
     private final Map<Object, SignedRecord> records = new HashMap<>();
     private final Map<Subject, PeerLink> links = new HashMap<>();
+    private ImportPlanner planner = new ImportPlanner();
     private TrustedServices services = TrustedServices.NONE;
     private TrustedExports exports = TrustedExports.NONE;
     private long version = 1;
@@ -72,6 +74,20 @@ public final class ImportFixture {
                                 new Scope.OfNode(self),
                                 nextVersion(),
                                 new ClusterRoutes(routes)));
+    }
+
+    /** Removes the records of the cluster set. */
+    void makeStandalone() {
+        records.values()
+                .removeIf(record ->
+                        record.decode().stream()
+                                .anyMatch(each ->
+                                        each.payload() instanceof ClusterMembership
+                                                || each.payload() instanceof ClusterAdmission));
+    }
+
+    void restart() {
+        planner = new ImportPlanner();
     }
 
     void edgeDown() {

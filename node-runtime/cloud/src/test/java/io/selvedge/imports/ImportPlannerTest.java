@@ -16,6 +16,7 @@ import io.selvedge.model.ClusterProfile;
 import io.selvedge.model.DerivedServiceNames;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.ServiceSpec;
+import io.selvedge.testing.TestCluster;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -180,15 +181,14 @@ class ImportPlannerTest {
         assertThat(fixture.planner().problems()).isEmpty();
     }
 
-    @Test
-    void limitsDerivedServicesOfOtherClusters() {
-        var till = till(BEIJING, 0, 8080);
-        for (int number = 0; number <= 2_500; number++) {
+    private void exportMany(TestCluster cluster, String prefix, int count) {
+        var till = till(cluster, 0, 8080);
+        for (int number = 0; number < count; number++) {
             fixture.export(
-                    BEIJING,
+                    cluster,
                     new ServiceSpec(
                             "shop",
-                            "till-" + number,
+                            prefix + "-" + number,
                             till.clusterIps(),
                             till.ports(),
                             0,
@@ -197,12 +197,73 @@ class ImportPlannerTest {
                             till.more()));
         }
         fixture.update();
+    }
 
-        assertThat(fixture.planner().derivedServices()).hasSize(5_000);
+    private List<DerivedService> derivedOf(String prefix) {
+        return fixture.planner().derivedServices().stream()
+                .filter(each -> each.name().contains("-" + prefix + "-"))
+                .toList();
+    }
+
+    @Test
+    void dividesLimitOnDerivedServicesAmongExporters() {
+        exportMany(BEIJING, "flood", 2_501);
+        assertThat(derivedOf("flood")).hasSize(5_000);
         assertThat(fixture.planner().problems())
                 .singleElement()
                 .asString()
-                .contains("limit of derived Services");
+                .contains("limit of derived Services", "cluster beijing");
+
+        exportMany(SUZHOU, "till", 10);
+        assertThat(derivedOf("till")).hasSize(20);
+        assertThat(derivedOf("flood")).hasSize(4_980);
+
+        exportMany(SUZHOU, "till", 1_300);
+        assertThat(derivedOf("till")).hasSize(2_500);
+        assertThat(derivedOf("flood")).hasSize(2_500);
+
+        fixture.withdraw(SUZHOU);
+        fixture.update();
+        assertThat(derivedOf("flood")).hasSize(5_000);
+    }
+
+    @Test
+    void prefersExistingDerivedServicesButNeverExceedsLimit() {
+        exportMany(BEIJING, "old", 2_500);
+        var address = List.of(IpAddress.parse("10.96.200.1"));
+        derivedOf("old").forEach(each -> fixture.declare(each.spec(address)));
+        fixture.withdraw(BEIJING);
+        exportMany(BEIJING, "new", 2_500);
+        exportMany(BEIJING, "old", 2_500);
+        assertThat(fixture.planner().derivedServices()).hasSize(5_000);
+
+        fixture.restart();
+        fixture.update();
+        assertThat(derivedOf("old")).hasSize(5_000);
+        assertThat(derivedOf("new")).isEmpty();
+    }
+
+    @Test
+    void plansNoObjectsForStandaloneFabricWithoutLabeledServices() {
+        fixture.makeStandalone();
+        var labeled = till(SHANGHAI, 0, 8080);
+        fixture.declare(
+                new ServiceSpec(
+                        "shop",
+                        "plain",
+                        labeled.clusterIps(),
+                        labeled.ports(),
+                        0,
+                        labeled.distribution(),
+                        labeled.pods(),
+                        null));
+        assertThat(fixture.update()).isEmpty();
+        assertThat(fixture.planner().dnsService(List.of(), 1053)).isNull();
+        assertThat(fixture.planner().problems()).isEmpty();
+
+        fixture.declare(labeled);
+        assertThat(fixture.till().derived()).isEmpty();
+        assertThat(fixture.planner().dnsService(List.of(), 1053)).isNotNull();
     }
 
     @Test

@@ -37,6 +37,12 @@ final class ImportReconciler {
     static final ImportKey DNS_SERVICE =
             new ImportKey(ImportKind.SERVICE, ImportPlanner.DNS_NAMESPACE, ImportPlanner.DNS_NAME);
 
+    /** The fix for a request that the API server forbids. */
+    static final String PERMISSION_HINT =
+            "global services need this permission for their ClusterIPs and for the DNS of cloud pods:"
+                    + " set the Helm value globalServices.writeObjects to true, or without Helm run"
+                    + " 'kubectl apply -f deploy/chart/rbac'";
+
     /** The number of objects per round, so that a large import does not delay a failover. */
     private static final int BATCH_SIZE = 20;
 
@@ -142,6 +148,11 @@ final class ImportReconciler {
         return desired.isEmpty() && live.isEmpty();
     }
 
+    /** Returns whether the cluster has a global service, and not only {@link #DNS_SERVICE}. */
+    boolean hasGlobalServices() {
+        return desired.keySet().stream().anyMatch(key -> key.kind() == ImportKind.GLOBAL_SERVICE);
+    }
+
     /** Returns the ClusterIP of {@link #DNS_SERVICE}, or an empty string if it does not exist. */
     String dnsAddress() {
         var service = live.get(DNS_SERVICE);
@@ -214,9 +225,7 @@ final class ImportReconciler {
                         : "failed to write %s: %s"
                                 .formatted(
                                         key,
-                                        KubeApiConnectionConfig.describe(
-                                                failed,
-                                                "run 'kubectl apply -f deploy/chart/rbac'"));
+                                        KubeApiConnectionConfig.describe(failed, PERMISSION_HINT));
         failures.put(key, new Failure(message, backoff, millis + backoff.pause().toMillis()));
     }
 

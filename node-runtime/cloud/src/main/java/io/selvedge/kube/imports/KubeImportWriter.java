@@ -111,14 +111,15 @@ public final class KubeImportWriter implements AutoCloseable {
         } catch (IOException | KubernetesClientException failed) {
             disconnect();
             // A cluster without global services needs no permissions for them.
-            if (backoff.pause().compareTo(REPORT_ERRORS_AFTER) >= 0 && !reconciler.isEmpty()) {
+            if (!reconciler.hasGlobalServices()) {
+                error = null;
+            } else if (backoff.pause().compareTo(REPORT_ERRORS_AFTER) >= 0) {
                 error =
                         "failed to update the objects of global services on the API server of %s: %s"
                                 .formatted(
                                         access,
                                         KubeApiConnectionConfig.describe(
-                                                failed,
-                                                "run 'kubectl apply -f deploy/chart/rbac'"));
+                                                failed, ImportReconciler.PERMISSION_HINT));
             }
             idleUntil = millis + RESYNC_INTERVAL.toMillis();
             retryAt = millis + backoff.pause().toMillis();
