@@ -192,6 +192,12 @@ final class MigrateCommand extends CommandGroup {
                     .forEach(each -> lines.append("! %s: %s%n".formatted(edge.name(), each)));
         }
         report.notes().forEach(each -> lines.append("- %s%n".formatted(each)));
+        if (!report.steps().isEmpty()) {
+            lines.append("%nNext steps for other clusters and global services:%n".formatted());
+            for (int step = 0; step < report.steps().size(); step++) {
+                lines.append("%d. %s%n".formatted(step + 1, report.steps().get(step)));
+            }
+        }
         return ("%s%n%s%nHelm chart values (also set cluster.connectorNode and"
                         + " cluster.connectorPublicAddresses):%n%s")
                 .formatted(

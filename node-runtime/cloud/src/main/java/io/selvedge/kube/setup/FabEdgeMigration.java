@@ -18,12 +18,15 @@ import io.selvedge.kube.model.FabEdgeRollbackPod;
 import io.selvedge.model.Intent;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,32 +48,56 @@ public record FabEdgeMigration(KubeApiClient cluster, String namespace) {
      */
     public MigrationReport inspect() throws IOException {
         var operator = operator();
-        var tunnels = tunnels();
+        var topology = new ArrayList<ObjectNode>();
+        for (var kind : IntentKind.topologyKinds()) {
+            topology.addAll(cluster.list(kind, ""));
+        }
+        var others = new ArrayList<>(cluster.list(IntentKind.GLOBAL_SERVICE, ""));
+        others.addAll(
+                cluster.list(
+                        IntentKind.SERVICE,
+                        "?labelSelector=" + FabEdgeClusterSet.GLOBAL_LABEL + "%3Dtrue"));
+        others.addAll(cluster.list("/apis/apps/v1/namespaces/%s/deployments".formatted(namespace)));
+        return report(operator, tunnels(), topology, others);
+    }
+
+    /**
+     * Builds the report from the objects of a cluster.
+     *
+     * @param topology the objects of {@link IntentKind#topologyKinds}
+     * @param others the GlobalServices, the labeled Services and FabEdge's Deployments
+     */
+    static MigrationReport report(
+            FabEdgeOperator operator,
+            SortedMap<String, FabEdgeTunnels> tunnels,
+            List<ObjectNode> topology,
+            List<ObjectNode> others)
+            throws IOException {
         var notes = new ArrayList<>(operator.notes());
-        var intent = intent(operator, notes);
+        var intent = intent(operator, topology, notes);
+        var clusters =
+                new FabEdgeClusterSet(
+                        operator.isMember(),
+                        intent,
+                        Stream.concat(topology.stream(), others.stream()).toList());
         var edges =
                 intent.nodes().values().stream()
                         .filter(node -> MigrationReport.isEdge(intent, node.name()))
                         .map(node ->
-                                MigrationReport.compare(intent, node, tunnels.get(node.name())))
+                                MigrationReport.compare(clusters, node, tunnels.get(node.name())))
                         .toList();
-        tunnels.forEach((name, config) -> {
-            if (name.equals(FabEdgeTunnels.CONNECTOR)) {
-                config.peers().stream()
-                        .filter(peer -> !peer.startsWith(intent.fabric().cluster() + "."))
-                        .forEach(peer ->
-                                notes.add(
-                                        ("the connector would lose its tunnel to %s: tunnels"
-                                                        + " to other clusters are not supported yet")
-                                                .formatted(peer)));
-            } else if (!MigrationReport.isEdge(intent, name)) {
+        for (var name : tunnels.keySet()) {
+            if (!name.equals(FabEdgeTunnels.CONNECTOR) && !MigrationReport.isEdge(intent, name)) {
                 notes.add(
                         ("FabEdge manages %s, but Selvedge does not treat it as an"
                                         + " edge: add the label %s=")
                                 .formatted(name, NodeManifestParser.EDGE));
             }
-        });
-        return new MigrationReport(edges, notes, operator.chartValues());
+        }
+        notes.addAll(clusters.notes(tunnels.values()));
+        var values = new LinkedHashMap<>(operator.chartValues());
+        values.putAll(clusters.chartValues());
+        return new MigrationReport(edges, notes, Map.of("cluster", values), clusters.steps());
     }
 
     /**
@@ -176,10 +203,17 @@ public record FabEdgeMigration(KubeApiClient cluster, String namespace) {
         return pod.name() + (pod.failure().isEmpty() ? "" : " (%s)".formatted(pod.failure()));
     }
 
-    private Intent intent(FabEdgeOperator operator, List<String> notes) throws IOException {
+    private static Intent intent(
+            FabEdgeOperator operator, List<ObjectNode> topology, List<String> notes)
+            throws IOException {
         var objects = new ArrayList<ObjectNode>();
-        for (var kind : IntentKind.topologyKinds()) {
-            objects.addAll(cluster.list(kind, ""));
+        for (var object : topology) {
+            var copy = object.deepCopy();
+            if (copy.path("kind").asText().equals("Cluster")) {
+                // FabEdgeClusterSet checks these CIDRs, so that an overlap still gives a report.
+                copy.withObject("/spec").remove("cidrs");
+            }
+            objects.add(copy);
         }
         if (objects.stream().noneMatch(object -> object.path("kind").asText().equals("Fabric"))) {
             var connector =

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.setup;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.selvedge.intent.IntentKind;
 import io.selvedge.intent.manifest.NodeManifestParser;
@@ -27,6 +28,11 @@ record FabEdgeOperator(ObjectNode deployment) {
      * the last value wins.
      */
     String flag(String name) {
+        return flag(deployment, name);
+    }
+
+    /** Returns the value of a flag of any Deployment, like {@link #flag(String)}. */
+    static String flag(JsonNode deployment, String name) {
         var value = "";
         for (var each : deployment.at(CONTAINER + "/args")) {
             var parts = each.asText().split("=", 2);
@@ -43,6 +49,11 @@ record FabEdgeOperator(ObjectNode deployment) {
      */
     boolean isPrepared() {
         return flag(EDGE_LABELS).contains(NodeManifestParser.MIGRATION);
+    }
+
+    /** Returns whether this cluster is a member of another cluster, its host. */
+    boolean isMember() {
+        return flag("cluster-role").equals("member");
     }
 
     ObjectNode prepared() {
@@ -76,7 +87,9 @@ record FabEdgeOperator(ObjectNode deployment) {
         list("cluster-cidr").forEach(spec.withArray("clusterCIDRs")::add);
         list("connector-subnets").forEach(spec.withArray("serviceCIDRs")::add);
         for (var family : poolFamilies()) {
-            spec.withArray("clusterCIDRs").add(flag("edge-pod-cidr" + family));
+            if (!list("cluster-cidr").contains(flag("edge-pod-cidr" + family))) {
+                spec.withArray("clusterCIDRs").add(flag("edge-pod-cidr" + family));
+            }
             spec.withArray("podPools")
                     .addObject()
                     .put("cidr", flag("edge-pod-cidr" + family))
@@ -89,8 +102,8 @@ record FabEdgeOperator(ObjectNode deployment) {
     }
 
     /**
-     * Returns the Helm chart values that are equivalent to FabEdge's flags. The connector node and
-     * its addresses are left for the user to set.
+     * Returns the Helm values under {@code cluster} that are equivalent to FabEdge's flags. The
+     * connector node and its addresses are left for the user to set.
      */
     Map<String, Object> chartValues() {
         var cluster = new LinkedHashMap<String, Object>();
@@ -103,7 +116,7 @@ record FabEdgeOperator(ObjectNode deployment) {
             cluster.put("edgeCIDRMaskSize" + family, maskSize(family));
         }
         port().ifPresent(port -> cluster.put("connectorPublicPort", port));
-        return Map.of("cluster", cluster);
+        return cluster;
     }
 
     private Optional<Integer> port() {
@@ -118,11 +131,6 @@ record FabEdgeOperator(ObjectNode deployment) {
      */
     List<String> notes() {
         var notes = new ArrayList<String>();
-        if (flag("cluster-role").equals("member")) {
-            notes.add(
-                    "this is a FabEdge member cluster, but Selvedge does not"
-                            + " support tunnels to other clusters yet");
-        }
         if (flag("connector-as-mediator").equals("true")) {
             notes.add(
                     "UDP hole punching between two NATs needs UDP port 3478 open on"

@@ -18,8 +18,10 @@ import org.jspecify.annotations.Nullable;
  *
  * @param notes the differences that affect all nodes
  * @param values the Helm chart values that are equivalent to FabEdge's flags
+ * @param steps the remaining steps for the connections to other clusters and for global services
  */
-public record MigrationReport(List<Edge> edges, List<String> notes, Map<String, Object> values) {
+public record MigrationReport(
+        List<Edge> edges, List<String> notes, Map<String, Object> values, List<String> steps) {
     /**
      * The configuration that Selvedge would give one edge, and its differences from FabEdge's
      * configuration.
@@ -37,7 +39,9 @@ public record MigrationReport(List<Edge> edges, List<String> notes, Map<String, 
      * Compares an edge's pod CIDRs, public addresses and peers in the intent with its FabEdge
      * configuration, which is null if FabEdge does not manage the edge.
      */
-    static Edge compare(Intent intent, Intent.NodeIntent node, @Nullable FabEdgeTunnels fabEdge) {
+    static Edge compare(
+            FabEdgeClusterSet clusters, Intent.NodeIntent node, @Nullable FabEdgeTunnels fabEdge) {
+        var intent = clusters.intent();
         var cluster = intent.fabric().cluster() + ".";
         var peers = new TreeSet<>(Set.of(cluster + FabEdgeTunnels.CONNECTOR));
         intent.communities().values().stream()
@@ -66,9 +70,8 @@ public record MigrationReport(List<Edge> edges, List<String> notes, Map<String, 
                             "it would lose its tunnel to %s: %s"
                                     .formatted(
                                             peer,
-                                            peer.startsWith(cluster)
-                                                    ? "no Community contains both nodes"
-                                                    : "tunnels to other clusters are not supported yet"));
+                                            clusters.explainLostTunnel(
+                                                    cluster + node.name(), peer)));
                 }
             }
             peers.stream()
