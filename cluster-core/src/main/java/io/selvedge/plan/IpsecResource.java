@@ -3,7 +3,6 @@
 package io.selvedge.plan;
 
 import io.selvedge.model.Cidr;
-import io.selvedge.model.ClusterAdmission;
 import io.selvedge.model.Digests;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
@@ -179,9 +178,12 @@ public sealed interface IpsecResource extends HostResource {
                     .withTransit(transit);
         }
 
-        /** Returns whether the peer is a connector of a remote cluster. */
+        /**
+         * Returns whether the peer is a connector of a remote cluster. Only such a peer has an
+         * identity of the form {@code NODE@CLUSTER}.
+         */
         public boolean isToRemoteCluster() {
-            return remoteSelectors.stream().anyMatch(ClusterAdmission.CONTROL_RANGE::contains);
+            return remoteId.contains("@");
         }
 
         /** Returns the UDP ports that must be reachable at {@link #remoteAddresses}. */

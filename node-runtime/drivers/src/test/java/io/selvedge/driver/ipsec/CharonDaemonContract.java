@@ -219,6 +219,35 @@ abstract class CharonDaemonContract extends IpsecBackendContract {
         apply(left, LEFT_KEY.publicKey());
     }
 
+    /** A profile can repeat the public key of another cluster's connector. */
+    @Test
+    void keepsAuthenticatingPeerWhoseKeyAnotherIdentityRepeats() throws IOException {
+        var copy =
+                connection(
+                        "left@one",
+                        LEFT_KEY,
+                        "copy@two",
+                        RIGHT_KEY.publicKey(),
+                        false,
+                        cidrs("244.0.0.1/32"),
+                        cidrs("244.1.0.1/32"));
+        apply(left, LEFT_KEY.publicKey(), copy);
+        connect();
+
+        apply(left, LEFT_KEY.publicKey(), leftToRight(), copy);
+        assertReconnects();
+        apply(left, LEFT_KEY.publicKey(), leftToRight());
+        assertReconnects();
+    }
+
+    private void assertReconnects() throws IOException {
+        assertThat(left.listSas()).filteredOn(IkeSas::isUsable).hasSize(1);
+        left.terminate(left.listSas().getFirst().id());
+        untilAsserted(() -> assertThat(left.listSas()).isEmpty());
+        left.initiate(leftToRight());
+        untilAsserted(() -> assertThat(left.listSas()).filteredOn(IkeSas::isUsable).hasSize(1));
+    }
+
     @Test
     void forwardsAndCountsPackets() throws IOException {
         connect();
