@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
  * @param affinitySeconds the session affinity timeout in seconds; 0 disables affinity
  * @param hairpins the addresses of backends that are local pods and can therefore be their own
  *     clients
- * @param sources the only clients that may connect to an external address; null for all clients
+ * @param sources the only clients that may connect to an external address; null for all clients. A
+ *     {@link Kind#HOST_PORT} has an empty list if the pods of other clusters may not connect.
  */
 public record ServiceFrontend(
         String service,

@@ -3,6 +3,7 @@
 package io.selvedge.plan.service;
 
 import io.selvedge.model.DerivedServiceNames;
+import io.selvedge.model.ExportedService;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.LocalPods;
 import io.selvedge.model.ServiceSpec;
@@ -318,7 +319,14 @@ public final class ServiceFrontendPlanner {
 
     private List<ServiceFrontend> hostPortFrontends() {
         var all = new LinkedHashMap<MatchKey, Backend>();
-        hostPorts.values().forEach(ports -> ports.forEach(all::putIfAbsent));
+        var exported = new HashSet<MatchKey>();
+        hostPorts.forEach((service, ports) -> {
+            ports.forEach(all::putIfAbsent);
+            var trusted = services.get(service);
+            if (trusted != null && ExportedService.isGlobal(trusted.spec())) {
+                exported.addAll(ports.keySet());
+            }
+        });
         return all.entrySet().stream()
                 .map(port ->
                         new ServiceFrontend(
@@ -327,7 +335,8 @@ public final class ServiceFrontendPlanner {
                                 List.of(port.getValue()),
                                 List.of(),
                                 0,
-                                List.of()))
+                                List.of(),
+                                exported.contains(port.getKey()) ? null : List.of()))
                 .toList();
     }
 }

@@ -4,6 +4,7 @@ package io.selvedge.plan.service;
 
 import static io.selvedge.plan.service.ServiceFixture.pod;
 import static io.selvedge.plan.service.ServiceFixture.till;
+import static io.selvedge.replication.gossip.TestRecords.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.Bytes;
@@ -21,6 +22,7 @@ import io.selvedge.plan.Planner;
 import io.selvedge.replication.gossip.TestRecords;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -101,6 +103,32 @@ class ServicePlannerTest {
         fixture.putService(till(pod(1)));
         assertThat(all.next(fixture.services, fixture.locality())).isNotNull();
         assertThat(all.warning()).isNull();
+    }
+
+    @Test
+    void opensHostNetworkEndpointToOtherClustersOnlyForGlobalService() {
+        var local = till(new Pod(node(1), "host", IpAddress.parse("192.168.0.1"), null));
+        fixture.putService(local);
+        var all = new ServiceFrontendPlanner(fixture.services, fixture.locality());
+        all.forEach(_ -> {});
+
+        fixture.putService(
+                new ServiceSpec(
+                        local.namespace(),
+                        local.name(),
+                        local.clusterIps(),
+                        local.ports(),
+                        0,
+                        local.distribution(),
+                        local.pods(),
+                        new ServiceSpec.Options(
+                                new TreeMap<>(), List.of(), false, false, false, "", true)));
+        var change = Objects.requireNonNull(all.next(fixture.services, fixture.locality()));
+
+        assertThat(change.before().getLast().entry().kind())
+                .isEqualTo(ServiceFrontend.Kind.HOST_PORT);
+        assertThat(change.before().getLast().sources()).isEmpty();
+        assertThat(change.after().getLast().sources()).isNull();
     }
 
     @Test

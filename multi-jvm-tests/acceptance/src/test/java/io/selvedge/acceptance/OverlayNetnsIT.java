@@ -21,6 +21,7 @@ import io.selvedge.driver.nft.BootFilter;
 import io.selvedge.driver.nft.HostNatRulesDriver;
 import io.selvedge.driver.nft.NftDriver;
 import io.selvedge.driver.nft.NodeAddressNatRules;
+import io.selvedge.driver.nft.service.NftServiceTable;
 import io.selvedge.driver.testing.NetworkNamespace;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.ClusterRoutes;
@@ -34,6 +35,9 @@ import io.selvedge.plan.OverlayCluster;
 import io.selvedge.plan.Plan;
 import io.selvedge.plan.PlanReason;
 import io.selvedge.plan.PlannedResource;
+import io.selvedge.plan.service.ServiceFrontend;
+import io.selvedge.plan.service.ServiceFrontend.Kind;
+import io.selvedge.plan.service.ServiceRulesNodeConfig;
 import java.io.IOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
@@ -161,6 +165,64 @@ class OverlayNetnsIT {
                 "table ip proxy { chain pre { type nat hook prerouting priority dstnat;"
                         + " ip daddr 10.96.0.10 dnat to 10.100.1.10; }; }\n");
         assertThat(transfer(edge.pod, service, hostEdge.pod)).isEqualTo(edge.podAddress(false));
+    }
+
+    @Test
+    void remotePodsReachNoPortOfANodeButPingItAndReplyToIt() throws Exception {
+        for (var node : List.of(edge, connector, receiving, sending, agent)) {
+            for (boolean v6 : node.cluster.equals(FLANNEL) ? List.of(false) : List.of(false, true)) {
+                var gateway = node.gateway(v6);
+                assertThat(reachesHost(hostEdge, node, v6, PORT)).as("%s", gateway).isFalse();
+                assertThat(hostEdge.pod.succeeds("ping -c 1 -W 2 " + gateway)).isTrue();
+                assertThat(transfer(node.host, hostEdge.podAddress(v6), hostEdge.pod))
+                        .isEqualTo(gateway);
+            }
+        }
+        assertThat(reachesHost(edge, edge, false, PORT)).as("a local pod").isTrue();
+    }
+
+    @Test
+    void remotePodsReachOnlyExportedHostNetworkEndpoints() throws Exception {
+        var backends = List.of(new ServiceFrontend.Backend(IpAddress.parse("192.0.2.9"), PORT));
+        var frontends = new ArrayList<ServiceFrontend>();
+        var kinds = Map.of(81, Kind.HOST_PORT, 82, Kind.HOST_PORT, 30_083, Kind.NODE_PORT);
+        kinds.forEach((port, kind) -> frontends.add(frontend(kind, port, backends, port == 82)));
+        frontends.add(frontend(Kind.NODE_PORT_FROM_TUNNEL, 30_083, backends, false));
+        edge.host.exec("ip address add 192.0.2.9/32 dev lo");
+        try (var table =
+                inside(edge.host, () -> new NftServiceTable(edge.host.commands(), state))) {
+            table.sync(
+                    Objects.requireNonNull(ServiceRulesNodeConfig.of(edge.plan)),
+                    frontends::forEach);
+
+            assertThat(reachesHost(hostEdge, edge, false, 81)).as("exported").isTrue();
+            assertThat(reachesHost(hostEdge, edge, false, 82)).as("not exported").isFalse();
+            assertThat(reachesHost(hostEdge, edge, false, 30_083)).as("a NodePort").isFalse();
+            assertThat(reachesHost(edge, edge, false, 30_083)).as("a local pod").isTrue();
+        } finally {
+            edge.host.exec("nft delete table " + NftServiceTable.TABLE);
+            edge.host.exec("ip address del 192.0.2.9/32 dev lo");
+        }
+    }
+
+    private ServiceFrontend frontend(
+            Kind kind, int port, List<ServiceFrontend.Backend> backends, boolean restricted) {
+        return new ServiceFrontend(
+                "default/host",
+                new ServiceFrontend.MatchKey(
+                        kind, edge.gateway(false), ServiceFrontend.Protocol.UDP, port),
+                backends,
+                List.of(),
+                0,
+                List.of(),
+                restricted ? List.of() : null);
+    }
+
+    /** Returns whether a pod's datagram to a node's gateway address arrives at the host itself. */
+    private static boolean reachesHost(Node from, Node to, boolean v6, int port)
+            throws IOException {
+        return delivers(
+                from.pod, from.podAddress(v6), to.gateway(v6), port, new byte[1], to.host, PORT);
     }
 
     @Test

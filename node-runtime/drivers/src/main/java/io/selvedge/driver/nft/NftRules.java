@@ -132,6 +132,7 @@ final class NftRules {
                         "udp dport { %d, %d } jump floods"
                                 .formatted(skeleton.controlPort(), skeleton.gatewayPort()),
                         "ct status dnat jump host"));
+        input.addAll(OverlayRules.toHost());
         if (skeleton.limitsTcpRate()) {
             input.add("jump others");
         }

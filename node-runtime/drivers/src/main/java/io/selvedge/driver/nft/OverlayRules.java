@@ -15,7 +15,7 @@ import java.util.stream.Collectors;
 
 /**
  * Generates the nftables rules for the overlay between clusters and for the control addresses; part
- * of {@link NftRules}. A node without the overlay gets none of them.
+ * of {@link NftRules}. A node without the overlay gets only the rules of {@link #toHost}.
  *
  * <p>A packet from the overlay is checked twice. Before decapsulation, its outer source, which the
  * tunnel has authenticated, must be permitted to send its inner source. After decapsulation and
@@ -40,7 +40,22 @@ record OverlayRules(FixedRules skeleton) {
             chains.put("overlay_port", portRules());
             chains.put("spoof_overlay", innerRules());
         }
+        chains.put(
+                "remote_to_host",
+                List.of(
+                        "meta l4proto { icmp, ipv6-icmp } return",
+                        "ct direction reply return",
+                        "goto denied"));
         return chains;
+    }
+
+    /**
+     * Returns the rules that close the host's own ports to the pods of other clusters. A shared pod
+     * CIDR includes its gateway address, so the allowed pairs alone would open these ports. The
+     * rules match the source, because another CNI plugin can also deliver such packets.
+     */
+    static List<String> toHost() {
+        return expand(List.of("IP saddr @remoteN jump remote_to_host"));
     }
 
     /** Returns the first rule of the input hook, because the overlay listens at every address. */

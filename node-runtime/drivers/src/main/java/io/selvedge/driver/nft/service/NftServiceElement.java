@@ -45,7 +45,10 @@ record NftServiceElement(NftServiceSet set, boolean v6, Bytes key, Bytes data) {
         FROM_NODE(3),
         /** Connections from the node and its pods have no backend. */
         FROM_NODE_REJECTED(4),
-        /** Only the clients in {@link NftServiceSet#SOURCES} may connect. */
+        /**
+         * Only the clients in {@link NftServiceSet#SOURCES} may connect to the external address, or
+         * only the local cluster may connect to the host-network endpoint.
+         */
         RESTRICTED(5),
         OTHER_PROXY(6);
 

@@ -4,6 +4,7 @@ package io.selvedge.driver.nft.service;
 
 import io.selvedge.driver.nft.service.NftServiceElement.Flag;
 import io.selvedge.model.Cidr;
+import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.service.ServiceRulesNodeConfig;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -139,12 +140,24 @@ record ServiceRules(
                         List.of(
                                 "ip daddr 127.0.0.0/8 return",
                                 "ip6 daddr ::1 return",
-                                "fib daddr type != local return",
-                                "iifname " + tunnels() + " jump draw"),
+                                "fib daddr type != local return"),
+                        fromOverlay(flagged(Flag.RESTRICTED) + " return"),
+                        List.of("iifname " + tunnels() + " jump draw"),
+                        fromOverlay("FAMILY return"),
                         perFamily("FAMILY " + PORT + " @node_portsN goto node_port")));
         // Run before kube-proxy's chains.
         chains.put("prerouting", List.of(hook("nat", "prerouting", -110), "jump services"));
         chains.put("output", List.of(hook("nat", "output", -110), "jump services"));
+    }
+
+    /**
+     * Returns a rule for the packets of other clusters. At the node's own addresses, they reach only
+     * the host-network endpoints of global Services, and no NodePort.
+     */
+    private List<String> fromOverlay(String rule) {
+        return baseConfig.tunnels().contains(HostNetworkSettings.OVERLAY_DEVICE)
+                ? perFamily("iifname \"%s\" %s".formatted(HostNetworkSettings.OVERLAY_DEVICE, rule))
+                : List.of();
     }
 
     /**
