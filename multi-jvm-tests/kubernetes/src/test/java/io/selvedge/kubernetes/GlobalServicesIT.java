@@ -88,6 +88,18 @@ class GlobalServicesIT {
     }
 
     @Test
+    void reportsMissingRoleOnlyWhileGlobalServiceExists() throws IOException {
+        kubectl("delete", "clusterrolebinding", "selvedge-imports");
+        fixture.export(BEIJING, till(BEIJING, 0, 8080));
+        reconcileUntil(() ->
+                assertThat(String.join("\n", writer.problems()))
+                        .contains("forbidden", "globalServices.writeObjects"));
+
+        fixture.withdraw(BEIJING);
+        reconcileUntil(() -> assertThat(writer.problems()).isEmpty());
+    }
+
+    @Test
     void maintainsObjectsWithMinimalPermissions() throws IOException {
         kubectl(
                 "create",

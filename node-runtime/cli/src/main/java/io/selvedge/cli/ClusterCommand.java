@@ -428,7 +428,7 @@ final class ClusterCommand extends CommandGroup {
             name = "remove",
             description = {
                 "End the membership of a cluster and cancel its token.",
-                "The other cluster need not be reachable. On a member, its own name or the host's name leaves the cluster set."
+                "The other cluster need not be reachable. On a member, specify its own name or the host's name to leave the cluster set."
             },
             footer = {"  selvedge cluster remove shanghai"})
     static final class Remove extends Subcommand {

@@ -105,7 +105,7 @@ public class ManifestDirectoryTest {
                         "beijing.edge3",
                         "tianjin.edge3",
                         "spec.members[0]",
-                        "belongs to cluster tianjin"),
+                        "there is no Cluster named tianjin"),
                 inconsistentEdit(
                         "communities.yaml", "line-2", "line-1", "metadata.name", "already"),
                 inconsistentEdit(
