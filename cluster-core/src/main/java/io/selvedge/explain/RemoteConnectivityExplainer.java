@@ -15,6 +15,7 @@ import io.selvedge.replication.trust.ClusterSetView;
 import io.selvedge.replication.trust.TrustedCluster;
 import io.selvedge.replication.trust.View;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -124,7 +125,7 @@ public final class RemoteConnectivityExplainer {
         if (target.member() == null) {
             // Without the profile, an address cannot be attributed to a member.
             if (remote.profile() == null
-                    && here.stream().anyMatch(remote.admission().communities()::containsKey)) {
+                    && !Collections.disjoint(here, remote.admission().communities().keySet())) {
                 return failMissingProfile(remote);
             }
             return fail(

@@ -102,8 +102,7 @@ final class ClusterPathPlanner {
             var name = remote.name();
             if (set.arePeers(set.self(), name)
                     && (connector
-                            || communities.stream()
-                                    .anyMatch(remote.admission().communities()::containsKey))) {
+                            || !Collections.disjoint(communities, remote.admission().communities().keySet()))) {
                 boolean partner = !home.sharedWith(remote).isEmpty();
                 boolean routed = usesOverlay && (partner || set.isHost());
                 clusters.put(

@@ -81,7 +81,7 @@ final class ClusterSetPlanner {
                         : new ClusterSetResources(next, config);
         if (result == null || plan != base || current != resources) {
             var merged = merge(plan, current);
-            result = merged.equals(result) ? result : merged;
+            result = result != null && merged.equals(result) ? result : merged;
         }
         inputs = next;
         resources = current;

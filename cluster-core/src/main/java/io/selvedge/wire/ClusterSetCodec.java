@@ -174,7 +174,7 @@ final class ClusterSetCodec {
     }
 
     static Payload export(ExportedServiceProto proto) throws MalformedRecord {
-        return new ExportedService((ServiceSpec) ServiceCodec.service(proto.getSpec()));
+        return new ExportedService(ServiceCodec.service(proto.getSpec()));
     }
 
     static ClusterRoutesProto routes(ClusterRoutes routes) {

@@ -24,6 +24,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
@@ -185,7 +186,7 @@ public final class TestConnectors {
         return List.of("cloud1", "edge1", "cloud2").get(node);
     }
 
-    private static TreeSet<Cidr> setOf(Cidr cidr) {
+    private static SortedSet<Cidr> setOf(Cidr cidr) {
         return new TreeSet<>(List.of(cidr));
     }
 }

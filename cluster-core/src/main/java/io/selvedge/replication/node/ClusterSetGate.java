@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -154,7 +155,7 @@ final class ClusterSetGate {
         if (deferralTicks > 0
                 && view.clusterSetRules().hasOwnAdmission()
                 && !view.with(record).clusterSetRules().hasOwnAdmission()) {
-            retry |= !record.equals(deferredProfile);
+            retry |= !Objects.equals(record, deferredProfile);
             deferredProfile = record;
             return true;
         }

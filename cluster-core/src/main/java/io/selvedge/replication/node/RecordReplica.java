@@ -36,6 +36,7 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -314,7 +315,7 @@ public final class RecordReplica {
             // The source passes on the records of other clusters, which could be forged.
             if (record.scope().spansClusters()
                     && isNew(record)
-                    && !record.equals(awaitingTrust.get(record.slot()))) {
+                    && !Objects.equals(record, awaitingTrust.get(record.slot()))) {
                 if (hasValidSignature(record)) {
                     awaitingTrust.merge(
                             record.slot(),

@@ -84,7 +84,7 @@ class GlobalServiceProperties {
                                     ? till(pod(BEIJING, node))
                                     : ServiceSpec.tombstone("shop", "till"));
             case 3 -> set.down(flag ? new TestCluster[] {remote} : new TestCluster[0]);
-            case 4 -> set.link(node, PeerLink.State.values()[choice / 6 % 4]);
+            case 4 -> set.link(node, List.of(PeerLink.State.values()).get(choice / 6 % 4));
             case 5 ->
                     set.share(
                             flag ? remote : BEIJING,

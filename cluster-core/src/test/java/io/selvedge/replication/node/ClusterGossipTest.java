@@ -6,6 +6,7 @@ import static io.selvedge.replication.node.ClusterSetNetwork.HOST;
 import static io.selvedge.replication.node.ClusterSetNetwork.service;
 import static io.selvedge.testing.TestCluster.SHANGHAI;
 import static io.selvedge.testing.TestCluster.SUZHOU;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.ClusterAdmission;
@@ -105,7 +106,7 @@ class ClusterGossipTest {
         network.run(0);
 
         assertThat(stored(effects)).hasSize(1);
-        assertThat(network.edge(SHANGHAI).exports.of("suzhou", "cloud1").get("shop/till").spec())
+        assertThat(requireNonNull(network.edge(SHANGHAI).exports.of("suzhou", "cloud1").get("shop/till")).spec())
                 .isEqualTo(moved);
     }
 
@@ -127,7 +128,7 @@ class ClusterGossipTest {
         network.run(40);
 
         assertThat(network.edge(SHANGHAI).imports(SUZHOU)).containsExactly("shop/cart");
-        assertThat(network.edge(SHANGHAI).clusterSet().clusters().get("suzhou").podCidrs("east"))
+        assertThat(requireNonNull(network.edge(SHANGHAI).clusterSet().clusters().get("suzhou")).podCidrs("east"))
                 .contains(SUZHOU.pods(7));
     }
 
@@ -297,7 +298,7 @@ class ClusterGossipTest {
                 .extracting(record -> record.header().writer())
                 .containsExactly(next.key());
         assertThat(connector.everStored).doesNotContain(stolen);
-        assertThat(network.edge(SHANGHAI).clusterSet().clusters().get("suzhou").podCidrs("east"))
+        assertThat(requireNonNull(network.edge(SHANGHAI).clusterSet().clusters().get("suzhou")).podCidrs("east"))
                 .contains(SUZHOU.pods(7));
     }
 
@@ -329,7 +330,7 @@ class ClusterGossipTest {
         for (var node : network.hosts()) {
             assertThat(node.clusterSet().clusters())
                     .containsOnlyKeys("beijing", "shanghai", "suzhou", "wuhan");
-            assertThat(node.clusterSet().clusters().get("beijing").authorities())
+            assertThat(requireNonNull(node.clusterSet().clusters().get("beijing")).authorities())
                     .containsExactly(HOST.root().key(), next.key());
         }
     }

@@ -20,6 +20,7 @@ import io.selvedge.replication.trust.View;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
@@ -135,7 +136,7 @@ final class ClusterSetController {
         }
         saveHostRecords(state, view.clusterSet());
         saveMemberProfiles(state, view.clusterSet());
-        if (!view.trust().equals(authorities)) {
+        if (!Objects.equals(view.trust(), authorities)) {
             trust = records.trust(view);
             authorities = view.trust();
         }

@@ -433,7 +433,7 @@ final class IntentController implements AutoCloseable {
                     clusterSet.plan(
                             desired,
                             name -> snapshot != null && snapshot.lacks("Cluster", name),
-                            clusterSetProblems::add);
+                            problem -> clusterSetProblems.add(problem));
             clusterSetErrors =
                     plan.problems().stream().map(problem -> problem.at(accepted)).toList();
             clusterSetProblems.addAll(ManifestErrorSummary.of(clusterSetErrors));

@@ -32,6 +32,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.SequencedSet;
 import java.util.Set;
 import java.util.SortedMap;
@@ -329,7 +330,7 @@ public final class ImportPlanner {
 
         Inputs(ServiceDnsSnapshot facts) {
             var view = facts.view();
-            var settings = Stream.ofNullable(view.settings()).map(each -> each.payload()).toList();
+            var settings = Optional.ofNullable(view.settings()).map(each -> each.payload()).stream().toList();
             this.facts = facts;
             this.clusterSet = view.clusterSet();
             this.connectors =
