@@ -274,7 +274,7 @@ public final class EndpointLocality {
      * Returns the address at which other clusters reach a local endpoint, or null if they cannot.
      * For a host-network endpoint, this is the gateway address of its node's pod CIDR.
      */
-    @Nullable IpAddress addressForOtherClusters(EndpointCandidate endpoint) {
+    public @Nullable IpAddress addressForOtherClusters(EndpointCandidate endpoint) {
         var address = endpoint.address();
         var grant = grant(endpoint.pod().node());
         var settings = view.settings();

@@ -191,10 +191,7 @@ public final class ServiceExporter {
             TrustedCluster own,
             TrustedServices.@Nullable TrustedService previous) {
         var locality = from.locality();
-        var shared =
-                own.admission().communities().keySet().stream()
-                        .flatMap(community -> own.podCidrs(community).stream())
-                        .toList();
+        var shared = own.sharedPodCidrs();
         var exportedBefore =
                 previous == null
                         ? null

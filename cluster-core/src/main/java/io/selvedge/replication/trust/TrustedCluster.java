@@ -52,6 +52,13 @@ public record TrustedCluster(
         return Cidr.merged(cidrs);
     }
 
+    /** Returns the merged pod CIDRs of this cluster's members of all shared Communities. */
+    public SortedSet<Cidr> sharedPodCidrs() {
+        var cidrs = new TreeSet<Cidr>();
+        admission.communities().keySet().forEach(community -> cidrs.addAll(podCidrs(community)));
+        return Cidr.merged(cidrs);
+    }
+
     /** Returns the names of the Communities in which both clusters have members. */
     public SortedSet<String> sharedWith(TrustedCluster other) {
         var names = new TreeSet<>(admission.communities().keySet());

@@ -14,6 +14,7 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.Subject;
 import io.selvedge.plan.service.DnsFallbackPlan;
+import io.selvedge.plan.service.EndpointCandidate;
 import io.selvedge.plan.service.EndpointSelector.Verdict;
 import io.selvedge.plan.service.PeerLink;
 import io.selvedge.plan.service.ServiceDnsSnapshot;
@@ -219,8 +220,12 @@ public final class ImportPlanner {
 
     private @Nullable ImportedService plan(String id, Inputs now) {
         var declared = labeled.contains(id) ? now.local(id) : null;
-        var local = declared == null ? null : declared.withPods(now.workingPods(id));
-        var problem = local == null ? null : exportProblem(local, now.clusterSet);
+        var working = declared == null ? List.<EndpointCandidate>of() : now.workingEndpoints(id);
+        var local =
+                declared == null
+                        ? null
+                        : declared.withPods(working.stream().map(ImportPlanner::pod).toList());
+        var problem = local == null ? null : exportProblem(local, working, now);
         exportProblems.compute(id, (_, _) -> problem == null ? null : problem.message());
         overLimit.remove(id);
         var merged = now.imported.get(id, local);
@@ -270,7 +275,14 @@ public final class ImportPlanner {
                 problem);
     }
 
-    private static @Nullable Problem exportProblem(ServiceSpec local, ClusterSetView clusterSet) {
+    private static ServiceSpec.Pod pod(EndpointCandidate endpoint) {
+        return new ServiceSpec.Pod(
+                null, endpoint.pod().name(), endpoint.address(), endpoint.pod().more());
+    }
+
+    private static @Nullable Problem exportProblem(
+            ServiceSpec local, List<EndpointCandidate> working, Inputs now) {
+        var clusterSet = now.clusterSet;
         var subject =
                 "Service %s has the label fabedge.io/global-service, but ".formatted(local.id());
         if (!ExportedService.isGlobal(local)) {
@@ -293,12 +305,10 @@ public final class ImportPlanner {
                                             + " spec.exportNamespaces of its Cluster object on the host cluster %s")
                                     .formatted(own.name(), clusterSet.host()));
         }
-        var shared =
-                own.admission().communities().keySet().stream()
-                        .flatMap(name -> own.podCidrs(name).stream())
-                        .toList();
-        return local.pods().isEmpty()
-                        || local.pods().stream().anyMatch(pod -> isWithin(pod.address(), shared))
+        var shared = own.sharedPodCidrs();
+        return working.isEmpty()
+                        || working.stream()
+                                .anyMatch(each -> isWithin(now.exportedAddress(each), shared))
                 ? null
                 : new Problem(
                         "NoSharedEndpoints",
@@ -383,7 +393,7 @@ public final class ImportPlanner {
         }
 
         /** Returns the endpoints of a local Service that are ready and whose node responds. */
-        List<ServiceSpec.Pod> workingPods(String id) {
+        List<EndpointCandidate> workingEndpoints(String id) {
             frontends = frontends == null ? facts.frontendTable() : frontends;
             var planner = frontends == null ? null : frontends.planner(id);
             return planner == null
@@ -393,13 +403,14 @@ public final class ImportPlanner {
                                     each.verdict() == Verdict.CHOSEN
                                             || each.verdict() == Verdict.FLAPPING)
                             .map(each -> each.candidate())
-                            .map(each ->
-                                    new ServiceSpec.Pod(
-                                            null,
-                                            each.pod().name(),
-                                            each.address(),
-                                            each.pod().more()))
                             .toList();
+        }
+
+        /** Returns the address at which other clusters reach one of the working endpoints. */
+        @Nullable IpAddress exportedAddress(EndpointCandidate endpoint) {
+            return frontends == null
+                    ? null
+                    : frontends.locality().addressForOtherClusters(endpoint);
         }
 
         ImportedService.Exporter describe(GlobalService.Exporter exporter) {

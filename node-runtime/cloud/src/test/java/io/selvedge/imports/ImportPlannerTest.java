@@ -142,6 +142,22 @@ class ImportPlannerTest {
     }
 
     @Test
+    void hostNetworkEndpointIsSharedIfThePodsOfItsNodeAreShared() {
+        var endpoint =
+                new ServiceSpec.Pod(
+                        SHANGHAI.subject(1), "till-0", IpAddress.parse("192.168.5.9"), null);
+        fixture.declare(till(SHANGHAI, 1, 8080).withPods(List.of(endpoint)));
+
+        admitShanghai(List.of(), "edge1");
+        assertThat(fixture.till().exportProblem()).isNull();
+
+        admitShanghai(List.of(), "connector");
+        assertThat(fixture.till().exportProblem())
+                .extracting(Problem::reason)
+                .isEqualTo("NoSharedEndpoints");
+    }
+
+    @Test
     void reportsOwnServicesThatCannotBeExported() {
         var own = till(SHANGHAI, 0, 8080);
         fixture.declare(own);

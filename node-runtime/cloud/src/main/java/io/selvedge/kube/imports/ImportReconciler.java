@@ -260,8 +260,9 @@ final class ImportReconciler {
             return existing != null && delete(api, key, existing);
         }
         if (existing != null && needsReplacement(existing, target)) {
-            changed.add(key);
-            return delete(api, key, existing);
+            delete(api, key, existing);
+            changed.add(key); // A rejected deletion is retried only after its backoff.
+            return true;
         }
         var content = target.deepCopy();
         var status = content.remove("status");

@@ -205,6 +205,28 @@ class ImportReconcilerTest {
     }
 
     @Test
+    void replacesServiceOfAnotherFamilyAndBacksOffIfTheDeletionIsRejected() {
+        reconcile();
+        var edited = get(SERVICE).deepCopy();
+        edited.withObject("/spec").putArray("ipFamilies").add("IPv6");
+        edited.withObject("/metadata").put("resourceVersion", Long.toString(++version));
+        reconciler.observe(ImportKind.SERVICE, edited, false);
+        requests.clear();
+        ImportReconciler.Api rejecting =
+                (method, _, _) -> {
+                    requests.add(method);
+                    throw new KubernetesClientException("denied by a webhook", 403, null);
+                };
+
+        assertThat(reconciler.reconcile(rejecting, millis, Instant.EPOCH)).isFalse();
+        assertThat(requests).containsExactly("DELETE");
+
+        assertThat(reconcile())
+                .containsSubsequence(
+                        "DELETE " + SERVICE.path(), "POST " + SERVICE.path());
+    }
+
+    @Test
     void waitsForMissingNamespace() {
         reconciler.observeNamespace("shop", false);
         assertThat(reconcile()).isEmpty();
