@@ -281,6 +281,8 @@ final class ClusterCommand extends CommandGroup {
                                 .formatted(name);
                 var change = ManifestChange.put(file, manifest.getBytes(StandardCharsets.UTF_8));
                 var _ = ProposedChange.of(location, change).desired();
+                // A token from before the Cluster was deleted must not become usable again.
+                new ClusterInvitations(enrollment.authority()).cancel(name);
                 change.applyTo(location.directories().intent());
             }
         }

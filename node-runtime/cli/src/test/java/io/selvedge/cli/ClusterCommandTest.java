@@ -97,6 +97,19 @@ class ClusterCommandTest {
     }
 
     @Test
+    void doesNotReuseTheTokenOfADeletedCluster() throws IOException {
+        var invite = "cluster invite shanghai --address 127.0.0.1:1" + createCluster("beijing");
+        try (var _ =
+                DirectoryLock.tryAcquire(
+                        Files.createDirectories(temp.resolve("beijing/authority/invitations")))) {
+            var first = run(ExitCode.DONE, invite);
+            Files.delete(temp.resolve("beijing/intent/cluster-shanghai.yaml"));
+
+            assertThat(run(ExitCode.DONE, invite)).isNotEqualTo(first);
+        }
+    }
+
+    @Test
     void releasesOnlyTheCidrsOfMembershipsThatHaveEnded() throws IOException {
         var config = createCluster("beijing");
         var store = ClusterSetStore.in(temp.resolve("beijing/authority"));

@@ -125,6 +125,7 @@ public record ClusterInvitations(AuthorityDirectory authority) {
                 now.plus(validity == null ? DEFAULT_VALIDITY : validity)
                         .truncatedTo(ChronoUnit.SECONDS);
         var token = new ClusterToken(server.invitationFor(cluster, until, secret));
+        AtomicFile.delete(file(cluster, REJECTION));
         AtomicFile.writeSecret(file(cluster, SECRET), secret.hex());
         store().put(InvitationState.of(cluster, secret, until));
         return token;

@@ -153,6 +153,18 @@ class ClusterJoinTest {
     }
 
     @Test
+    void newTokenClearsTheRejectionOfThePreviousToken() throws IOException {
+        var token = host.invite("shanghai");
+        now.set(token.invitation().expiresAt().plusSeconds(1));
+        assertRejected(() -> member.join().join(token), "expired");
+        assertThat(host.entry("shanghai").stage()).isEqualTo(Stage.FAILED);
+
+        host.invite("shanghai");
+
+        assertThat(host.entry("shanghai").stage()).isEqualTo(Stage.INVITED);
+    }
+
+    @Test
     void acceptsPublicCidrsOnlyWithinSpecCidrs() throws IOException {
         var suzhou = cluster("suzhou", "11.0.0.0/16");
         var token = host.invite("suzhou");
