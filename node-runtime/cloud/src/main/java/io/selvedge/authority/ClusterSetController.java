@@ -135,7 +135,7 @@ final class ClusterSetController {
             publish.accept(missing);
         }
         saveHostRecords(state, view.clusterSet());
-        saveMemberProfiles(state, view.clusterSet());
+        saveMemberProfiles(state, view);
         if (!Objects.equals(view.trust(), authorities)) {
             trust = records.trust(view);
             authorities = view.trust();
@@ -222,24 +222,25 @@ final class ClusterSetController {
         }
     }
 
-    /** Saves the profile of each member whose connectors differ from those in its saved profile. */
-    private void saveMemberProfiles(ClusterSetState state, ClusterSetView clusterSet)
+    /**
+     * Saves the profile of each member whose connectors or authority have changed. The profile from
+     * a join request is not replaced before the node has received it.
+     */
+    private void saveMemberProfiles(ClusterSetState state, View view)
             throws IOException, InterruptedException, ExecutionException, TimeoutException {
         for (var member : state.activeMembers()) {
-            var cluster = clusterSet.clusters().get(member.name());
+            var cluster = view.clusterSet().clusters().get(member.name());
             var saved = member.profile();
             if (cluster == null
                     || cluster.profile() == null
                     || !cluster.admission().root().equals(member.root())
-                    || (saved != null && hasConnectorsOf(cluster, saved))) {
+                    || (saved != null
+                            && (isCurrent(cluster, saved)
+                                    || !ClusterSetAssembler.isReflected(saved, view)))) {
                 continue;
             }
             for (var profile : records.profiles(cluster)) {
-                boolean isOlder =
-                        saved != null
-                                && saved.slot().equals(profile.slot())
-                                && saved.version().compareTo(profile.version()) > 0;
-                if (!isOlder && hasConnectorsOf(cluster, profile)) {
+                if (isCurrent(cluster, profile)) {
                     update(
                             state,
                             now ->
@@ -251,10 +252,11 @@ final class ClusterSetController {
         }
     }
 
-    private static boolean hasConnectorsOf(TrustedCluster cluster, SignedRecord record) {
+    private static boolean isCurrent(TrustedCluster cluster, SignedRecord record) {
         return record.decode().map(DecodedRecord::payload).orElse(null)
                         instanceof ClusterProfile profile
                 && !profile.left()
+                && cluster.authorities().contains(record.header().writer())
                 && profile.connectors().equals(cluster.connectors());
     }
 

@@ -3,6 +3,7 @@
 package io.selvedge.authority;
 
 import io.selvedge.authority.clusterset.ClusterProfiles;
+import io.selvedge.authority.clusterset.JoinedHost;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.Scope;
 import io.selvedge.node.RecordLookup;
@@ -20,14 +21,13 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 
 /**
- * Looks up the signed records that clusters exchange at a join, in the local node agent. The
+ * Looks up the signed records of the cluster set in the local node agent. The
  * methods block, and are thread-safe.
  *
  * @param view supplies the node's current view
  */
 public record ClusterSetRecords(Supplier<View> view, RecordLookup lookup) {
     private static final Duration LOOKUP_TIMEOUT = Duration.ofSeconds(10);
-    private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
 
     /** Returns the trust bundle and the revocations that this cluster's profile embeds. */
     public List<SignedRecord> trust(View current)
@@ -47,39 +47,9 @@ public record ClusterSetRecords(Supplier<View> view, RecordLookup lookup) {
         return host == null
                 ? List.of()
                 : signedBy(host.authorities()).stream()
-                        .filter(record -> record.header().subject().cluster().equals(host.name()))
-                        .filter(record ->
-                                record.scope() instanceof Scope.ClusterSet
-                                        || record.scope().equals(new Scope.OfCluster(host.name())))
+                        .filter(record -> JoinedHost.isForMembers(record, host.name()))
                         .sorted(Comparator.comparing(SignedRecord::slot))
                         .toList();
-    }
-
-    /**
-     * Waits until the host has published its profile and has admitted a cluster with the given root
-     * key, and returns the {@link #hostRecords}. Call this after adding the cluster to the store.
-     *
-     * @throws TimeoutException if the records are not published in time
-     */
-    public List<SignedRecord> awaitAdmission(String cluster, RecordPublicKey root, Duration timeout)
-            throws InterruptedException, ExecutionException, TimeoutException {
-        long deadline = System.nanoTime() + timeout.toNanos();
-        while (true) {
-            var clusterSet = view.get().clusterSet();
-            var member = clusterSet.clusters().get(cluster);
-            var host = clusterSet.own();
-            if (member != null
-                    && member.admission().root().equals(root)
-                    && host != null
-                    && !host.connectors().isEmpty()) {
-                return hostRecords();
-            }
-            if (System.nanoTime() - deadline > 0) {
-                throw new TimeoutException(
-                        "the host has not published the admission of cluster " + cluster + " yet");
-            }
-            Thread.sleep(POLL_INTERVAL);
-        }
     }
 
     /** Returns the profiles that the authorities of an admitted cluster have signed. */

@@ -4,6 +4,7 @@ package io.selvedge.enrollment;
 
 import io.selvedge.authority.clusterset.ClusterRanges;
 import io.selvedge.authority.clusterset.ClusterSetState;
+import io.selvedge.authority.clusterset.JoinedHost;
 import io.selvedge.authority.clusterset.JoinedMember;
 import io.selvedge.join.JoinFields;
 import io.selvedge.join.JoinRejectedException;
@@ -12,7 +13,6 @@ import io.selvedge.model.ClusterProfile;
 import io.selvedge.model.Intent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.RecordPublicKey;
-import io.selvedge.model.Scope;
 import io.selvedge.node.store.RecordBundleFile;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.ClusterSetView;
@@ -86,7 +86,7 @@ final class ClusterJoinRegistrar {
                                 .formatted(host, cluster));
         var records =
                 published.records().stream()
-                        .filter(record -> isForMembers(record, host))
+                        .filter(record -> JoinedHost.isForMembers(record, host))
                         .sorted(Comparator.comparing(SignedRecord::slot))
                         .toList();
         return JoinFields.empty().with("records", RecordBundleFile.content(records)).text();
@@ -102,13 +102,6 @@ final class ClusterJoinRegistrar {
                 && member.admission().root().equals(root)
                 && host != null
                 && !host.connectors().isEmpty();
-    }
-
-    /** Returns whether a record is an admission by the host or the host's profile. */
-    static boolean isForMembers(SignedRecord record, String host) {
-        return record.header().subject().cluster().equals(host)
-                && (record.scope() instanceof Scope.ClusterSet
-                        || record.scope().equals(new Scope.OfCluster(host)));
     }
 
     /**

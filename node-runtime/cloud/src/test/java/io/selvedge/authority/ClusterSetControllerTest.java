@@ -5,12 +5,15 @@ package io.selvedge.authority;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.actors.entity.EntityKind;
+import io.selvedge.authority.clusterset.ClusterProfiles;
 import io.selvedge.authority.clusterset.ClusterRanges;
 import io.selvedge.authority.clusterset.ClusterSetState;
 import io.selvedge.authority.clusterset.JoinedMember;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.ClusterProfile;
+import io.selvedge.model.ClusterSetIntent;
 import io.selvedge.model.Payload;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
@@ -20,6 +23,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -346,12 +350,95 @@ class ClusterSetControllerTest {
         assertThat(host.cluster("shanghai").authorities())
                 .contains(added.key())
                 .doesNotContain(retired.key());
-
-        host.node.keySet().removeIf(slot -> slot.subject().cluster().equals("shanghai"));
+        dropMemberRecords();
         host.restart(host.entities.history());
         assertThat(host.cluster("shanghai").connectors())
                 .extracting(ClusterProfile.Connector::ikeKey)
                 .containsExactly(member.grant("cloud1").ikeKey());
+    }
+
+    @Test
+    void hostRemovesAMemberThatReplacedItsAuthorityBeforeLeaving() throws Exception {
+        connect();
+
+        deliverProfileOfNewAuthority(true);
+
+        assertThat(host.store.read().state().activeMembers()).isEmpty();
+    }
+
+    @Test
+    void hostDoesNotRestoreTheProfileOfAReplacedAuthority() throws Exception {
+        connect();
+        var successor = deliverProfileOfNewAuthority(false);
+
+        dropMemberRecords();
+        host.restart(host.entities.history());
+
+        assertThat(host.cluster("shanghai").authorities())
+                .contains(successor)
+                .doesNotContain(member.authority.key());
+    }
+
+    /**
+     * Replaces the member's authority and returns the new key. Like a real node, the host deletes
+     * the profile of the previous authority.
+     */
+    private RecordPublicKey deliverProfileOfNewAuthority(boolean left) throws Exception {
+        var successor = KeyFixtures.signer();
+        var before = member.view();
+        member.trust(2, successor);
+        var trust = ClusterProfiles.trustRecords(member.view(), member.node.values());
+        dropMemberRecords();
+        host.receive(
+                List.of(
+                        successor.sign(
+                                ClusterProfile.subject("shanghai"),
+                                new Scope.OfCluster("shanghai"),
+                                new RecordVersion(1, 2),
+                                ClusterProfiles.build(
+                                        before, trust, ClusterSetIntent.NONE, Set.of(), left))));
+        host.settle();
+        return successor.key();
+    }
+
+    private void dropMemberRecords() {
+        host.node.keySet().removeIf(slot -> slot.subject().cluster().equals("shanghai"));
+    }
+
+    @Test
+    void hostThatWasOnceAMemberPublishesTheRemovalOfItsLastMember() throws Exception {
+        connect();
+        leave();
+        dropHostRecords();
+        member.moreYaml = cluster("suzhou", "");
+        var suzhou = new FakeClusterAuthority(temp.resolve("suzhou"), "suzhou", 2);
+        suzhou.join(member);
+
+        member.moreYaml = "";
+        suzhou.gossip(member);
+
+        assertThat(suzhou.view().clusterSet().problems())
+                .containsEntry("suzhou", ClusterSetView.REMOVED);
+        assertThat(member.view().clusterSet().remoteCidrs())
+                .hasToString("[10.100.0.0/16, 10.102.0.0/16]");
+    }
+
+    @Test
+    void joiningAgainExchangesTheKeysOfReplacedConnectors() throws Exception {
+        connect();
+        for (var side : List.of(host, member)) {
+            KeyFixtures.register(side.registrations.directory(), "cloud1");
+            side.settle();
+        }
+
+        member.join(host);
+
+        assertThat(host.cluster("shanghai").connectors())
+                .extracting(ClusterProfile.Connector::ikeKey)
+                .containsExactly(member.grant("cloud1").ikeKey());
+        assertThat(member.cluster("beijing").connectors())
+                .extracting(ClusterProfile.Connector::ikeKey)
+                .containsExactly(host.grant("cloud1").ikeKey());
     }
 
     @Test

@@ -29,7 +29,6 @@ import io.selvedge.replication.trust.TrustedCluster;
 import io.selvedge.replication.trust.View;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -188,7 +187,7 @@ final class FakeClusterAuthority {
         var profile = ClusterProfiles.signForJoin(authority, name, view(), node.values(), declared);
         host.store.update(state -> state.admit(ranges(), root.key(), profile));
         host.settle();
-        var reply = host.records.awaitAdmission(name, root.key(), Duration.ZERO);
+        var reply = host.records.hostRecords();
         store.update(state -> state.with(new JoinedHost(host.name, host.root.key(), reply, false)));
         settle();
     }

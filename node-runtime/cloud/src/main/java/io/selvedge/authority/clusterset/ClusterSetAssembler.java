@@ -80,6 +80,14 @@ public final class ClusterSetAssembler {
     }
 
     /**
+     * Returns whether this cluster is a host unless it has joined another host. Removed members
+     * count, because their admissions announce the removal and block their pod CIDRs.
+     */
+    private static boolean admitsOthers(Intent intent, ClusterSetState state) {
+        return declaresOthers(intent) || !state.members().isEmpty();
+    }
+
+    /**
      * Returns the state to store before {@link #plan} is called. It includes the limits from the
      * Cluster objects, and marks the members as removed that have left or whose Cluster was
      * deleted. When this cluster leaves a cluster set, it retains the pod CIDRs of the other
@@ -132,7 +140,7 @@ public final class ClusterSetAssembler {
             return false;
         }
         return host.left()
-                ? !current.isHost() || (!declaresOthers(intent) && state.activeMembers().isEmpty())
+                ? !current.isHost() || !admitsOthers(intent, state)
                 : !host.name().equals(current.host());
     }
 
@@ -163,7 +171,15 @@ public final class ClusterSetAssembler {
                                 record.header().subject().equals(subject)
                                         && record.payload() instanceof ClusterAdmission admission
                                         && admission.root().equals(member.root()))
-                && (joined == null || isStored(joined, view));
+                && (joined == null || isReflected(joined, view));
+    }
+
+    /**
+     * Returns whether storing a member's profile would not change the view. That is also the case
+     * if the member has replaced the authority that signed it, because nodes delete such a profile.
+     */
+    public static boolean isReflected(SignedRecord profile, View view) {
+        return isStored(profile, view) || view.with(profile).clusterSet().equals(view.clusterSet());
     }
 
     /** Returns whether the view has a record or a newer version of it. */
@@ -204,12 +220,10 @@ public final class ClusterSetAssembler {
             publishMembership(state, host.name(), host.root(), true);
             planMember(host, settings);
             planned = withSharedCommunities(intent, view);
-        } else if (host != null
-                && (notifyingHost
-                        || (!declaresOthers(intent) && state.activeMembers().isEmpty()))) {
+        } else if (host != null && (notifyingHost || !admitsOthers(intent, state))) {
             publishMembership(state, host.name(), host.root(), notifyingHost);
             publish(ClusterProfiles.build(view, trust, declared, Set.of(), true));
-        } else if (declaresOthers(intent) || !state.members().isEmpty()) {
+        } else if (admitsOthers(intent, state)) {
             planHost(state, ClusterRanges.of(settings, declared));
         } else if (view.clusterSet().isHost()) {
             publishMembership(state, self, ClusterProfiles.root(view), false);

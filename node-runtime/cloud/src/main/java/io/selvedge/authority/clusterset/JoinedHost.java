@@ -3,6 +3,7 @@
 package io.selvedge.authority.clusterset;
 
 import io.selvedge.model.RecordPublicKey;
+import io.selvedge.model.Scope;
 import io.selvedge.replication.record.SignedRecord;
 import java.util.List;
 
@@ -17,6 +18,13 @@ public record JoinedHost(
         String name, RecordPublicKey root, List<SignedRecord> records, boolean left) {
     public JoinedHost {
         records = List.copyOf(records);
+    }
+
+    /** Returns whether a record is an admission by a host or the profile of that host. */
+    public static boolean isForMembers(SignedRecord record, String host) {
+        return record.header().subject().cluster().equals(host)
+                && (record.scope() instanceof Scope.ClusterSet
+                        || record.scope().equals(new Scope.OfCluster(host)));
     }
 
     public JoinedHost asLeft() {

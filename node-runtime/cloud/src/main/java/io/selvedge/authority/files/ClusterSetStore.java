@@ -215,8 +215,6 @@ public record ClusterSetStore(Path directory) {
 
     /** Returns the part of the state that the host's file contains. */
     private static ClusterSetState hostState(Properties file) throws MalformedRecord {
-        file.putIfAbsent("retained-cidrs", "");
-        file.putIfAbsent("released", "false");
         return new ClusterSetState(
                 new TreeMap<>(), host(file), cidrs(file, "retained-cidrs"), flag(file, "released"));
     }
