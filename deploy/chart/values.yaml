@@ -49,6 +49,9 @@ cluster:
   # Host networks, as { cloud: [...], edges: [...] }. Edge pods can reach cloud nodes, and cloud
   # pods can reach edges, at an InternalIP in these CIDRs.
   nodeCIDRs: {}
+  # The ranges in which other clusters may have pods. [] allows the private ranges. The networks
+  # that this cluster uses itself are always excluded.
+  remoteCIDRs: []
   # The API server as HOST:PORT. Set it if no kube-proxy serves the 'kubernetes' Service on the
   # connector's host.
   apiServer: ""

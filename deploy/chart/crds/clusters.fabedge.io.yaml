@@ -69,7 +69,7 @@ spec:
               cidrs:
                 type: array
                 maxItems: 1000
-                description: The CIDRs in which the pods of the cluster must be. If not set, the cluster is limited to the pod CIDRs with which it joined.
+                description: The CIDRs in which the pods of the cluster must be. Its Service CIDRs may be listed too, but are not routed. If not set, the cluster is limited to the pod CIDRs with which it joined.
                 items:
                   type: string
                   maxLength: 43
@@ -87,7 +87,7 @@ spec:
                 type: array
                 maxItems: 5000
                 description: The connectors and edges that FabEdge recorded for the cluster. Selvedge does not read this field, because each cluster signs its own connectors and edges.
-                items:
+                items: &endpoint
                   type: object
                   properties:
                     id: { type: string }
@@ -97,6 +97,11 @@ spec:
                     publicAddresses: { type: array, items: { type: string } }
                     subnets: { type: array, items: { type: string } }
                     nodeSubnets: { type: array, items: { type: string } }
+              endPoints:
+                type: array
+                maxItems: 5000
+                description: The name of the field endpoints in early versions of FabEdge. Selvedge does not read this field.
+                items: *endpoint
           status:
             type: object
             properties:

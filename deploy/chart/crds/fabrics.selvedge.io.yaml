@@ -165,6 +165,12 @@ spec:
                 properties:
                   cloud: { type: array, minItems: 1, maxItems: 32, items: *cidr }
                   edges: { type: array, maxItems: 32, items: *cidr }
+              remoteCIDRs:
+                type: array
+                minItems: 1
+                maxItems: 32
+                description: The ranges in which the other clusters of a cluster set may have pods. If not set, the private ranges.
+                items: *cidr
               dns:
                 type: object
                 description: The settings of the DNS server on each node. Changes apply without a restart.

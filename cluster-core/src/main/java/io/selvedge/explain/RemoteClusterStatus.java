@@ -4,6 +4,7 @@ package io.selvedge.explain;
 
 import io.selvedge.model.ClusterRoutes.Route;
 import io.selvedge.model.ClusterRoutes.State;
+import io.selvedge.model.RemoteCidrLimits;
 import io.selvedge.model.Subject;
 import io.selvedge.paths.ClusterPath;
 import io.selvedge.replication.trust.ClusterSetView;
@@ -138,8 +139,10 @@ public record RemoteClusterStatus(
                             .formatted(set.host());
         } else if (membership == Membership.REJECTED) {
             fix =
-                    "run 'selvedge cluster remove %s' on host %s, and let the cluster join with pod CIDRs that overlap no other cluster"
-                            .formatted(name, set.host());
+                    RemoteCidrLimits.fix(
+                            problem,
+                            "run 'selvedge cluster remove %s' on host %s, and let the cluster join with pod CIDRs that overlap no other cluster"
+                                    .formatted(name, set.host()));
         } else {
             fix = inviteFix(set.host(), name);
         }

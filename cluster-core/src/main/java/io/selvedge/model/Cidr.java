@@ -4,6 +4,7 @@ package io.selvedge.model;
 
 import java.math.BigInteger;
 import java.util.Collection;
+import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -76,6 +77,16 @@ public record Cidr(IpAddress base, int length) implements Comparable<Cidr> {
 
     public boolean overlaps(Cidr other) {
         return contains(other) || other.contains(this);
+    }
+
+    /** Returns a prefix that overlaps this prefix, or null. The set must have no overlaps. */
+    public @Nullable Cidr overlapIn(NavigableSet<Cidr> disjoint) {
+        var below = disjoint.floor(this);
+        if (below != null && overlaps(below)) {
+            return below;
+        }
+        var above = disjoint.ceiling(this);
+        return above != null && overlaps(above) ? above : null;
     }
 
     /** Returns the intersection of two sets of prefixes. */

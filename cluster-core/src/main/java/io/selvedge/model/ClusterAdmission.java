@@ -26,6 +26,8 @@ import java.util.regex.Pattern;
  *     is the name of an edge or {@link #CLOUD_MEMBER}.
  * @param removed whether the membership has ended. The pod CIDRs then stay unreachable, so that
  *     packets for them do not leave a node unencrypted.
+ * @param retainedCidrs the pod CIDRs that the cluster had earlier, which stay unreachable for the
+ *     same reason. They give the cluster no rights.
  */
 public record ClusterAdmission(
         String name,
@@ -35,7 +37,8 @@ public record ClusterAdmission(
         Cidr controlCidr,
         SortedSet<String> exportNamespaces,
         SortedMap<String, SortedSet<String>> communities,
-        boolean removed)
+        boolean removed,
+        SortedSet<Cidr> retainedCidrs)
         implements Payload {
 
     /** The range of all control addresses, from the reserved class E (RFC 1112, section 4). */
@@ -49,10 +52,18 @@ public record ClusterAdmission(
      */
     public static final int MAX_POD_CIDRS = 16;
 
+    /** The limit on the retained CIDRs of a cluster, and on the pod CIDRs that nodes block. */
+    public static final int MAX_BLOCKED_CIDRS = 32;
+
+    /** The limit on the admissions that a node processes, which is the number of control CIDRs. */
+    public static final int MAX_CLUSTERS = (int) CONTROL_RANGE.blocks(CONTROL_LENGTH);
+
     /** The Community member that represents all cloud pods of a cluster, as in FabEdge. */
     public static final String CLOUD_MEMBER = "connector";
 
     private static final Pattern LABEL = Pattern.compile("[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?");
+    private static final Pattern OBJECT_NAME = Pattern.compile("[-.a-z0-9]+");
+    private static final int MAX_OBJECT_NAME = 253;
 
     public ClusterAdmission {
         requireLabel("cluster", name);
@@ -61,6 +72,12 @@ public record ClusterAdmission(
                     "the control CIDR must be a /%d in %s, got %s"
                             .formatted(CONTROL_LENGTH, CONTROL_RANGE, controlCidr));
         }
+        exportNamespaces.forEach(namespace -> requireName("namespace", namespace, MAX_OBJECT_NAME));
+        communities.forEach((community, members) -> {
+            requireName("Community", community, ClusterSetIntent.MAX_COMMUNITY_NAME);
+            members.forEach(member -> requireName("Community member", member, MAX_OBJECT_NAME));
+        });
+        retainedCidrs = Collections.unmodifiableSortedSet(new TreeSet<>(retainedCidrs));
         podCidrs = Collections.unmodifiableSortedSet(new TreeSet<>(podCidrs));
         reservedCidrs = Collections.unmodifiableSortedSet(new TreeSet<>(reservedCidrs));
         exportNamespaces = Collections.unmodifiableSortedSet(new TreeSet<>(exportNamespaces));
@@ -68,6 +85,37 @@ public record ClusterAdmission(
         communities.forEach((community, members) ->
                 copy.put(community, Collections.unmodifiableSortedSet(new TreeSet<>(members))));
         communities = Collections.unmodifiableSortedMap(copy);
+    }
+
+    /** Creates the admission of a cluster that has never given up a pod CIDR. */
+    public ClusterAdmission(
+            String name,
+            RecordPublicKey root,
+            SortedSet<Cidr> podCidrs,
+            SortedSet<Cidr> reservedCidrs,
+            Cidr controlCidr,
+            SortedSet<String> exportNamespaces,
+            SortedMap<String, SortedSet<String>> communities,
+            boolean removed) {
+        this(
+                name,
+                root,
+                podCidrs,
+                reservedCidrs,
+                controlCidr,
+                exportNamespaces,
+                communities,
+                removed,
+                new TreeSet<>());
+    }
+
+    /** The names reach journals, conditions and terminals of clusters that did not choose them. */
+    private static void requireName(String kind, String name, int maxLength) {
+        if (name.length() > maxLength || !OBJECT_NAME.matcher(name).matches()) {
+            throw new IllegalArgumentException(
+                    "the name of a %s must have at most %d lower-case letters, digits, '-' and '.'"
+                            .formatted(kind, maxLength));
+        }
     }
 
     private static void requireLabel(String kind, String name) {

@@ -16,12 +16,26 @@ import java.util.TreeSet;
  * @param retainedCidrs the pod CIDRs of the other clusters from memberships that have ended. Nodes
  *     keep them unreachable, because pods may still send to them. They remain listed after another
  *     join, because a node receives this record before the admissions.
+ * @param allowedCidrs see {@link ClusterSetIntent#remoteCidrs}
+ * @param nodeCidrs see {@link ClusterSetIntent#nodeCidrs}
  */
 public record ClusterMembership(
-        String host, RecordPublicKey hostRoot, boolean active, SortedSet<Cidr> retainedCidrs)
+        String host,
+        RecordPublicKey hostRoot,
+        boolean active,
+        SortedSet<Cidr> retainedCidrs,
+        SortedSet<Cidr> allowedCidrs,
+        SortedSet<Cidr> nodeCidrs)
         implements Payload {
     public ClusterMembership {
         retainedCidrs = Collections.unmodifiableSortedSet(new TreeSet<>(retainedCidrs));
+        allowedCidrs = Collections.unmodifiableSortedSet(new TreeSet<>(allowedCidrs));
+        nodeCidrs = Collections.unmodifiableSortedSet(new TreeSet<>(nodeCidrs));
+    }
+
+    public ClusterMembership(
+            String host, RecordPublicKey hostRoot, boolean active, SortedSet<Cidr> retainedCidrs) {
+        this(host, hostRoot, active, retainedCidrs, new TreeSet<>(), new TreeSet<>());
     }
 
     public ClusterMembership(String host, RecordPublicKey hostRoot, boolean active) {

@@ -36,6 +36,11 @@ public record ClusterProfile(
     /** The limit on embedded records, each of which costs a signature verification. */
     public static final int MAX_TRUST_RECORDS = 32;
 
+    /** The limit on the prefixes of all cloud pods, because nodes pair the prefixes of clusters. */
+    public static final int MAX_CLOUD_PREFIXES = 256;
+
+    public static final int MAX_EDGE_PREFIXES = 16;
+
     /**
      * A connector, which terminates the tunnels to other clusters and publishes exported Services.
      *
@@ -92,6 +97,13 @@ public record ClusterProfile(
         members.forEach((member, cidrs) ->
                 copy.put(member, Collections.unmodifiableSortedSet(new TreeSet<>(cidrs))));
         members = Collections.unmodifiableSortedMap(copy);
+    }
+
+    /** Returns the number of a member's prefixes that nodes use. The others remain blocked. */
+    public static int maxPrefixes(String member) {
+        return member.equals(ClusterAdmission.CLOUD_MEMBER)
+                ? MAX_CLOUD_PREFIXES
+                : MAX_EDGE_PREFIXES;
     }
 
     /** Returns the subject under which a cluster publishes its profile. */

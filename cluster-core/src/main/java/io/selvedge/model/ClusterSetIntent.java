@@ -15,6 +15,7 @@ import java.util.TreeSet;
  * @param region the region of this cluster, or empty
  * @param nodeCidrs the declared ranges of this cluster's host addresses, which the pod CIDRs of
  *     other clusters must not overlap
+ * @param remoteCidrs the ranges in which other clusters may have pods; if empty, the private ranges
  * @param clusters the Cluster objects by name, which may include this cluster
  * @param communities the members of each Community that lists a member of another cluster. Members
  *     are written as {@code cluster.edge} or {@code cluster.connector}.
@@ -26,6 +27,7 @@ public record ClusterSetIntent(
         String zone,
         String region,
         SortedSet<Cidr> nodeCidrs,
+        SortedSet<Cidr> remoteCidrs,
         SortedMap<String, DeclaredCluster> clusters,
         SortedMap<String, SortedSet<String>> communities,
         SortedSet<String> deletedNodes,
@@ -35,6 +37,7 @@ public record ClusterSetIntent(
             new ClusterSetIntent(
                     "",
                     "",
+                    new TreeSet<>(),
                     new TreeSet<>(),
                     new TreeMap<>(),
                     new TreeMap<>(),
@@ -49,6 +52,7 @@ public record ClusterSetIntent(
 
     public ClusterSetIntent {
         nodeCidrs = Collections.unmodifiableSortedSet(new TreeSet<>(nodeCidrs));
+        remoteCidrs = Collections.unmodifiableSortedSet(new TreeSet<>(remoteCidrs));
         clusters = Collections.unmodifiableSortedMap(new TreeMap<>(clusters));
         communities = Collections.unmodifiableSortedMap(new TreeMap<>(communities));
         deletedNodes = Collections.unmodifiableSortedSet(new TreeSet<>(deletedNodes));
@@ -71,6 +75,6 @@ public record ClusterSetIntent(
 
     public ClusterSetIntent withRecords(SortedMap<String, Payload> desired) {
         return new ClusterSetIntent(
-                zone, region, nodeCidrs, clusters, communities, deletedNodes, desired);
+                zone, region, nodeCidrs, remoteCidrs, clusters, communities, deletedNodes, desired);
     }
 }

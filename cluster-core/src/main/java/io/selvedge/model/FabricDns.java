@@ -41,6 +41,14 @@ public record FabricDns(SortedMap<String, List<String>> forwards, boolean kubeDn
         forwards = Collections.unmodifiableSortedMap(copy);
     }
 
+    /** Returns the addresses of all upstream servers. */
+    public List<IpAddress> serverAddresses() {
+        return forwards.values().stream()
+                .flatMap(List::stream)
+                .map(server -> parseServer(server).address())
+                .toList();
+    }
+
     /** Returns whether the text is a lower-case domain name without a trailing dot. */
     public static boolean isZone(String text) {
         return text.length() <= MAX_ZONE_LENGTH && ZONE.matcher(text).matches();

@@ -34,6 +34,8 @@ final class ClusterSetCodec {
                 .setHostRoot(WireFields.string(membership.hostRoot().bytes()))
                 .setActive(membership.active())
                 .addAllRetainedCidrs(WireFields.cidrs(membership.retainedCidrs()))
+                .addAllAllowedCidrs(WireFields.cidrs(membership.allowedCidrs()))
+                .addAllNodeCidrs(WireFields.cidrs(membership.nodeCidrs()))
                 .build();
     }
 
@@ -43,7 +45,9 @@ final class ClusterSetCodec {
                 new RecordPublicKey(
                         WireFields.bytes("membership.host_root", proto.getHostRoot(), 32)),
                 proto.getActive(),
-                WireFields.cidrs("membership.retained_cidrs", proto.getRetainedCidrsList()));
+                WireFields.cidrs("membership.retained_cidrs", proto.getRetainedCidrsList()),
+                WireFields.cidrs("membership.allowed_cidrs", proto.getAllowedCidrsList()),
+                WireFields.cidrs("membership.node_cidrs", proto.getNodeCidrsList()));
     }
 
     static ClusterAdmissionProto admission(ClusterAdmission admission) {
@@ -53,6 +57,7 @@ final class ClusterSetCodec {
                         .setRoot(WireFields.string(admission.root().bytes()))
                         .addAllPodCidrs(WireFields.cidrs(admission.podCidrs()))
                         .addAllReservedCidrs(WireFields.cidrs(admission.reservedCidrs()))
+                        .addAllRetainedCidrs(WireFields.cidrs(admission.retainedCidrs()))
                         .setControlCidr(WireFields.cidr(admission.controlCidr()))
                         .addAllExportNamespaces(admission.exportNamespaces())
                         .setRemoved(admission.removed());
@@ -70,6 +75,7 @@ final class ClusterSetCodec {
         var root = new RecordPublicKey(WireFields.bytes("admission.root", proto.getRoot(), 32));
         var pods = WireFields.cidrs("admission.pod_cidrs", proto.getPodCidrsList());
         var reserved = WireFields.cidrs("admission.reserved_cidrs", proto.getReservedCidrsList());
+        var retained = WireFields.cidrs("admission.retained_cidrs", proto.getRetainedCidrsList());
         var control = WireFields.cidr("admission.control_cidr", proto.getControlCidr());
         var namespaces =
                 WireFields.set(
@@ -96,7 +102,8 @@ final class ClusterSetCodec {
                                 control,
                                 namespaces,
                                 communities,
-                                proto.getRemoved()));
+                                proto.getRemoved(),
+                                retained));
     }
 
     static ClusterProfileProto profile(ClusterProfile profile) {

@@ -315,7 +315,8 @@ public final class Arbitraries {
     }
 
     private static Arbitrary<ClusterMembership> memberships() {
-        return Combinators.combine(names(), recordKeys(), flags(), sets(cidrs()))
+        return Combinators.combine(
+                        names(), recordKeys(), flags(), sets(cidrs()), sets(cidrs()), sets(cidrs()))
                 .as(ClusterMembership::new);
     }
 
@@ -336,7 +337,19 @@ public final class Arbitraries {
                         sets(names()),
                         communities,
                         flags())
-                .as(ClusterAdmission::new);
+                .flatAs((name, root, pods, reserved, cidr, namespaces, shared, removed) ->
+                        sets(cidrs())
+                                .map(retained ->
+                                        new ClusterAdmission(
+                                                name,
+                                                root,
+                                                pods,
+                                                reserved,
+                                                cidr,
+                                                namespaces,
+                                                shared,
+                                                removed,
+                                                retained)));
     }
 
     private static Arbitrary<ClusterProfile> profiles() {

@@ -6,7 +6,6 @@ import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.Scope;
 import io.selvedge.ratelimit.RecordQuota;
 import io.selvedge.replication.trust.ClusterSetRules;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,11 +14,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ClusterSetQuotas {
     private final ClusterSetRules rules;
-    private final Set<RecordPublicKey> remoteWriters;
 
     public ClusterSetQuotas(ClusterSetRules rules) {
         this.rules = rules;
-        this.remoteWriters = rules.remoteWriters();
     }
 
     /**
@@ -46,9 +43,5 @@ public final class ClusterSetQuotas {
 
     boolean isReplicated(Scope scope) {
         return rules.isReplicated(scope);
-    }
-
-    boolean isRemote(RecordPublicKey writer) {
-        return remoteWriters.contains(writer);
     }
 }

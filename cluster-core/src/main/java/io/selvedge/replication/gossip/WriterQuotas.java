@@ -67,10 +67,6 @@ final class WriterQuotas {
         return record.scope().spansClusters() && !isAuthority(record.header().writer());
     }
 
-    private boolean isRemote(RecordPublicKey writer) {
-        return clusterSet != null && clusterSet.isRemote(writer);
-    }
-
     /**
      * Returns the reason why a record exceeds its writer's quota, or null if it does not. Does not
      * charge the quota.
@@ -79,7 +75,7 @@ final class WriterQuotas {
             SignedRecord record, @Nullable RecordVersionEntries stored, Instant now) {
         var writer = record.header().writer();
         var assigned = assigned(record);
-        if (assigned == null && (record.scope().spansClusters() || isRemote(writer))) {
+        if (assigned == null && record.scope().spansClusters()) {
             return RejectionReason.DELETED;
         }
         var quota = assigned == null ? RecordQuota.UNKNOWN_WRITER : assigned;
@@ -129,17 +125,16 @@ final class WriterQuotas {
     }
 
     /**
-     * Returns the total size of the records from unknown writers. The value is cached until the
-     * records change, so that flooding a full store is cheap to reject.
+     * Returns the total size of the records from unknown writers in the scopes within this cluster.
+     * The value is cached until the records change, so that flooding a full store is cheap to
+     * reject.
      */
     private long unknownBytes() {
         if (countedRevision != records.revision()) {
             unknownBytes =
                     records.usages().stream()
-                            .filter(usage ->
-                                    quotaOf.apply(usage.writer()) == null
-                                            && !isRemote(usage.writer()))
-                            .mapToLong(WriterStorageUsage.Usage::bytes)
+                            .filter(usage -> quotaOf.apply(usage.writer()) == null)
+                            .mapToLong(WriterStorageUsage.Usage::localBytes)
                             .sum();
             countedRevision = records.revision();
         }

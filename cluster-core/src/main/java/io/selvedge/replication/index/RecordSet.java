@@ -444,7 +444,7 @@ public final class RecordSet {
                 .forEach(indexed -> removeEntry(index, indexed));
         for (var indexed : newEntries) {
             if (!oldEntries.contains(indexed)) {
-                index.add(indexed.withSharedKey(writers.add(indexed)));
+                index.add(indexed.withSharedKey(writers.add(index.scope(), indexed)));
                 bodiesOnHeap.put(indexed.hash(), record);
                 size++;
                 bytes += indexed.size();
@@ -465,7 +465,7 @@ public final class RecordSet {
     private void removeEntry(ScopeIndex index, IndexEntry indexed) {
         index.remove(indexed);
         bodiesOnHeap.remove(indexed.hash());
-        writers.remove(indexed);
+        writers.remove(index.scope(), indexed);
         size--;
         bytes -= indexed.size();
     }

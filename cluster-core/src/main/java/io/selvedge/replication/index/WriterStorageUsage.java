@@ -3,6 +3,7 @@
 package io.selvedge.replication.index;
 
 import io.selvedge.model.RecordPublicKey;
+import io.selvedge.model.Scope;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
@@ -12,15 +13,24 @@ import java.util.Map;
 public final class WriterStorageUsage {
     private final Map<RecordPublicKey, Usage> usages = new HashMap<>();
 
-    /** The number and total size of one writer's stored records. */
-    public record Usage(RecordPublicKey writer, int records, long bytes) {
-        private Usage plus(IndexEntry entry, int sign) {
-            return new Usage(writer, records + sign, bytes + sign * (long) entry.size());
+    /**
+     * The number and total size of one writer's stored records.
+     *
+     * @param localBytes the part of {@code bytes} in the scopes that do not span clusters
+     */
+    public record Usage(RecordPublicKey writer, int records, long bytes, long localBytes) {
+        private Usage plus(Scope scope, IndexEntry entry, int sign) {
+            long size = sign * (long) entry.size();
+            return new Usage(
+                    writer,
+                    records + sign,
+                    bytes + size,
+                    scope.spansClusters() ? localBytes : localBytes + size);
         }
     }
 
     Usage of(RecordPublicKey writer) {
-        return usages.getOrDefault(writer, new Usage(writer, 0, 0));
+        return usages.getOrDefault(writer, new Usage(writer, 0, 0, 0));
     }
 
     /** Returns a read-only view of the usage of all writers. */
@@ -32,14 +42,14 @@ public final class WriterStorageUsage {
      * Adds a record to its writer's usage. Returns the canonical instance of the writer's key,
      * which all its index entries share.
      */
-    RecordPublicKey add(IndexEntry entry) {
-        var usage = of(entry.writer()).plus(entry, 1);
+    RecordPublicKey add(Scope scope, IndexEntry entry) {
+        var usage = of(entry.writer()).plus(scope, entry, 1);
         usages.put(usage.writer(), usage);
         return usage.writer();
     }
 
-    void remove(IndexEntry entry) {
-        var usage = of(entry.writer()).plus(entry, -1);
+    void remove(Scope scope, IndexEntry entry) {
+        var usage = of(entry.writer()).plus(scope, entry, -1);
         if (usage.records() == 0) {
             usages.remove(usage.writer());
         } else {

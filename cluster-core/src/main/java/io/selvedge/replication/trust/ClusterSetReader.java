@@ -8,6 +8,7 @@ import io.selvedge.model.ClusterMembership;
 import io.selvedge.model.ClusterProfile;
 import io.selvedge.model.Payload;
 import io.selvedge.model.RecordPublicKey;
+import io.selvedge.model.RemoteCidrLimits;
 import io.selvedge.model.Scope;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.EmbeddedTrust;
@@ -15,6 +16,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -27,36 +29,29 @@ import org.jspecify.annotations.Nullable;
 final class ClusterSetReader {
     private static final Scope FABRIC = new Scope.Fabric();
 
-    /** The unspecified, loopback, link-local and multicast ranges, which never contain pods. */
-    private static final List<Cidr> SPECIAL_RANGES =
-            Stream.of(
-                            "0.0.0.0/8",
-                            "127.0.0.0/8",
-                            "169.254.0.0/16",
-                            "224.0.0.0/4",
-                            "::/127",
-                            "fe80::/10",
-                            "ff00::/8")
-                    .map(Cidr::parse)
-                    .toList();
-
     /** The form of a zone or region, which appears in Kubernetes objects and on terminals. */
     private static final Pattern TOPOLOGY = Pattern.compile("[-A-Za-z0-9_.]{0,63}");
 
     private final Map<Scope, List<DecodedRecord>> stored;
     private final Payload.FabricSettings settings;
-    private final SortedSet<Cidr> localRanges;
+    private final RemoteCidrLimits limits;
     private final SortedMap<String, TrustedCluster> clusters = new TreeMap<>();
     private final SortedSet<Cidr> remoteCidrs = new TreeSet<>();
     private final SortedMap<String, String> problems = new TreeMap<>();
     private final Map<String, ClusterAdmission> admitted = new TreeMap<>();
     private final Map<String, TrustedAuthorities> authorities = new TreeMap<>();
 
+    /** The names of the trusted clusters by pod CIDR and control CIDR. The keys never overlap. */
+    private final NavigableMap<Cidr, String> owners = new TreeMap<>();
+
     private ClusterSetReader(
-            Map<Scope, List<DecodedRecord>> stored, Payload.FabricSettings settings) {
+            Map<Scope, List<DecodedRecord>> stored,
+            Payload.FabricSettings settings,
+            ClusterMembership membership) {
         this.stored = stored;
         this.settings = settings;
-        this.localRanges = localRanges(settings);
+        this.limits =
+                RemoteCidrLimits.of(settings, membership.allowedCidrs(), membership.nodeCidrs());
     }
 
     static ClusterSetRules read(
@@ -70,8 +65,11 @@ final class ClusterSetReader {
         if (settings == null || membership == null) {
             return ClusterSetRules.NONE;
         }
-        var reader = new ClusterSetReader(stored, settings.payload());
-        reader.failClosed(membership.payload().retainedCidrs());
+        var reader = new ClusterSetReader(stored, settings.payload(), membership.payload());
+        // This cluster's own authority has listed these CIDRs, so they were allowed at that time.
+        membership.payload().retainedCidrs().stream()
+                .filter(cidr -> !reader.limits.overlapsLocal(cidr))
+                .forEach(reader.remoteCidrs::add);
         var clusterSet =
                 membership.payload().active()
                         ? reader.read(membership.payload(), root)
@@ -101,7 +99,8 @@ final class ClusterSetReader {
 
     private void failClosed(SortedSet<Cidr> cidrs) {
         cidrs.stream()
-                .filter(cidr -> localRanges.stream().noneMatch(cidr::overlaps))
+                .limit(ClusterAdmission.MAX_BLOCKED_CIDRS)
+                .filter(limits::permits)
                 .forEach(remoteCidrs::add);
     }
 
@@ -126,7 +125,20 @@ final class ClusterSetReader {
                         (a, b) -> a.compareTo(b) <= 0 ? a : b);
             }
         }
+        var names = new TreeSet<>(List.of(settings.cluster(), membership.host()));
+        names.retainAll(byName.keySet());
+        for (var name : byName.keySet()) {
+            if (names.size() == ClusterAdmission.MAX_CLUSTERS && !names.contains(name)) {
+                problems.put(
+                        name,
+                        "host %s has published %d admissions, but nodes process only %d"
+                                .formatted(membership.host(), byName.size(), names.size()));
+                break;
+            }
+            names.add(name);
+        }
         return byName.values().stream()
+                .filter(each -> names.contains(each.payload().name()))
                 .sorted(Comparator.comparing(each -> each.payload().controlCidr()))
                 .toList();
     }
@@ -157,10 +169,11 @@ final class ClusterSetReader {
         admitted.put(name, admission);
         authorities.putIfAbsent(name, trust);
         boolean remote = !name.equals(settings.cluster());
-        var conflict = remote ? conflictWithThisCluster(admission) : null;
+        var conflict = remote ? limits.violation(name, admission.podCidrs()) : null;
         if (remote) {
             // A conflict in one CIDR must not let packets for the other CIDRs leave unencrypted.
             failClosed(admission.podCidrs());
+            failClosed(admission.retainedCidrs());
         }
         var problem =
                 admission.removed()
@@ -185,6 +198,7 @@ final class ClusterSetReader {
                 Stream.concat(
                         Stream.of(claim.toTrusted().record()),
                         Stream.ofNullable(profile).map(each -> each.toTrusted().record()));
+        claimedCidrs(admission).forEach(cidr -> owners.put(cidr, name));
         clusters.put(
                 name,
                 new TrustedCluster(
@@ -194,25 +208,10 @@ final class ClusterSetReader {
                         records.toList()));
     }
 
-    /**
-     * Returns the ranges that no other cluster may have. They include the connectors' addresses,
-     * because an edge that cannot reach a connector could not receive a corrected admission.
-     */
-    private static SortedSet<Cidr> localRanges(Payload.FabricSettings settings) {
-        var ranges = new TreeSet<>(settings.clusterCidrs());
-        ranges.addAll(settings.serviceCidrs());
-        ranges.add(settings.fabricCidr());
-        ranges.add(ClusterAdmission.CONTROL_RANGE);
-        ranges.addAll(SPECIAL_RANGES);
-        settings.connectors()
-                .values()
-                .forEach(addresses -> addresses.forEach(address -> ranges.add(address.asCidr())));
-        return ranges;
-    }
-
-    private @Nullable String conflictWithThisCluster(ClusterAdmission admission) {
-        var common = Cidr.intersection(admission.podCidrs(), localRanges);
-        return common.isEmpty() ? null : overlap(common, settings.cluster());
+    private static SortedSet<Cidr> claimedCidrs(ClusterAdmission admission) {
+        var cidrs = new TreeSet<>(admission.podCidrs());
+        cidrs.add(admission.controlCidr());
+        return Cidr.merged(cidrs);
     }
 
     /**
@@ -224,35 +223,31 @@ final class ClusterSetReader {
             return "the cluster has %d pod CIDRs, but the limit is %d"
                     .formatted(admission.podCidrs().size(), ClusterAdmission.MAX_POD_CIDRS);
         }
-        for (var other : clusters.values()) {
-            var common = Cidr.intersection(admission.podCidrs(), other.admission().podCidrs());
-            if (admission.controlCidr().equals(other.admission().controlCidr())) {
-                common.add(admission.controlCidr());
-            }
-            if (!common.isEmpty()) {
-                return overlap(common, other.name());
+        for (var cidr : claimedCidrs(admission)) {
+            var other = cidr.overlapIn(owners.navigableKeySet());
+            if (other != null) {
+                return "the cluster's CIDRs overlap those of cluster %s in %s"
+                        .formatted(owners.get(other), cidr.contains(other) ? other : cidr);
             }
         }
         return null;
     }
 
-    private static String overlap(SortedSet<Cidr> common, String other) {
-        return "the cluster's CIDRs overlap those of cluster %s in %s"
-                .formatted(other, common.first());
-    }
-
     /**
-     * Returns a profile without the prefixes that are outside the cluster's pod CIDRs, and without
-     * an invalid zone or region.
+     * Returns a profile without the prefixes that are outside the cluster's pod CIDRs or exceed a
+     * member's limit, and without an invalid zone or region.
      */
     private static ClusterProfile permitted(ClusterProfile profile, ClusterAdmission admission) {
         var members = new TreeMap<String, SortedSet<Cidr>>();
-        var limits = Cidr.merged(admission.podCidrs());
+        var ranges = Cidr.merged(admission.podCidrs());
         profile.members()
                 .forEach((member, cidrs) -> {
                     var permitted = new TreeSet<>(cidrs);
                     permitted.removeIf(
-                            cidr -> limits.stream().noneMatch(limit -> limit.contains(cidr)));
+                            cidr -> ranges.stream().noneMatch(range -> range.contains(cidr)));
+                    while (permitted.size() > ClusterProfile.maxPrefixes(member)) {
+                        permitted.removeLast();
+                    }
                     members.put(member, permitted);
                 });
         return new ClusterProfile(

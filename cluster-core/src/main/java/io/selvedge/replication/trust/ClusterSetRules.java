@@ -12,7 +12,6 @@ import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.EmbeddedTrust;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -159,22 +158,6 @@ public final class ClusterSetRules {
                 .filter(cluster -> cluster.profile() != null)
                 .forEach(cluster -> scopes.add(new Scope.OfExports(cluster.name())));
         return scopes.stream().filter(mayRead).toList();
-    }
-
-    /** Returns the keys of the authorities and connectors of all other clusters. */
-    public Set<RecordPublicKey> remoteWriters() {
-        var keys = new HashSet<RecordPublicKey>();
-        authorities.forEach((name, trust) -> {
-            if (!name.equals(clusterSet.self())) {
-                keys.addAll(trust.unconstrained());
-            }
-        });
-        for (var cluster : clusterSet.clusters().values()) {
-            if (!cluster.name().equals(clusterSet.self())) {
-                cluster.connectors().forEach(connector -> keys.add(connector.recordKey()));
-            }
-        }
-        return keys;
     }
 
     /**

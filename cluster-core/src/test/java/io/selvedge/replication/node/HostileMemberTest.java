@@ -25,6 +25,7 @@ import io.selvedge.replication.gossip.SignedDatagram;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.Signer;
 import io.selvedge.testing.TestCluster;
+import io.selvedge.testing.TestKeys;
 import io.selvedge.wire.GossipMessage;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -181,6 +182,34 @@ class HostileMemberTest {
         network.hosts().forEach(host -> host.everStored.clear());
 
         assertNeverStored(old.toArray(SignedRecord[]::new));
+    }
+
+    @Test
+    void cannotDelayTheRecordsOfALocalKeyByNamingItAsAConnector() {
+        var victim = TestKeys.signer(77);
+        var old = SUZHOU.profile();
+        var connector = old.connectors().getFirst();
+        var named =
+                new ClusterProfile.Connector(
+                        "cloud2", victim.key(), connector.ikeKey(), 11, List.of(), 0);
+        var profile =
+                new ClusterProfile(
+                        "", "", old.trust(), List.of(connector, named), old.members(), false);
+        network.connector(SUZHOU).publish(SUZHOU.sign(SUZHOU.authority(), profile, 2));
+        network.run(4);
+        assertThat(network.connector(SHANGHAI).clusterSet().clusters().get("suzhou"))
+                .matches(cluster -> cluster.hasConnector(victim.key()));
+
+        var early =
+                victim.sign(
+                        new Subject("shanghai", "key:" + TestKeys.signer(78).key().hex()),
+                        new Scope.Fabric(),
+                        LATEST,
+                        new Payload.Revocation(TestKeys.signer(78).key(), "lost"));
+        network.edge(SHANGHAI).publish(early);
+        network.run(4);
+
+        assertThat(network.connector(SHANGHAI).everStored).contains(early);
     }
 
     @Test

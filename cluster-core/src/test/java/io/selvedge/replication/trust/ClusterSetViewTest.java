@@ -6,22 +6,32 @@ import static io.selvedge.testing.TestCluster.BEIJING;
 import static io.selvedge.testing.TestCluster.SHANGHAI;
 import static io.selvedge.testing.TestCluster.SUZHOU;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.ClusterAdmission;
+import io.selvedge.model.ClusterMembership;
 import io.selvedge.model.ClusterProfile;
+import io.selvedge.model.ConnectorPorts;
+import io.selvedge.model.FabricDns;
+import io.selvedge.model.Payload;
 import io.selvedge.model.RecordSlot;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
+import io.selvedge.model.Subject;
 import io.selvedge.replication.record.RecordVerifier;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.testing.TestCluster;
 import io.selvedge.testing.TestKeys;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
@@ -181,6 +191,152 @@ class ClusterSetViewTest {
             assertThat(view().clusters()).containsOnlyKeys("beijing", "shanghai");
             assertThat(view().remoteCidrs()).containsExactly(BEIJING.podCidr(), SUZHOU.podCidr());
         }
+    }
+
+    @Test
+    void neitherRoutesNorBlocksPublicPrefixesWithoutConsent() {
+        long version = 2;
+        for (var cidr : List.of("8.8.8.0/24", "172.0.0.0/8", "2001:db8:0:0:0:0:0:0/32")) {
+            store(
+                    BEIJING.admit(
+                            changed(SUZHOU.admission("all"), Cidr.parse(cidr), false), version++));
+            assertOnlySuzhouIsIgnored();
+            assertThat(view().problems().get("suzhou")).contains(cidr, "spec.remoteCIDRs");
+
+            store(
+                    BEIJING.admit(
+                            changed(SUZHOU.admission("all"), Cidr.parse(cidr), true), version++));
+            assertOnlySuzhouIsIgnored();
+        }
+    }
+
+    @Test
+    void remoteCidrsReplaceThePrivateRangesButNeverIncludeNodeCidrs() {
+        storeMembership(2, List.of(BEIJING.podCidr()), List.of());
+        assertOnlySuzhouIsIgnored();
+
+        storeMembership(3, List.of(Cidr.parse("0.0.0.0/0")), List.of(SUZHOU.pods(9)));
+        assertOnlySuzhouIsIgnored();
+        assertThat(view().problems().get("suzhou")).contains("10.102.9.0/24", "uses itself");
+
+        store(BEIJING.admit(changed(SUZHOU.admission("all"), Cidr.parse("11.0.0.0/8"), false), 2));
+        assertThat(view().problems()).isEmpty();
+        assertThat(view().remoteCidrs()).contains(Cidr.parse("11.0.0.0/8"));
+    }
+
+    @Test
+    void hostCannotCaptureApiServersCloudHostsOrDnsServers() {
+        var address = SUZHOU.pods(9).address(1);
+        var cni = CloudNetwork.Cni.FLANNEL;
+        var withHost =
+                new CloudNetwork(cni, new TreeSet<>(), new TreeMap<>(Map.of(address, address)));
+        var withApiServer =
+                new CloudNetwork(
+                        cni, new TreeSet<>(), new TreeMap<>(), new TreeMap<>(Map.of(address, 443)));
+        var dns = new FabricDns(new TreeMap<>(Map.of(".", List.of(address + ":54"))), false);
+
+        storeSettings(2, withHost, FabricDns.DEFAULT);
+        assertOnlySuzhouIsIgnored();
+        storeSettings(3, withApiServer, FabricDns.DEFAULT);
+        assertOnlySuzhouIsIgnored();
+        storeSettings(4, CloudNetwork.NONE, dns);
+        assertOnlySuzhouIsIgnored();
+    }
+
+    @Test
+    void processesALimitedNumberOfAdmissionsIncludingItsOwnAndTheHosts() {
+        var all = new ArrayList<>(records.values().stream().flatMap(r -> r.decode().stream()).toList());
+        var old = SUZHOU.admission();
+        for (int i = 0; i < 1_030; i++) {
+            var admission =
+                    new ClusterAdmission(
+                            "a%04d".formatted(i),
+                            old.root(),
+                            new TreeSet<>(List.of(Cidr.parse("172.16.0.0/12").block(24, 2L * i))),
+                            old.reservedCidrs(),
+                            old.controlCidr(),
+                            old.exportNamespaces(),
+                            old.communities(),
+                            false);
+            all.add(BEIJING.admit(admission, 1).decode().orElseThrow());
+        }
+        var view = View.of(all, SHANGHAI.root().key()).clusterSet();
+
+        assertThat(view.clusters()).containsOnlyKeys("a0000", "beijing", "shanghai");
+        assertThat(view.remoteCidrs()).hasSize(1_023);
+        assertThat(view.problems().get("a1022"))
+                .contains("1033 admissions, but nodes process only 1024");
+    }
+
+    @Test
+    void admissionRejectsInvalidNames() {
+        var old = SUZHOU.admission();
+        for (var names :
+                List.of(
+                        List.of("a\nb", "edge1", "shop"),
+                        List.of("a".repeat(181), "edge1", "shop"),
+                        List.of("all", "edge 1", "shop"),
+                        List.of("all", "edge1", "Shop"))) {
+            assertThatThrownBy(() ->
+                            new ClusterAdmission(
+                                    old.name(),
+                                    old.root(),
+                                    old.podCidrs(),
+                                    old.reservedCidrs(),
+                                    old.controlCidr(),
+                                    new TreeSet<>(List.of(names.get(2))),
+                                    new TreeMap<>(
+                                            Map.of(
+                                                    names.get(0),
+                                                    new TreeSet<>(List.of(names.get(1))))),
+                                    false))
+                    .hasMessageContaining("lower-case letters");
+        }
+    }
+
+    private void assertOnlySuzhouIsIgnored() {
+        assertThat(view().clusters()).containsOnlyKeys("beijing", "shanghai");
+        assertThat(view().remoteCidrs()).containsExactly(BEIJING.podCidr());
+    }
+
+    private void storeMembership(long version, List<Cidr> allowed, List<Cidr> nodeCidrs) {
+        storeLocal(
+                "membership",
+                version,
+                new ClusterMembership(
+                        "beijing",
+                        BEIJING.root().key(),
+                        true,
+                        new TreeSet<>(),
+                        new TreeSet<>(allowed),
+                        new TreeSet<>(nodeCidrs)));
+    }
+
+    private void storeSettings(long version, CloudNetwork cloud, FabricDns dns) {
+        storeLocal(
+                "fabric",
+                version,
+                new Payload.FabricSettings(
+                        "shanghai",
+                        new TreeSet<>(List.of(SHANGHAI.podCidr())),
+                        new TreeSet<>(),
+                        Cidr.parse("100.71.0.0/16"),
+                        new TreeMap<>(),
+                        1400,
+                        Bytes.EMPTY,
+                        cloud,
+                        ConnectorPorts.DEFAULT,
+                        dns));
+    }
+
+    private void storeLocal(String subject, long version, Payload payload) {
+        store(
+                SHANGHAI.authority()
+                        .sign(
+                                new Subject("shanghai", subject),
+                                new Scope.Fabric(),
+                                new RecordVersion(1, version),
+                                payload));
     }
 
     @Test

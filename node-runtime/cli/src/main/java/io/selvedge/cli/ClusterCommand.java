@@ -384,6 +384,9 @@ final class ClusterCommand extends CommandGroup {
                 if (!each.problem().isEmpty()) {
                     notes.append("%s: %s%n".formatted(each.name(), each.problem()));
                 }
+                if (!each.unroutedCidrs().isEmpty()) {
+                    notes.append("%s: %s%n".formatted(each.name(), each.unroutedNote()));
+                }
                 var expiry = each.tokenExpiresAt();
                 if (expiry != null) {
                     notes.append(
@@ -485,7 +488,7 @@ final class ClusterCommand extends CommandGroup {
     @Command(
             name = "release",
             description = {
-                "Stop blocking the pod CIDRs that remain from a membership that has ended.",
+                "Stop blocking the pod CIDRs of an ended membership, or that a cluster has given up.",
                 "Packets that pods still send to these CIDRs then leave the nodes unencrypted."
             },
             footer = {"  selvedge cluster release", "  selvedge cluster release shanghai"})
@@ -494,7 +497,7 @@ final class ClusterCommand extends CommandGroup {
                 paramLabel = "NAME",
                 arity = "0..1",
                 description =
-                        "On a host, the name of a removed cluster (default: the clusters of the cluster sets that this cluster has left).")
+                        "On a host, the name of a removed cluster, or of a cluster that has given up pod CIDRs (default: the clusters of the cluster sets that this cluster has left).")
         private @Nullable String name;
 
         @Override
@@ -502,8 +505,22 @@ final class ClusterCommand extends CommandGroup {
             var self = enrollment.authority().fabric();
             var store = enrollment.authority().clusterSet();
             var cluster = name;
-            if (cluster != null) {
+            if (self.equals(cluster)) {
+                var current = enrollment.effectiveIntent().fabric().clusterCidrs();
                 store.update(state -> {
+                    if (current.containsAll(state.hostedCidrs())) {
+                        throw new CommandException(
+                                ExitCode.NOT_FOUND,
+                                "%s has given up no pod CIDRs as a host; on a cluster that has left, omit the name"
+                                        .formatted(self));
+                    }
+                    return state.withHostedCidrs(current);
+                });
+                print(self, self, Stage.JOINED, "released the earlier pod CIDRs of " + self);
+                return;
+            }
+            if (cluster != null) {
+                var released = store.update(state -> {
                     var member = state.members().get(cluster);
                     if (member == null) {
                         throw new CommandException(
@@ -511,15 +528,22 @@ final class ClusterCommand extends CommandGroup {
                                 "cluster %s has never joined this cluster; on a cluster that has left, omit the name"
                                         .formatted(cluster));
                     }
-                    if (!member.removed()) {
+                    if (!member.removed() && member.retainedCidrs().isEmpty()) {
                         throw new CommandException(
                                 ExitCode.REFUSED,
-                                "cluster %s is still a member; first run 'selvedge cluster remove %s'"
+                                "cluster %s is still a member, and has given up no pod CIDRs; first run 'selvedge cluster remove %s'"
                                         .formatted(cluster, cluster));
                     }
                     return state.with(member.withCidrsReleased());
                 });
-                print(cluster, self, Stage.REMOVED, "released the pod CIDRs of cluster " + cluster);
+                boolean isActive =
+                        released.activeMembers().stream()
+                                .anyMatch(member -> member.name().equals(cluster));
+                print(
+                        cluster,
+                        self,
+                        isActive ? Stage.JOINED : Stage.REMOVED,
+                        "released the earlier pod CIDRs of cluster " + cluster);
                 return;
             }
             var state = store.read().state();

@@ -123,13 +123,15 @@ class ClusterCommandTest {
                         new TreeSet<>(),
                         null,
                         false,
-                        false);
+                        false,
+                        new TreeSet<>());
         store.update(_ ->
                 new ClusterSetState(
                                 new TreeMap<>(),
                                 new JoinedHost("wuhan", key, List.of(), true),
                                 pods,
-                                false)
+                                false,
+                                new TreeSet<>())
                         .with(member));
 
         assertThat(run(ExitCode.REFUSED, "cluster release shanghai" + config))
@@ -147,6 +149,36 @@ class ClusterCommandTest {
                                 run(ExitCode.DONE, "cluster release -o json" + config)))
                 .isEmpty();
         assertThat(store.read().state().retainedCidrs()).isEmpty();
+    }
+
+    @Test
+    void releasesTheCidrsThatAMemberOrTheHostHasGivenUp() throws IOException {
+        var config = createCluster("beijing");
+        var store = ClusterSetStore.in(temp.resolve("beijing/authority"));
+        var pods = new TreeSet<>(List.of(Cidr.parse("10.101.0.0/16")));
+        var earlier = Cidr.parse("10.102.0.0/16");
+        var member =
+                new JoinedMember(
+                        new ClusterRanges("shanghai", pods, new TreeSet<>()),
+                        RecordPublicKey.ofHex("11".repeat(32)),
+                        1,
+                        new TreeSet<>(),
+                        null,
+                        false,
+                        false,
+                        new TreeSet<>(List.of(earlier)));
+        store.update(state -> state.with(member).withHostedCidrs(member.retainedCidrs()));
+
+        run(ExitCode.DONE, "cluster release shanghai" + config);
+        assertThat(store.read().state().activeMembers())
+                .singleElement()
+                .matches(each -> each.retainedCidrs().isEmpty())
+                .matches(each -> each.ranges().podCidrs().equals(pods));
+
+        run(ExitCode.DONE, "cluster release beijing" + config);
+        assertThat(store.read().state().hostedCidrs()).isNotEmpty().doesNotContain(earlier);
+        assertThat(run(ExitCode.NOT_FOUND, "cluster release beijing" + config))
+                .contains("has given up no pod CIDRs");
     }
 
     /** Enrolls a cloud node, and returns the option that selects it. */

@@ -153,7 +153,10 @@ record ClusterObjectLoop(
                             "the cluster is in the cluster set"
                                     + (problem.isEmpty()
                                             ? ""
-                                            : ", but another join failed: " + problem));
+                                            : ", but another join failed: " + problem)
+                                    + (cluster.unroutedCidrs().isEmpty()
+                                            ? ""
+                                            : "; " + cluster.unroutedNote()));
             case STANDALONE, DECLARED, INVITED ->
                     problem.isEmpty()
                             ? new ClusterSetStatus.Condition(false, "AwaitingJoin", waiting)

@@ -5,6 +5,7 @@ package io.selvedge.enrollment;
 import io.selvedge.authority.clusterset.ClusterRanges;
 import io.selvedge.model.Intent;
 import io.selvedge.model.RecordPublicKey;
+import io.selvedge.model.RemoteCidrLimits;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.View;
 import java.io.IOException;
@@ -59,6 +60,12 @@ record AuthorityRecords(List<SignedRecord> records, View view) {
     /** Returns this cluster's ranges. The view must contain the fabric settings. */
     ClusterRanges ranges(Intent intent) {
         return ClusterRanges.of(
+                Objects.requireNonNull(view.settings()).payload(), intent.clusterSet());
+    }
+
+    /** Returns this cluster's limits for other clusters. The view must contain the settings. */
+    RemoteCidrLimits limits(Intent intent) {
+        return RemoteCidrLimits.of(
                 Objects.requireNonNull(view.settings()).payload(), intent.clusterSet());
     }
 }

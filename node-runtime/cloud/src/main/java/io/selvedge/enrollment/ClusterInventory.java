@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.enrollment;
 
+import io.selvedge.authority.clusterset.ClusterRanges;
 import io.selvedge.authority.clusterset.ClusterSetState;
 import io.selvedge.enrollment.ClusterInventoryEntry.Stage;
 import io.selvedge.model.ClusterProfile;
@@ -174,6 +175,7 @@ public final class ClusterInventory {
         var profile = trusted == null ? null : trusted.profile();
         boolean isSelf = name.equals(self);
         var host = state.isMember() ? state.host() : null;
+        var declared = host == null && !isSelf ? intent.clusterSet().clusters().get(name) : null;
         return new ClusterInventoryEntry(
                 name,
                 isSelf,
@@ -185,6 +187,9 @@ public final class ClusterInventory {
                 trusted != null
                         ? trusted.admission().podCidrs()
                         : isSelf ? new TreeSet<>(intent.fabric().clusterCidrs()) : new TreeSet<>(),
+                trusted == null || declared == null
+                        ? new TreeSet<>()
+                        : ClusterRanges.of(trusted.admission()).unrouted(declared.cidrs()),
                 isSelf ? intent.clusterSet().zone() : profile == null ? "" : profile.zone(),
                 isSelf ? intent.clusterSet().region() : profile == null ? "" : profile.region(),
                 trusted == null

@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param route the best route of this cluster's connectors; null for this cluster itself, and if
  *     the clusters need no tunnel
+ * @param unroutedCidrs the Service, fabric and node CIDRs that {@code spec.cidrs} lists
  * @param tokenExpiresAt the expiry time of the cluster's unused token, or null if it has none
  * @param problem the reason why the cluster is not joined or not trusted, with the fix; or empty
  */
@@ -24,6 +25,7 @@ public record ClusterInventoryEntry(
         Stage stage,
         ClusterRoutes.@Nullable State route,
         SortedSet<Cidr> podCidrs,
+        SortedSet<Cidr> unroutedCidrs,
         String zone,
         String region,
         SortedSet<String> communities,
@@ -49,6 +51,14 @@ public record ClusterInventoryEntry(
         public String toString() {
             return name().toLowerCase(Locale.ROOT);
         }
+    }
+
+    /** Returns a sentence about the {@link #unroutedCidrs}, or an empty string. */
+    public String unroutedNote() {
+        return unroutedCidrs.isEmpty()
+                ? ""
+                : "%s in spec.cidrs is not routed, because only pod CIDRs are; use global services instead of ClusterIPs"
+                        .formatted(unroutedCidrs);
     }
 
     public boolean isConnected() {

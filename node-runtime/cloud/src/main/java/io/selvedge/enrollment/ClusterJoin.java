@@ -11,6 +11,7 @@ import io.selvedge.join.JoinClient;
 import io.selvedge.join.JoinFields;
 import io.selvedge.join.JoinRejectedException;
 import io.selvedge.model.ClusterMembership;
+import io.selvedge.model.ClusterSetIntent;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
@@ -26,6 +27,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
@@ -68,9 +70,14 @@ public record ClusterJoin(NodeEnrollment enrollment, InstantSource clock) {
         }
         var request =
                 ClusterJoinRequest.sign(
-                                token, own.ranges(intent), authority.root(), profile, signer)
+                                token,
+                                own.ranges(intent),
+                                own.limits(intent),
+                                authority.root(),
+                                profile,
+                                signer)
                         .text();
-        var records = verify(send(token, request), token, own);
+        var records = verify(send(token, request), token, own, intent.clusterSet());
         try (var _ = authority.lock()) {
             requireUsable(token);
             authority
@@ -191,7 +198,8 @@ public record ClusterJoin(NodeEnrollment enrollment, InstantSource clock) {
     /**
      * Returns the records of a response, after checking that this cluster's nodes would trust them.
      */
-    private List<SignedRecord> verify(String response, ClusterToken token, AuthorityRecords own)
+    private List<SignedRecord> verify(
+            String response, ClusterToken token, AuthorityRecords own, ClusterSetIntent intent)
             throws IOException {
         var authority = enrollment.authority();
         var invalid =
@@ -227,7 +235,12 @@ public record ClusterJoin(NodeEnrollment enrollment, InstantSource clock) {
                                 new Scope.Fabric(),
                                 new RecordVersion(own.view().epoch(), 1),
                                 new ClusterMembership(
-                                        token.host(), token.invitation().root(), true)));
+                                        token.host(),
+                                        token.invitation().root(),
+                                        true,
+                                        new TreeSet<>(),
+                                        intent.remoteCidrs(),
+                                        intent.nodeCidrs())));
         var clusterSet = AuthorityRecords.view(all, authority.root()).clusterSet();
         if (!ClusterJoinRegistrar.admits(clusterSet, token.cluster(), authority.root())) {
             throw new IOException(

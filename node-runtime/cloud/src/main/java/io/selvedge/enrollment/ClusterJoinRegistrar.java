@@ -13,19 +13,18 @@ import io.selvedge.model.ClusterProfile;
 import io.selvedge.model.Intent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.RecordPublicKey;
+import io.selvedge.model.RemoteCidrLimits;
 import io.selvedge.node.store.RecordBundleFile;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.ClusterSetView;
 import java.io.IOException;
 import java.time.InstantSource;
-import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -37,13 +36,9 @@ import org.slf4j.LoggerFactory;
 final class ClusterJoinRegistrar {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterJoinRegistrar.class);
 
-    /** The ranges that are not routed on the Internet (RFC 1918, RFC 6598 and RFC 4193). */
-    private static final List<Cidr> PRIVATE_RANGES =
-            Stream.of("10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "100.64.0.0/10", "fc00::/7")
-                    .map(Cidr::parse)
-                    .toList();
-
     private static final int MAX_LISTED_OVERLAPS = 5;
+    private static final String OVERLAP_FIX =
+            "change one of the clusters so that the ranges do not overlap";
 
     private final NodeEnrollment enrollment;
     private final AuthorityDirectory authority;
@@ -70,10 +65,9 @@ final class ClusterJoinRegistrar {
         var intent = enrollment.effectiveIntent();
         var own =
                 AuthorityRecords.await(
-                                enrollment,
-                                view -> view.settings() != null,
-                                "host %s is still starting; try again".formatted(host))
-                        .ranges(intent);
+                        enrollment,
+                        view -> view.settings() != null,
+                        "host %s is still starting; try again".formatted(host));
         try (var _ = authority.lock()) {
             register(request, profile, intent, own);
         }
@@ -118,7 +112,7 @@ final class ClusterJoinRegistrar {
     }
 
     private void register(
-            ClusterJoinRequest request, ClusterProfile profile, Intent intent, ClusterRanges own)
+            ClusterJoinRequest request, ClusterProfile profile, Intent intent, AuthorityRecords own)
             throws IOException {
         var cluster = request.cluster();
         var token = invitation(request);
@@ -146,6 +140,7 @@ final class ClusterJoinRegistrar {
             requireOwnRoot(request, state);
             requirePermitted(request, intent);
             requireNoOverlap(request.ranges(), profile, intent, own, state);
+            requireConsent(request, own.limits(intent), own.ranges(intent), state);
         } catch (JoinRejectedException rejected) {
             var reason = String.valueOf(rejected.getMessage());
             if (invitations.recordRejection(cluster, reason)) {
@@ -201,21 +196,50 @@ final class ClusterJoinRegistrar {
                     "the host has no valid Cluster named %s; run 'selvedge cluster invite %s' on the host"
                             .formatted(cluster, cluster));
         }
-        Collection<Cidr> limits =
-                declared.cidrs().isEmpty() ? PRIVATE_RANGES : Cidr.merged(declared.cidrs());
+        var limits = Cidr.merged(declared.cidrs());
         for (var cidr : request.ranges().podCidrs()) {
-            if (limits.stream().noneMatch(limit -> limit.contains(cidr))) {
+            if (!limits.isEmpty() && limits.stream().noneMatch(limit -> limit.contains(cidr))) {
                 throw new JoinRejectedException(
-                        ("pod CIDR %s of cluster %s is %s; on the host, list all its pod CIDRs in spec.cidrs"
+                        ("pod CIDR %s of cluster %s is outside spec.cidrs; on the host, list all its pod CIDRs in spec.cidrs"
                                         + " of Cluster %s, then use the same token again")
-                                .formatted(
-                                        cidr,
-                                        cluster,
-                                        declared.cidrs().isEmpty()
-                                                ? "not a private range"
-                                                : "outside spec.cidrs",
-                                        cluster));
+                                .formatted(cidr, cluster, cluster));
             }
+        }
+        var excess = request.ranges().reservedExcess();
+        if (excess != null) {
+            throw new JoinRejectedException(
+                    "%s; reduce spec.serviceCIDRs or spec.nodeCIDRs of Fabric %s, then use the same token again"
+                            .formatted(excess, cluster));
+        }
+    }
+
+    /**
+     * Checks that the host's nodes would accept the joining cluster, and that the nodes of that
+     * cluster would accept the host and all members. The limits of existing members are not
+     * checked, because one member could otherwise prevent all further joins.
+     */
+    private static void requireConsent(
+            ClusterJoinRequest request,
+            RemoteCidrLimits limits,
+            ClusterRanges own,
+            ClusterSetState state)
+            throws JoinRejectedException {
+        requireWithin(limits, request.ranges());
+        requireWithin(request.limits(), own);
+        for (var member : state.activeMembers()) {
+            if (!member.name().equals(request.cluster())) {
+                requireWithin(request.limits(), member.ranges());
+            }
+        }
+    }
+
+    private static void requireWithin(RemoteCidrLimits limits, ClusterRanges ranges)
+            throws JoinRejectedException {
+        var violation = limits.violation(ranges.name(), ranges.podCidrs());
+        if (violation != null) {
+            throw new JoinRejectedException(
+                    "%s; %s, then use the same token again"
+                            .formatted(violation, RemoteCidrLimits.fix(violation, OVERLAP_FIX)));
         }
     }
 
@@ -223,9 +247,10 @@ final class ClusterJoinRegistrar {
             ClusterRanges joining,
             ClusterProfile profile,
             Intent intent,
-            ClusterRanges own,
+            AuthorityRecords published,
             ClusterSetState state)
             throws JoinRejectedException {
+        var own = published.ranges(intent);
         var overlaps = new TreeSet<>(state.overlaps(joining, own));
         if (overlaps.isEmpty()) {
             // The CIDRs of a Cluster object are reserved even if that cluster has not joined yet.
@@ -245,16 +270,24 @@ final class ClusterJoinRegistrar {
                 .connectors()
                 .values()
                 .forEach(addresses -> addCovered(overlaps, joining, own.name(), addresses));
+        for (var other : published.view().clusterSet().clusters().values()) {
+            if (!other.name().equals(joining.name())) {
+                for (var connector : other.connectors()) {
+                    addCovered(overlaps, joining, other.name(), connector.publicAddresses());
+                }
+            }
+        }
         profile.connectors()
                 .forEach(connector ->
                         addCovered(overlaps, own, joining.name(), connector.publicAddresses()));
         if (!overlaps.isEmpty()) {
             throw new JoinRejectedException(
-                    "%s; change one of the clusters so that the ranges do not overlap, then use the same token again"
+                    "%s; %s, then use the same token again"
                             .formatted(
                                     overlaps.stream()
                                             .limit(MAX_LISTED_OVERLAPS)
-                                            .collect(Collectors.joining(", "))));
+                                            .collect(Collectors.joining(", ")),
+                                    OVERLAP_FIX));
         }
     }
 

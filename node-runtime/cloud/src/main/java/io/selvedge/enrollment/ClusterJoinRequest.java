@@ -11,6 +11,7 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.ClusterAdmission;
 import io.selvedge.model.ClusterProfile;
 import io.selvedge.model.RecordPublicKey;
+import io.selvedge.model.RemoteCidrLimits;
 import io.selvedge.model.Scope;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.EmbeddedTrust;
@@ -29,6 +30,7 @@ import java.util.stream.Stream;
  * The request with which a cluster joins a cluster set. The request is idempotent.
  *
  * @param ranges the name and the CIDRs of the joining cluster
+ * @param limits the addresses that the joining cluster lets other clusters use
  * @param profile the cluster's signed profile, whose embedded trust bundle links its writer to
  *     {@code root}
  * @param proof the signature of the profile's writer over all other components and the host's
@@ -36,6 +38,7 @@ import java.util.stream.Stream;
  */
 record ClusterJoinRequest(
         ClusterRanges ranges,
+        RemoteCidrLimits limits,
         Bytes secret,
         RecordPublicKey root,
         SignedRecord profile,
@@ -76,13 +79,15 @@ record ClusterJoinRequest(
     static ClusterJoinRequest sign(
             ClusterToken token,
             ClusterRanges ranges,
+            RemoteCidrLimits limits,
             RecordPublicKey root,
             SignedRecord profile,
             Signer authority) {
         var secret = token.invitation().secret();
-        var unsigned = new ClusterJoinRequest(ranges, secret, root, profile, Bytes.of(new byte[0]));
+        var unsigned =
+                new ClusterJoinRequest(ranges, limits, secret, root, profile, Bytes.of(new byte[0]));
         var proof = authority.sign(unsigned.signingInput(token.host(), token.invitation().root()));
-        return new ClusterJoinRequest(ranges, secret, root, profile, proof);
+        return new ClusterJoinRequest(ranges, limits, secret, root, profile, proof);
     }
 
     /** Parses the format of {@link #text}, or throws {@link IllegalArgumentException}. */
@@ -94,6 +99,10 @@ record ClusterJoinRequest(
                             fields.text("cluster"),
                             cidrs(fields.text("pods")),
                             cidrs(fields.text("reserved"))),
+                    new RemoteCidrLimits(
+                            fields.text("cluster"),
+                            cidrs(fields.text("allowed")),
+                            cidrs(fields.text("local"))),
                     fields.bytes("secret"),
                     fields.recordKey("root"),
                     SignedRecord.parse(fields.bytes("profile")),
@@ -148,6 +157,8 @@ record ClusterJoinRequest(
                 .with("cluster", cluster())
                 .with("pods", joined(ranges.podCidrs()))
                 .with("reserved", joined(ranges.reservedCidrs()))
+                .with("allowed", joined(limits.allowed()))
+                .with("local", joined(limits.local()))
                 .with("secret", secret)
                 .with("root", root.bytes())
                 .with("profile", profile.bytes());

@@ -32,27 +32,42 @@ final class CidrOverlapCheck {
         fabric.clusterCidrs().forEach(cidr -> own.claim(fabric, cidr));
         reserved().forEach(cidr -> own.claim(fabric, cidr));
         claimClusters(own);
+        if (otherClusters().anyMatch(CidrOverlapCheck::mayListServices)) {
+            checkClustersWithServices(podAndFabricCidrs());
+        }
         objects.all(OfServiceCidr.class).forEach(this::checkServices);
-        var pools = objects.all(OfPool.class);
-        if (!pools.isEmpty()) {
+        if (!objects.all(OfPool.class).isEmpty()) {
             var excluded = new CidrOverlapIndex(objects);
             reserved().forEach(cidr -> excluded.claim(fabric, cidr));
             fabric.podPools().forEach(pool -> excluded.claim(fabric, cidr(pool)));
             claimClusters(excluded);
-            for (var pool : pools) {
-                if (pool.cidr() != null) {
-                    excluded.claim(pool, pool.cidr());
-                }
+            claimPools(excluded);
+            var enabled = new CidrOverlapIndex(objects);
+            claimPools(enabled);
+            checkClustersWithServices(enabled);
+        }
+    }
+
+    private void claimPools(CidrOverlapIndex index) {
+        for (var pool : objects.all(OfPool.class)) {
+            if (pool.cidr() != null) {
+                index.claim(pool, pool.cidr());
             }
         }
     }
 
     private void checkServices(OfServiceCidr services) {
-        var others = new CidrOverlapIndex(objects);
-        Stream.concat(fabric.clusterCidrs().stream(), Stream.ofNullable(fabric.fabricCidr()))
-                .forEach(cidr -> others.claim(fabric, cidr));
-        claimClusters(others);
+        var others = podAndFabricCidrs();
         services.cidrs().forEach(cidr -> others.claim(services, cidr));
+    }
+
+    /** Returns an index of the ranges that no Service CIDR may overlap. */
+    private CidrOverlapIndex podAndFabricCidrs() {
+        var index = new CidrOverlapIndex(objects);
+        Stream.concat(fabric.clusterCidrs().stream(), Stream.ofNullable(fabric.fabricCidr()))
+                .forEach(cidr -> index.claim(fabric, cidr));
+        claimClusters(index);
+        return index;
     }
 
     /**
@@ -64,14 +79,32 @@ final class CidrOverlapCheck {
                 fabric.serviceCidrs().stream(), Stream.ofNullable(fabric.fabricCidr()));
     }
 
-    /**
-     * Adds the CIDRs of all other clusters to the index. The local cluster is skipped, because
-     * FabEdge also creates a Cluster object for it.
-     */
+    /** Adds the CIDRs of other clusters that are certainly pod CIDRs to the index. */
     private void claimClusters(CidrOverlapIndex index) {
-        objects.all(OfCluster.class).stream()
-                .filter(cluster -> !cluster.name().equals(fabric.cluster()))
+        otherClusters()
+                .filter(cluster -> !mayListServices(cluster))
                 .forEach(cluster -> cluster.cidrs().forEach(cidr -> index.claim(cluster, cidr)));
+    }
+
+    private void checkClustersWithServices(CidrOverlapIndex index) {
+        otherClusters()
+                .filter(CidrOverlapCheck::mayListServices)
+                .forEach(cluster -> cluster.cidrs().forEach(cidr -> index.check(cluster, cidr)));
+    }
+
+    /**
+     * Returns whether some CIDRs of a Cluster may be Service CIDRs, which FabEdge lists together
+     * with the pod CIDRs and which clusters may have in common. Only the join reveals the pod
+     * CIDRs, so the remaining overlaps are checked then.
+     */
+    private static boolean mayListServices(OfCluster cluster) {
+        return cluster.cidrs().size() > 1;
+    }
+
+    /** Skips the local cluster, because FabEdge also creates a Cluster object for it. */
+    private Stream<OfCluster> otherClusters() {
+        return objects.all(OfCluster.class).stream()
+                .filter(cluster -> !cluster.name().equals(fabric.cluster()));
     }
 
     private static ValueWithLocation<Cidr> cidr(ValueWithLocation<PodPool> pool) {

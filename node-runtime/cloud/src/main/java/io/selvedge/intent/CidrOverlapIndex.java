@@ -26,11 +26,18 @@ final class CidrOverlapIndex {
      * rejected instead.
      */
     void claim(DeclaredObject owner, ValueWithLocation<Cidr> cidr) {
+        if (overlapping(cidr.value()) == null) {
+            claims.put(cidr.value(), new Claim(owner, cidr));
+        } else {
+            check(owner, cidr);
+        }
+    }
+
+    /** Rejects one of the two owners if a CIDR overlaps an entry. Does not add the CIDR. */
+    void check(DeclaredObject owner, ValueWithLocation<Cidr> cidr) {
         var claim = new Claim(owner, cidr);
         var other = overlapping(cidr.value());
-        if (other == null) {
-            claims.put(cidr.value(), claim);
-        } else if (objects.isEffective(other.owner())) {
+        if (other != null && objects.isEffective(other.owner())) {
             objects.rejectEither(
                     owner,
                     ConflictErrors.overlap(claim, other),

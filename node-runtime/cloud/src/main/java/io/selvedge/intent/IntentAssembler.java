@@ -396,6 +396,7 @@ public final class IntentAssembler {
                 fabric.zone(),
                 fabric.region(),
                 nodeCidrs,
+                new TreeSet<>(fabric.remoteCidrs()),
                 clusters,
                 shared,
                 deletedNodes,

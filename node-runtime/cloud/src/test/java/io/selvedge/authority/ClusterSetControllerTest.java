@@ -17,13 +17,16 @@ import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
+import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.ClusterSetView;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -298,6 +301,142 @@ class ClusterSetControllerTest {
                                 .withCidrsReleased()));
         host.settle();
         assertThat(host.view().clusterSet().remoteCidrs()).isEmpty();
+    }
+
+    @Test
+    void cidrsThatAMemberGivesUpStayBlockedUntilTheyAreReleased() throws Exception {
+        var others = cluster("suzhou", "");
+        declare(others + cluster("shanghai", "cidrs: [10.101.0.0/16, 10.200.0.0/16]"));
+        var suzhou = new FakeClusterAuthority(temp.resolve("suzhou"), "suzhou", 2);
+        member.join(host);
+        suzhou.join(host);
+
+        declare(others + cluster("shanghai", "cidrs: [10.101.0.0/16]"));
+        declare(others + SHANGHAI);
+        new FakeClusterAuthority(temp.resolve("reinstalled"), "shanghai", 4).join(host);
+        deleteFiles(host);
+        host.restart(List.of());
+        suzhou.gossip(host);
+        assertThat(suzhou.cluster("shanghai").admission().podCidrs())
+                .hasToString("[10.104.0.0/16]");
+        assertThat(suzhou.view().clusterSet().remoteCidrs())
+                .hasToString("[10.100.0.0/15, 10.104.0.0/16, 10.200.0.0/16]");
+
+        host.store.update(state ->
+                state.with(
+                        Objects.requireNonNull(state.members().get("shanghai"))
+                                .withCidrsReleased()));
+        suzhou.gossip(host);
+        assertThat(suzhou.view().clusterSet().remoteCidrs())
+                .hasToString("[10.100.0.0/16, 10.104.0.0/16]");
+    }
+
+    @Test
+    void cidrsThatTheHostGivesUpStayBlockedUntilTheyAreReleased() throws Exception {
+        connect();
+        var original = host.fabricYaml;
+        host.fabricYaml = original.replace("[10.100.0.0/16]", "[10.100.0.0/16, 10.200.0.0/16]");
+        host.settle();
+        host.fabricYaml = original;
+        host.settle();
+        deleteFiles(host);
+        host.restart(List.of());
+        member.gossip(host);
+        assertThat(member.cluster("beijing").admission().podCidrs()).hasToString("[10.100.0.0/16]");
+        assertThat(member.view().clusterSet().remoteCidrs())
+                .hasToString("[10.100.0.0/16, 10.200.0.0/16]");
+
+        host.store.update(state -> state.withHostedCidrs(host.ranges().podCidrs()));
+        member.gossip(host);
+        assertThat(member.view().clusterSet().remoteCidrs()).hasToString("[10.100.0.0/16]");
+    }
+
+    @Test
+    void publicCidrNeedsTheConsentOfEachCluster() throws Exception {
+        var consent = "  remoteCIDRs: [10.0.0.0/8, 11.0.0.0/8]\n  connectors:";
+        connect();
+        declare(cluster("shanghai", "cidrs: [10.101.0.0/16, 11.1.0.0/16]"));
+        assertThat(host.problems)
+                .singleElement()
+                .asString()
+                .contains("spec.cidrs is not in effect", "spec.remoteCIDRs of Fabric beijing");
+
+        host.fabricYaml =
+                host.fabricYaml
+                        .replace("  connectors:", consent)
+                        .replace("[10.100.0.0/16]", "[10.100.0.0/16, 11.0.0.0/16]");
+        member.gossip(host);
+        assertThat(host.view().clusterSet().remoteCidrs()).contains(Cidr.parse("11.1.0.0/16"));
+        assertThat(member.view().clusterSet().remoteCidrs()).hasToString("[10.100.0.0/16]");
+        assertThat(member.problems)
+                .singleElement()
+                .asString()
+                .contains("11.0.0.0/16", "spec.remoteCIDRs of Fabric shanghai", "list it in");
+
+        member.fabricYaml = member.fabricYaml.replace("  connectors:", consent);
+        member.settle();
+        assertThat(member.problems).isEmpty();
+        assertThat(member.cluster("beijing").admission().podCidrs()).hasSize(2);
+    }
+
+    @Test
+    void fabricCannotUseADnsServerInThePodCidrOfAnotherCluster() throws Exception {
+        connect();
+        member.fabricYaml =
+                member.fabricYaml.replace(
+                        "  connectors:", "  dns: { upstreamServers: [10.100.0.53] }\n  connectors:");
+        member.settle();
+
+        assertThat(member.problems).singleElement().asString().contains("10.100.0.53 in spec.dns");
+        assertThat(member.view().clusterSet().remoteCidrs()).hasToString("[10.100.0.0/16]");
+    }
+
+    @Test
+    void clusterFromFabEdgeIsAcceptedWithItsServiceCidr() throws Exception {
+        var spec = "cidrs: [%s, 10.96.0.0/16], token: x, %s: [{ name: a.connector }]";
+        declare(
+                cluster("shanghai", spec.formatted("10.101.0.0/16", "endpoints"))
+                        + cluster("suzhou", spec.formatted("10.102.0.0/16", "endPoints"))
+                        + ALL);
+        member.join(host);
+        assertConnected();
+
+        assertThat(host.problems).isEmpty();
+        assertThat(host.view().clusterSet().remoteCidrs()).hasToString("[10.101.0.0/16]");
+    }
+
+    @Test
+    void hostReportsAMemberWithTooManyPrefixes() throws Exception {
+        connect();
+        var old = Objects.requireNonNull(host.cluster("shanghai").profile());
+        var prefixes = new TreeSet<Cidr>();
+        for (int i = 0; i < 17; i++) {
+            prefixes.add(Cidr.parse("10.101.%d.0/24".formatted(2 * i)));
+        }
+        var profile =
+                new ClusterProfile(
+                        "",
+                        "",
+                        member.records.trust(member.view()).stream()
+                                .map(SignedRecord::bytes)
+                                .toList(),
+                        old.connectors(),
+                        new TreeMap<>(Map.of("edge2", prefixes)),
+                        false);
+        host.receive(
+                List.of(
+                        member.authority.sign(
+                                ClusterProfile.subject("shanghai"),
+                                new Scope.OfCluster("shanghai"),
+                                new RecordVersion(9, 9),
+                                profile)));
+        host.settle();
+
+        assertThat(host.cluster("shanghai").podCidrs("all")).hasSize(16);
+        assertThat(host.problems)
+                .singleElement()
+                .asString()
+                .contains("shanghai.edge2 has more than 16 pod prefixes");
     }
 
     @Test

@@ -57,7 +57,7 @@ final class FakeClusterAuthority {
     String fabricYaml;
     String moreYaml = "";
 
-    private final ClusterSetRecords records =
+    final ClusterSetRecords records =
             new ClusterSetRecords(
                     this::view, writer -> CompletableFuture.completedFuture(signedBy(writer)));
     private final EffectiveIntentBuilder manifests;

@@ -18,6 +18,7 @@ import io.selvedge.join.JoinServerInfo;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.ClusterRoutes;
+import io.selvedge.model.RemoteCidrLimits;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.nio.file.Path;
@@ -28,6 +29,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.IntStream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -138,6 +140,7 @@ class ClusterJoinTest {
                     ClusterJoinRequest.sign(
                             token,
                             ranges,
+                            valid.limits(),
                             valid.root(),
                             valid.profile(),
                             suzhou.enrollment().authority().signer());
@@ -165,18 +168,90 @@ class ClusterJoinTest {
     }
 
     @Test
-    void acceptsPublicCidrsOnlyWithinSpecCidrs() throws IOException {
+    void acceptsPublicCidrsOnlyWithinRemoteCidrsAndSpecCidrs() throws IOException {
         var suzhou = cluster("suzhou", "11.0.0.0/16");
         var token = host.invite("suzhou");
         assertRejected(
                 () -> suzhou.join().join(token),
-                "11.0.0.0/16 of cluster suzhou is not a private range");
+                "11.0.0.0/16 of cluster suzhou is outside spec.remoteCIDRs of Fabric beijing");
+        host.addToFabric("remoteCIDRs: [11.0.0.0/8]");
         host.declare("suzhou", "11.0.0.0/17");
         assertRejected(() -> suzhou.join().join(token), "outside spec.cidrs");
         assertThat(suzhou.state()).isEqualTo(ClusterSetState.EMPTY);
         host.declare("suzhou", "11.0.0.0/16");
         suzhou.join().join(token);
         assertThat(suzhou.state().isMember()).isTrue();
+    }
+
+    @Test
+    void memberMustAllowThePublicCidrsOfTheHostAndOfOtherMembers() throws IOException {
+        host = cluster("wuhan", "11.0.0.0/16");
+        host.addToFabric("remoteCIDRs: [10.0.0.0/8, 12.0.0.0/8]");
+        var suzhou = cluster("suzhou", "12.0.0.0/16");
+        assertRejectedOnBothSides(
+                suzhou, "11.0.0.0/16 of cluster wuhan is outside spec.remoteCIDRs of Fabric suzhou");
+        suzhou.addToFabric("remoteCIDRs: [11.0.0.0/8]");
+        suzhou.join().join(host.invite("suzhou"));
+        assertThat(suzhou.entry("wuhan").stage()).isEqualTo(Stage.JOINED);
+
+        member.addToFabric("remoteCIDRs: [11.0.0.0/8]");
+        assertRejectedOnBothSides(
+                member,
+                "12.0.0.0/16 of cluster suzhou is outside spec.remoteCIDRs of Fabric shanghai");
+    }
+
+    @Test
+    void rejectsHostWhosePodCidrContainsAnAddressThatTheMemberUses() throws IOException {
+        var token = host.invite("shanghai");
+        var valid = request(member, token);
+        var limits =
+                new RemoteCidrLimits("shanghai", Set.of(), Set.of(Cidr.parse("10.244.9.53/32")));
+        var request =
+                ClusterJoinRequest.sign(
+                        token,
+                        valid.ranges(),
+                        limits,
+                        valid.root(),
+                        valid.profile(),
+                        member.enrollment().authority().signer());
+
+        assertRejected(
+                () -> token.post(JoinClient.CLUSTER_JOIN, request.text()),
+                "cluster beijing overlaps 10.244.9.53/32, which cluster shanghai uses itself");
+        assertThat(host.state()).isEqualTo(ClusterSetState.EMPTY);
+    }
+
+    @Test
+    void rejectsMemberThatReservesTooManyAddresses() throws IOException {
+        member.addToFabric("nodeCIDRs: { cloud: [10.0.0.0/10] }");
+        assertRejectedOnBothSides(member, "larger than a /10; reduce spec.serviceCIDRs or");
+
+        var suzhou = cluster("suzhou", "10.246.0.0/16");
+        var scattered = IntStream.range(0, 31).mapToObj("10.%d.0.0/24"::formatted).toList();
+        suzhou.addToFabric("nodeCIDRs: { cloud: %s }".formatted(scattered));
+        assertRejectedOnBothSides(suzhou, "has 33 Service, fabric and node CIDRs");
+    }
+
+    @Test
+    void acceptsServiceCidrsInSpecCidrsWithoutRoutingThem() throws IOException {
+        var token = host.invite("shanghai");
+        host.declare("shanghai", "10.245.0.0/16, 10.96.0.0/12");
+        host.declare("suzhou", "10.246.0.0/16, 10.96.0.0/16");
+        member.join().join(token);
+
+        assertThat(member.entry("shanghai").podCidrs()).hasToString("[10.245.0.0/16]");
+        assertThat(host.entry("shanghai").unroutedNote())
+                .contains("[10.96.0.0/12] in spec.cidrs is not routed");
+    }
+
+    private void assertRejectedOnBothSides(LoopbackCluster joining, String message)
+            throws IOException {
+        var name = joining.enrollment().authority().fabric();
+        var before = host.state();
+        assertRejected(() -> joining.join().join(host.invite(name)), message);
+        assertThat(host.entry(name).problem()).contains(message);
+        assertThat(host.state()).isEqualTo(before);
+        assertThat(joining.state()).isEqualTo(ClusterSetState.EMPTY);
     }
 
     @Test
@@ -284,15 +359,16 @@ class ClusterJoinTest {
                 List.of(
                         new ClusterJoinRequest(
                                 earlier.ranges(),
+                                earlier.limits(),
                                 victim.secret(),
                                 earlier.root(),
                                 earlier.profile(),
                                 earlier.proof()),
                         ClusterJoinRequest.sign(
-                                token, victim.ranges(), victim.root(), victim.profile(), key),
+                                token, victim.ranges(), victim.limits(), victim.root(), victim.profile(), key),
                         ClusterJoinRequest.sign(
                                 token,
-                                victim.ranges(),
+                                victim.ranges(), victim.limits(),
                                 victim.root(),
                                 request(attacker, token).profile(),
                                 key))) {
@@ -316,6 +392,7 @@ class ClusterJoinTest {
         assertThatThrownBy(() ->
                         new ClusterJoinRequest(
                                 ranges,
+                                valid.limits(),
                                 valid.secret(),
                                 valid.root(),
                                 valid.profile(),
@@ -351,7 +428,7 @@ class ClusterJoinTest {
                         own.records(),
                         intent.clusterSet());
         return ClusterJoinRequest.sign(
-                token, own.ranges(intent), authority.root(), profile, authority.signer());
+                token, own.ranges(intent), own.limits(intent), authority.root(), profile, authority.signer());
     }
 
     private static void assertRejected(ThrowingCallable action, String message) {

@@ -135,6 +135,13 @@ public final class LoopbackCluster implements AutoCloseable {
         stalled.set(now);
     }
 
+    /** Adds a line such as {@code zone: pudong} to the spec of the Fabric. */
+    public void addToFabric(String field) throws IOException {
+        var file = directory.resolve("intent").resolve("fabric.yaml");
+        Files.writeString(
+                file, Files.readString(file).replace("  connectors:", "  " + field + "\n  connectors:"));
+    }
+
     public void declare(String cluster, String cidrs) throws IOException {
         Files.writeString(
                 directory.resolve("intent").resolve(cluster + ".yaml"),

@@ -5,6 +5,7 @@ package io.selvedge.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.ClusterAdmission;
+import io.selvedge.model.ClusterProfile;
 import io.selvedge.ratelimit.FloodLimits;
 import io.selvedge.ratelimit.RecordQuota;
 import io.selvedge.ratelimit.TokenBucketRate;
@@ -72,6 +73,13 @@ class LimitsPageTest {
                 .containsEntry("Remote exports", numbers(RecordQuota.remoteExports(1)))
                 .containsEntry("Imported backends", List.of((long) ExportLimits.MAX_BACKENDS))
                 .containsEntry("Admitted pod CIDRs", List.of((long) ClusterAdmission.MAX_POD_CIDRS))
+                .containsEntry("Blocked CIDRs", List.of((long) ClusterAdmission.MAX_BLOCKED_CIDRS))
+                .containsEntry("Processed admissions", List.of((long) ClusterAdmission.MAX_CLUSTERS))
+                .containsEntry(
+                        "Profile prefixes",
+                        List.of(
+                                (long) ClusterProfile.MAX_CLOUD_PREFIXES,
+                                (long) ClusterProfile.MAX_EDGE_PREFIXES))
                 .containsEntry("Authority key", numbers(RecordQuota.AUTHORITY));
     }
 

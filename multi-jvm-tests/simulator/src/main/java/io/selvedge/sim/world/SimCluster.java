@@ -332,6 +332,7 @@ public final class SimCluster {
                 zone(),
                 region(),
                 new TreeSet<>(),
+                new TreeSet<>(),
                 clusters,
                 shared,
                 new TreeSet<>(),

@@ -12,6 +12,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The address ranges of one cluster, which are checked against those of the other clusters.
@@ -20,6 +21,14 @@ import java.util.TreeSet;
  *     routed between clusters, so two clusters may have the same reserved CIDRs.
  */
 public record ClusterRanges(String name, SortedSet<Cidr> podCidrs, SortedSet<Cidr> reservedCidrs) {
+    /** The limit on a member's reserved CIDRs, in which no other cluster can have pods. */
+    public static final int MAX_RESERVED_CIDRS = 32;
+
+    /** The prefix lengths whose sizes limit the sum of a member's reserved CIDRs, per family. */
+    private static final int MAX_RESERVED_V4_LENGTH = 10;
+
+    private static final int MAX_RESERVED_V6_LENGTH = 32;
+
     public ClusterRanges {
         podCidrs = Collections.unmodifiableSortedSet(new TreeSet<>(podCidrs));
         reservedCidrs = Collections.unmodifiableSortedSet(new TreeSet<>(reservedCidrs));
@@ -58,6 +67,48 @@ public record ClusterRanges(String name, SortedSet<Cidr> podCidrs, SortedSet<Cid
             }
         }
         return found;
+    }
+
+    /**
+     * Returns the entries of a Cluster's {@code spec.cidrs} that describe reserved CIDRs instead of
+     * pods. FabEdge lists the Service CIDRs there.
+     */
+    public SortedSet<Cidr> unrouted(SortedSet<Cidr> declared) {
+        var unrouted = new TreeSet<>(declared);
+        unrouted.removeIf(cidr ->
+                reservedCidrs.stream().noneMatch(cidr::overlaps)
+                        || podCidrs.stream().anyMatch(cidr::overlaps));
+        return unrouted;
+    }
+
+    /** Returns the reason why the reserved CIDRs are too large for a member, or null. */
+    public @Nullable String reservedExcess() {
+        var merged = Cidr.merged(reservedCidrs);
+        if (merged.size() > MAX_RESERVED_CIDRS) {
+            return "cluster %s has %d Service, fabric and node CIDRs, but the limit is %d"
+                    .formatted(name, merged.size(), MAX_RESERVED_CIDRS);
+        }
+        for (boolean v6 : List.of(false, true)) {
+            int length = v6 ? MAX_RESERVED_V6_LENGTH : MAX_RESERVED_V4_LENGTH;
+            double share =
+                    merged.stream()
+                            .filter(cidr -> cidr.isV6() == v6)
+                            .mapToDouble(cidr -> Math.scalb(1.0, length - cidr.length()))
+                            .sum();
+            if (share > 1) {
+                return "the %s Service, fabric and node CIDRs of cluster %s are together larger than a /%d"
+                        .formatted(v6 ? "IPv6" : "IPv4", name, length);
+            }
+        }
+        return null;
+    }
+
+    /** Returns the earlier pod CIDRs that the current pod CIDRs do not cover entirely. */
+    SortedSet<Cidr> givenUp(Collection<Cidr> earlier) {
+        var current = Cidr.merged(podCidrs);
+        var givenUp = new TreeSet<>(earlier);
+        givenUp.removeIf(cidr -> current.stream().anyMatch(own -> own.contains(cidr)));
+        return givenUp;
     }
 
     private String pods() {

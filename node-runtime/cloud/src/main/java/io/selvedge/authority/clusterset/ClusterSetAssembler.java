@@ -3,6 +3,7 @@
 package io.selvedge.authority.clusterset;
 
 import io.selvedge.actors.publication.RecordOwnership;
+import io.selvedge.model.Cidr;
 import io.selvedge.model.ClusterAdmission;
 import io.selvedge.model.ClusterMembership;
 import io.selvedge.model.ClusterProfile;
@@ -10,6 +11,7 @@ import io.selvedge.model.ClusterSetIntent;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Payload;
 import io.selvedge.model.RecordPublicKey;
+import io.selvedge.model.RemoteCidrLimits;
 import io.selvedge.model.Role;
 import io.selvedge.model.Scope;
 import io.selvedge.replication.record.DecodedRecord;
@@ -27,7 +29,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * Completes the desired state with the records of a cluster set and, on a member, with the local
@@ -42,8 +44,6 @@ public final class ClusterSetAssembler {
      * leaving.
      */
     private static final int MAX_RETAINED_CIDRS = 400;
-
-    private static final Pattern OBJECT_NAME = Pattern.compile("[-.a-z0-9]+");
 
     private final Intent intent;
     private final ClusterSetIntent declared;
@@ -103,7 +103,11 @@ public final class ClusterSetAssembler {
             return state;
         }
         var own = ClusterRanges.of(settings.payload(), intent.clusterSet());
-        var next = state;
+        var limits = RemoteCidrLimits.of(settings.payload(), intent.clusterSet());
+        var next =
+                state.members().isEmpty() || state.isMember()
+                        ? state
+                        : state.hosting(own.podCidrs());
         for (var member : state.activeMembers()) {
             var cluster = intent.clusterSet().clusters().get(member.name());
             if (hasLeft(member, view)
@@ -112,7 +116,8 @@ public final class ClusterSetAssembler {
             } else if (cluster != null) {
                 var ranges = declaredRanges(member, cluster);
                 boolean accepted =
-                        ranges.equals(member.ranges()) || next.overlaps(ranges, own).isEmpty();
+                        ranges.equals(member.ranges())
+                                || conflicts(next, ranges, own, limits).isEmpty();
                 next =
                         next.with(
                                 new JoinedMember(
@@ -122,12 +127,25 @@ public final class ClusterSetAssembler {
                                         cluster.exportNamespaces(),
                                         member.profile(),
                                         true,
-                                        false));
+                                        false,
+                                        member.blockedCidrs()));
             }
         }
         return endsMembership(intent, next, view.clusterSet())
                 ? next.retaining(view.clusterSet().remoteCidrs())
                 : next;
+    }
+
+    /** Returns the reasons why the host cannot admit a member with these ranges. */
+    private static List<String> conflicts(
+            ClusterSetState state,
+            ClusterRanges ranges,
+            ClusterRanges own,
+            RemoteCidrLimits limits) {
+        var overlaps = state.overlaps(ranges, own);
+        return overlaps.isEmpty()
+                ? Stream.ofNullable(limits.violation(ranges.name(), ranges.podCidrs())).toList()
+                : overlaps;
     }
 
     /**
@@ -152,7 +170,7 @@ public final class ClusterSetAssembler {
             JoinedMember member, ClusterSetIntent.DeclaredCluster cluster) {
         var reserved = member.ranges().reservedCidrs();
         var pods = new TreeSet<>(cluster.cidrs());
-        pods.removeAll(reserved);
+        pods.removeAll(member.ranges().unrouted(cluster.cidrs()));
         return pods.isEmpty() ? member.ranges() : new ClusterRanges(member.name(), pods, reserved);
     }
 
@@ -224,7 +242,7 @@ public final class ClusterSetAssembler {
             publishMembership(state, host.name(), host.root(), notifyingHost);
             publish(ClusterProfiles.build(view, trust, declared, Set.of(), true));
         } else if (admitsOthers(intent, state)) {
-            planHost(state, ClusterRanges.of(settings, declared));
+            planHost(state, settings);
         } else if (view.clusterSet().isHost()) {
             publishMembership(state, self, ClusterProfiles.root(view), false);
         }
@@ -238,7 +256,9 @@ public final class ClusterSetAssembler {
                 List.copyOf(problems));
     }
 
-    private void planHost(ClusterSetState state, ClusterRanges own) {
+    private void planHost(ClusterSetState state, Payload.FabricSettings settings) {
+        var own = ClusterRanges.of(settings, declared);
+        var limits = RemoteCidrLimits.of(settings, declared);
         var root = ClusterProfiles.root(view);
         var byCluster = new TreeMap<String, SortedMap<String, SortedSet<String>>>();
         declared.communities()
@@ -261,7 +281,8 @@ public final class ClusterSetAssembler {
                 0,
                 ownCluster == null ? new TreeSet<>() : ownCluster.exportNamespaces(),
                 ownCommunities,
-                false);
+                false,
+                own.givenUp(state.hostedCidrs()));
         publishProfile(ownCommunities);
         for (var member : state.members().values()) {
             var communities = byCluster.get(member.name());
@@ -271,9 +292,10 @@ public final class ClusterSetAssembler {
                     member.controlIndex(),
                     member.exportNamespaces(),
                     communities == null || member.removed() ? new TreeMap<>() : communities,
-                    member.removed());
+                    member.removed(),
+                    member.retainedCidrs());
         }
-        state.activeMembers().forEach(member -> checkCluster(state, member, own));
+        state.activeMembers().forEach(member -> checkCluster(state, member, own, limits));
         reportConflicts();
     }
 
@@ -286,6 +308,7 @@ public final class ClusterSetAssembler {
         var profile = trusted == null ? null : trusted.profile();
         var pods = profile == null ? null : profile.members().get(name);
         var member = cluster + "." + name;
+        checkPrefixes(cluster, name);
         if (joined == null || joined.removed()) {
             problems.add(
                     ClusterSetProblem.ofMember(
@@ -314,7 +337,28 @@ public final class ClusterSetAssembler {
         }
     }
 
-    private void checkCluster(ClusterSetState state, JoinedMember member, ClusterRanges own) {
+    /** Reports a Community member for which its cluster's profile lists too many prefixes. */
+    private void checkPrefixes(String cluster, String member) {
+        int limit = ClusterProfile.maxPrefixes(member);
+        var problem =
+                ClusterSetProblem.ofFabric(
+                        "Community member %s.%s has more than %d pod prefixes, so only the first %d are connected to other clusters"
+                                .formatted(cluster, member, limit, limit),
+                        "give the nodes of that cluster fewer, larger or adjacent pod CIDRs");
+        for (var record : view.stored(new Scope.OfCluster(cluster))) {
+            if (record.payload() instanceof ClusterProfile profile
+                    && profile.members().getOrDefault(member, new TreeSet<>()).size() > limit
+                    && !problems.contains(problem)) {
+                problems.add(problem);
+            }
+        }
+    }
+
+    private void checkCluster(
+            ClusterSetState state,
+            JoinedMember member,
+            ClusterRanges own,
+            RemoteCidrLimits limits) {
         var name = member.name();
         var cluster = declared.clusters().get(name);
         if (cluster == null) {
@@ -325,13 +369,13 @@ public final class ClusterSetAssembler {
                             "add the Cluster, or run 'selvedge cluster remove %s'"
                                     .formatted(name)));
         } else if (!declaredRanges(member, cluster).equals(member.ranges())) {
-            for (var overlap : state.overlaps(declaredRanges(member, cluster), own)) {
+            for (var overlap : conflicts(state, declaredRanges(member, cluster), own, limits)) {
                 problems.add(
                         ClusterSetProblem.of(
                                 "Cluster",
                                 name,
                                 "spec.cidrs is not in effect, because " + overlap,
-                                "use ranges that do not overlap"));
+                                RemoteCidrLimits.fix(overlap, "use ranges that do not overlap")));
             }
         }
     }
@@ -418,7 +462,9 @@ public final class ClusterSetAssembler {
                                 ClusterSetProblem.ofFabric(
                                         "cluster %s is not connected: %s"
                                                 .formatted(cluster, problem),
-                                        "run 'selvedge cluster list' on the host"));
+                                        RemoteCidrLimits.fix(
+                                                problem,
+                                                "run 'selvedge cluster list' on the host")));
                     }
                 });
     }
@@ -448,14 +494,8 @@ public final class ClusterSetAssembler {
                             nodes.add(own.name() + "." + member);
                         }
                     }
-                    // A compromised host must not be able to stall this authority with a name that
-                    // its
-                    // journal cannot store.
-                    if (community.length() <= ClusterSetIntent.MAX_COMMUNITY_NAME
-                            && OBJECT_NAME.matcher(community).matches()) {
-                        var name = clusterSet.localName(community);
-                        communities.put(name, new Intent.CommunityIntent(name, nodes));
-                    }
+                    var name = clusterSet.localName(community);
+                    communities.put(name, new Intent.CommunityIntent(name, nodes));
                 });
         return new Intent(
                 intent.fabric(),
@@ -485,7 +525,9 @@ public final class ClusterSetAssembler {
                         host,
                         root,
                         active,
-                        new TreeSet<>(retained.stream().limit(MAX_RETAINED_CIDRS).toList())));
+                        new TreeSet<>(retained.stream().limit(MAX_RETAINED_CIDRS).toList()),
+                        declared.remoteCidrs(),
+                        declared.nodeCidrs()));
     }
 
     private void publishAdmission(
@@ -494,7 +536,18 @@ public final class ClusterSetAssembler {
             int controlIndex,
             SortedSet<String> namespaces,
             SortedMap<String, SortedSet<String>> communities,
-            boolean removed) {
+            boolean removed,
+            SortedSet<Cidr> givenUp) {
+        var retained =
+                new TreeSet<>(givenUp.stream().limit(ClusterAdmission.MAX_BLOCKED_CIDRS).toList());
+        if (retained.size() < givenUp.size()) {
+            problems.add(
+                    ClusterSetProblem.ofFabric(
+                            "only %d of the %d earlier pod CIDRs of cluster %s remain blocked"
+                                    .formatted(retained.size(), givenUp.size(), ranges.name()),
+                            "stop the pods that send to them, and run 'selvedge cluster release %s'"
+                                    .formatted(ranges.name())));
+        }
         var entries = new ArrayList<Map.Entry<String, String>>();
         communities.forEach((community, members) ->
                 members.forEach(member -> entries.add(Map.entry(community, member))));
@@ -514,7 +567,8 @@ public final class ClusterSetAssembler {
                             JoinedMember.controlCidr(controlIndex),
                             namespaces,
                             listed,
-                            removed);
+                            removed,
+                            retained);
                 });
     }
 
@@ -526,6 +580,7 @@ public final class ClusterSetAssembler {
                 members,
                 fitting ->
                         ClusterProfiles.build(view, trust, declared, Set.copyOf(fitting), false));
+        members.forEach(member -> checkPrefixes(self, member));
         if (intent.fabric().connectors().size() > ClusterProfile.MAX_CONNECTORS) {
             problems.add(
                     ClusterSetProblem.ofFabric(

@@ -27,18 +27,22 @@ import org.jspecify.annotations.Nullable;
  * @param retainedCidrs see {@link ClusterMembership#retainedCidrs}
  * @param released whether the administrator has released the CIDRs since this cluster left, so that
  *     they are not retained again while the nodes still have the membership
+ * @param hostedCidrs all pod CIDRs that this cluster has had as a host with members. The members
+ *     keep blocking those that it has given up.
  */
 public record ClusterSetState(
         SortedMap<String, JoinedMember> members,
         @Nullable JoinedHost host,
         SortedSet<Cidr> retainedCidrs,
-        boolean released) {
+        boolean released,
+        SortedSet<Cidr> hostedCidrs) {
     public static final ClusterSetState EMPTY =
-            new ClusterSetState(new TreeMap<>(), null, new TreeSet<>(), false);
+            new ClusterSetState(new TreeMap<>(), null, new TreeSet<>(), false, new TreeSet<>());
 
     public ClusterSetState {
         members = Collections.unmodifiableSortedMap(new TreeMap<>(members));
         retainedCidrs = Collections.unmodifiableSortedSet(new TreeSet<>(retainedCidrs));
+        hostedCidrs = Collections.unmodifiableSortedSet(new TreeSet<>(hostedCidrs));
     }
 
     /** Returns whether this cluster has joined a host and has not left it. */
@@ -54,18 +58,33 @@ public record ClusterSetState(
     public ClusterSetState with(JoinedMember member) {
         var all = new TreeMap<>(members);
         all.put(member.name(), member);
-        return new ClusterSetState(all, host, retainedCidrs, released && member.removed());
+        return new ClusterSetState(
+                all, host, retainedCidrs, released && member.removed(), hostedCidrs);
     }
 
     public ClusterSetState with(JoinedHost joined) {
-        return new ClusterSetState(members, joined, retainedCidrs, released && joined.left());
+        return new ClusterSetState(
+                members, joined, retainedCidrs, released && joined.left(), hostedCidrs);
+    }
+
+    public ClusterSetState withHostedCidrs(SortedSet<Cidr> cidrs) {
+        return new ClusterSetState(members, host, retainedCidrs, released, cidrs);
+    }
+
+    /** Returns this state with further {@link #hostedCidrs}. */
+    ClusterSetState hosting(SortedSet<Cidr> cidrs) {
+        var all = new TreeSet<>(hostedCidrs);
+        all.addAll(cidrs);
+        return withHostedCidrs(all);
     }
 
     /** Returns this state with further retained CIDRs, unless they have been released. */
     ClusterSetState retaining(SortedSet<Cidr> cidrs) {
         var all = new TreeSet<>(retainedCidrs);
         all.addAll(cidrs);
-        return released ? this : new ClusterSetState(members, host, Cidr.merged(all), false);
+        return released
+                ? this
+                : new ClusterSetState(members, host, Cidr.merged(all), false, hostedCidrs);
     }
 
     /** Returns this state without the CIDRs of the cluster sets that this cluster has left. */
@@ -74,7 +93,8 @@ public record ClusterSetState(
                 members,
                 host,
                 new TreeSet<>(),
-                host != null && host.left() && activeMembers().isEmpty());
+                host != null && host.left() && activeMembers().isEmpty(),
+                hostedCidrs);
     }
 
     /**
@@ -113,7 +133,16 @@ public record ClusterSetState(
                                                 "a host can admit at most %d clusters, including removed clusters; reuse the name of a removed cluster"
                                                         .formatted(
                                                                 JoinedMember.CONTROL_CIDRS - 1)));
-        return with(new JoinedMember(joining, root, index, new TreeSet<>(), profile, false, false));
+        return with(
+                new JoinedMember(
+                        joining,
+                        root,
+                        index,
+                        new TreeSet<>(),
+                        profile,
+                        false,
+                        false,
+                        before == null ? new TreeSet<>() : before.blockedCidrs()));
     }
 
     /** Returns the records of other clusters that this cluster's nodes need in order to connect. */
@@ -134,11 +163,16 @@ public record ClusterSetState(
      *     from a backup and may be older
      */
     public ClusterSetState recovered(String self, Payload published, boolean replace) {
-        if (published instanceof ClusterMembership(var name, var root, var active, var retained)) {
+        if (published
+                instanceof ClusterMembership(var name, var root, var active, var retained, _, _)) {
             var base =
                     replace || host == null
                             ? new ClusterSetState(
-                                    members, host, retained, released && retained.isEmpty())
+                                    members,
+                                    host,
+                                    retained,
+                                    released && retained.isEmpty(),
+                                    hostedCidrs)
                             : this;
             if (name.equals(self)) {
                 return replace && host != null ? base.with(host.asLeft()) : base;
@@ -151,8 +185,13 @@ public record ClusterSetState(
                     ? base.with(new JoinedHost(name, root, records, !active))
                     : this;
         }
-        if (!(published instanceof ClusterAdmission admission) || admission.name().equals(self)) {
+        if (!(published instanceof ClusterAdmission admission)) {
             return this;
+        }
+        if (admission.name().equals(self)) {
+            return replace || hostedCidrs.isEmpty()
+                    ? withHostedCidrs(admission.retainedCidrs())
+                    : this;
         }
         var before = members.get(admission.name());
         var same = before != null && before.root().equals(admission.root()) ? before : null;
@@ -169,6 +208,7 @@ public record ClusterSetState(
                                 admission.exportNamespaces(),
                                 same == null ? null : same.profile(),
                                 same != null && same.declared(),
-                                admission.removed()));
+                                admission.removed(),
+                                admission.retainedCidrs()));
     }
 }

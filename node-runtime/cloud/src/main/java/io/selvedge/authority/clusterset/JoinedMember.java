@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  * @param declared whether a Cluster object has existed since the join, so that its absence means
  *     that it was deleted
  * @param removed whether the membership has ended
+ * @param retainedCidrs see {@link ClusterAdmission#retainedCidrs}
  */
 public record JoinedMember(
         ClusterRanges ranges,
@@ -30,11 +31,11 @@ public record JoinedMember(
         SortedSet<String> exportNamespaces,
         @Nullable SignedRecord profile,
         boolean declared,
-        boolean removed) {
+        boolean removed,
+        SortedSet<Cidr> retainedCidrs) {
 
     /** The number of control CIDRs, which limits the size of a cluster set. */
-    static final int CONTROL_CIDRS =
-            (int) ClusterAdmission.CONTROL_RANGE.blocks(ClusterAdmission.CONTROL_LENGTH);
+    static final int CONTROL_CIDRS = ClusterAdmission.MAX_CLUSTERS;
 
     public JoinedMember {
         if (controlIndex < 1 || controlIndex >= CONTROL_CIDRS) {
@@ -43,6 +44,7 @@ public record JoinedMember(
                             .formatted(CONTROL_CIDRS - 1, controlIndex));
         }
         exportNamespaces = Collections.unmodifiableSortedSet(new TreeSet<>(exportNamespaces));
+        retainedCidrs = Collections.unmodifiableSortedSet(ranges.givenUp(retainedCidrs));
     }
 
     public String name() {
@@ -51,21 +53,37 @@ public record JoinedMember(
 
     public JoinedMember asRemoved() {
         return new JoinedMember(
-                ranges, root, controlIndex, exportNamespaces, profile, declared, true);
+                ranges, root, controlIndex, exportNamespaces, profile, declared, true, retainedCidrs);
+    }
+
+    /** Returns the current and the retained pod CIDRs, which a change of the ranges must retain. */
+    SortedSet<Cidr> blockedCidrs() {
+        var all = new TreeSet<>(retainedCidrs);
+        all.addAll(ranges.podCidrs());
+        return all;
     }
 
     /**
-     * Returns this member as removed and without pod CIDRs, so that no node blocks them any longer.
+     * Returns this member without its retained CIDRs and, if it is removed, without its pod CIDRs,
+     * so that no node blocks them any longer.
      */
     public JoinedMember withCidrsReleased() {
-        var released = new ClusterRanges(name(), new TreeSet<>(), ranges.reservedCidrs());
         return new JoinedMember(
-                released, root, controlIndex, exportNamespaces, profile, declared, true);
+                removed
+                        ? new ClusterRanges(name(), new TreeSet<>(), ranges.reservedCidrs())
+                        : ranges,
+                root,
+                controlIndex,
+                exportNamespaces,
+                profile,
+                declared,
+                removed,
+                new TreeSet<>());
     }
 
     public JoinedMember withProfile(SignedRecord newer) {
         return new JoinedMember(
-                ranges, root, controlIndex, exportNamespaces, newer, declared, removed);
+                ranges, root, controlIndex, exportNamespaces, newer, declared, removed, retainedCidrs);
     }
 
     static Cidr controlCidr(int index) {

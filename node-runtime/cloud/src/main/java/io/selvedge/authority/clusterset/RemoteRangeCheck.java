@@ -40,7 +40,7 @@ public final class RemoteRangeCheck {
         for (var declaration : declared.declarations()) {
             var overlaps =
                     declaration instanceof DeclaredObject.OfFabric fabric
-                            ? added(fabric, before).overlaps(others)
+                            ? overlaps(fabric, before, others)
                             : List.<String>of();
             if (overlaps.isEmpty()) {
                 good.add(declaration);
@@ -56,6 +56,23 @@ public final class RemoteRangeCheck {
                                                     "use a range that no other cluster of the cluster set uses"))));
         }
         return new DeclaredObjects.Snapshot(good, rejections);
+    }
+
+    private static List<String> overlaps(
+            DeclaredObject.OfFabric fabric, ClusterRanges before, List<ClusterRanges> others) {
+        var overlaps = new ArrayList<>(added(fabric, before).overlaps(others));
+        // Nodes would stop routing and blocking a pod CIDR that contains one of their DNS servers.
+        for (var server : fabric.dns().serverAddresses()) {
+            for (var other : others) {
+                if (!other.name().equals(before.name())
+                        && other.podCidrs().stream().anyMatch(cidr -> cidr.contains(server))) {
+                    overlaps.add(
+                            "server %s in spec.dns is in a pod CIDR of cluster %s"
+                                    .formatted(server, other.name()));
+                }
+            }
+        }
+        return overlaps;
     }
 
     private static ClusterRanges added(DeclaredObject.OfFabric fabric, ClusterRanges before) {

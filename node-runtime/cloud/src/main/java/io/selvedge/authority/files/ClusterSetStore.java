@@ -39,16 +39,18 @@ import java.util.stream.Stream;
 /**
  * Stores the {@link ClusterSetState} in a directory: one {@code member-NAME.properties} file for
  * each cluster that joined this host, and {@code host.properties} if this cluster joined a host.
- * Each file is replaced atomically. The files contain no secrets.
+ * A host stores its own pod CIDRs in {@code self.properties}. Each file is replaced atomically. The
+ * files contain no secrets.
  *
  * <p>A missing or invalid file does not end a membership, because the authority recreates the file
  * from the records that it has published.
  */
 public record ClusterSetStore(Path directory) {
     private static final String HOST_FILE = "host.properties";
+    private static final String SELF_FILE = "self.properties";
     private static final String RESTORED_FILE = "restored";
     private static final Pattern FILE_NAME =
-            Pattern.compile("(?:host|member-([-a-z0-9]+))\\.properties");
+            Pattern.compile("(?:host|self|member-([-a-z0-9]+))\\.properties");
 
     /** Excludes the threads of this process, which a file lock does not. */
     private static final ReentrantLock THREAD_LOCK = new ReentrantLock();
@@ -69,6 +71,7 @@ public record ClusterSetStore(Path directory) {
     public Snapshot read() throws IOException {
         var members = new TreeMap<String, JoinedMember>();
         var joined = ClusterSetState.EMPTY;
+        var hosted = new TreeSet<Cidr>();
         var problems = new ArrayList<String>();
         for (var file : files().entrySet()) {
             try {
@@ -77,6 +80,8 @@ public record ClusterSetStore(Path directory) {
                 properties.load(new StringReader(file.getValue()));
                 if (name.matches() && name.group(1) != null) {
                     members.put(name.group(1), member(name.group(1), properties));
+                } else if (file.getKey().equals(SELF_FILE)) {
+                    hosted.addAll(cidrs(properties, "pod-cidrs"));
                 } else {
                     joined = hostState(properties);
                 }
@@ -88,7 +93,7 @@ public record ClusterSetStore(Path directory) {
         }
         return new Snapshot(
                 new ClusterSetState(
-                        members, joined.host(), joined.retainedCidrs(), joined.released()),
+                        members, joined.host(), joined.retainedCidrs(), joined.released(), hosted),
                 problems);
     }
 
@@ -111,6 +116,9 @@ public record ClusterSetStore(Path directory) {
                 if (!member.equals(before.members().get(member.name()))) {
                     write("member-" + member.name() + ".properties", text(member));
                 }
+            }
+            if (!after.hostedCidrs().equals(before.hostedCidrs())) {
+                write(SELF_FILE, "pod-cidrs=%s\n".formatted(joined(after.hostedCidrs())));
             }
             var host = after.host();
             if (host != null
@@ -182,6 +190,7 @@ public record ClusterSetStore(Path directory) {
         root=%s
         pod-cidrs=%s
         reserved-cidrs=%s
+        retained-cidrs=%s
         control-index=%d
         export-namespaces=%s
         declared=%b
@@ -192,6 +201,7 @@ public record ClusterSetStore(Path directory) {
                         member.root().hex(),
                         joined(member.ranges().podCidrs()),
                         joined(member.ranges().reservedCidrs()),
+                        joined(member.retainedCidrs()),
                         member.controlIndex(),
                         joined(member.exportNamespaces()),
                         member.declared(),
@@ -216,7 +226,11 @@ public record ClusterSetStore(Path directory) {
     /** Returns the part of the state that the host's file contains. */
     private static ClusterSetState hostState(Properties file) throws MalformedRecord {
         return new ClusterSetState(
-                new TreeMap<>(), host(file), cidrs(file, "retained-cidrs"), flag(file, "released"));
+                new TreeMap<>(),
+                host(file),
+                cidrs(file, "retained-cidrs"),
+                flag(file, "released"),
+                new TreeSet<>());
     }
 
     private static JoinedMember member(String name, Properties file) throws MalformedRecord {
@@ -228,7 +242,8 @@ public record ClusterSetStore(Path directory) {
                 new TreeSet<>(list(file, "export-namespaces")),
                 profile.isEmpty() ? null : profile.getFirst(),
                 flag(file, "declared"),
-                flag(file, "removed"));
+                flag(file, "removed"),
+                cidrs(file, "retained-cidrs"));
     }
 
     private static JoinedHost host(Properties file) throws MalformedRecord {

@@ -12,6 +12,7 @@ import io.selvedge.model.CloudNetwork.Cni;
 import io.selvedge.model.ClusterAdmission;
 import io.selvedge.model.ConnectorPorts;
 import io.selvedge.model.Intent.PodPool;
+import io.selvedge.model.RemoteCidrLimits;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -97,13 +98,14 @@ final class CustomResourceParser {
 
     /**
      * Parses a Cluster, including one written by FabEdge. The token and the endpoints are not part
-     * of the declaration, because they are results that a controller writes.
+     * of the declaration, because they are results that a controller writes. Early versions of
+     * FabEdge wrote {@code endPoints}.
      */
     static DeclaredObject cluster(YamlField document) throws ManifestException {
         var name = name(document);
         var spec = document.find("spec");
         if (spec != null) {
-            spec.allowOnly(Set.of("cidrs", "exportNamespaces", "token", "endpoints"));
+            spec.allowOnly(Set.of("cidrs", "exportNamespaces", "token", "endpoints", "endPoints"));
         }
         var cidrs = spec == null ? null : spec.find("cidrs");
         var limit = spec == null ? null : spec.find("exportNamespaces");
@@ -153,6 +155,7 @@ final class CustomResourceParser {
                                         "podPools",
                                         "cloudCNI",
                                         "nodeCIDRs",
+                                        "remoteCIDRs",
                                         "dns",
                                         "zone",
                                         "region",
@@ -207,6 +210,7 @@ final class CustomResourceParser {
                 connectors,
                 cni(spec.find("cloudCNI")),
                 nodeCidrs(spec.find("nodeCIDRs")),
+                remoteCidrs(spec.find("remoteCIDRs")),
                 ports,
                 FabricDnsManifest.parse(spec.find("dns")),
                 topology(spec.find("zone")),
@@ -261,6 +265,18 @@ final class CustomResourceParser {
         var edges = field.find("edges");
         return new DeclaredObject.NodeCidrs(
                 ranges(cloud), edges == null ? List.of() : ranges(edges));
+    }
+
+    private static List<Cidr> remoteCidrs(@Nullable YamlField field) throws ManifestException {
+        if (field == null) {
+            return List.of();
+        }
+        if (field.items().isEmpty() || field.items().size() > RemoteCidrLimits.MAX_ALLOWED) {
+            throw field.fault(
+                    "must list from 1 to %d CIDRs".formatted(RemoteCidrLimits.MAX_ALLOWED),
+                    "list fewer, larger CIDRs, or remove the field to allow the private ranges");
+        }
+        return ranges(field);
     }
 
     private static List<Cidr> ranges(YamlField list) throws ManifestException {

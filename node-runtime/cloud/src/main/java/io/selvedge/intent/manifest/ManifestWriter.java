@@ -218,6 +218,9 @@ public final class ManifestWriter {
         if (!fabric.dns().equals(FabricDns.DEFAULT)) {
             spec.put("dns", FabricDnsManifest.write(fabric.dns()));
         }
+        if (!fabric.remoteCidrs().isEmpty()) {
+            spec.put("remoteCIDRs", fabric.remoteCidrs().stream().map(Cidr::toString).toList());
+        }
         var nodes = fabric.nodeCidrs();
         if (!nodes.cloud().isEmpty()) {
             spec.put(

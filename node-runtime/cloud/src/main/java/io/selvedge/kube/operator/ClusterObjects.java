@@ -191,6 +191,11 @@ public final class ClusterObjects implements ObjectListener {
         });
         // A member has no Cluster objects, and a Cluster on the host may be empty.
         var remote = new TreeMap<>(clusters);
+        var services = intent.fabric().serviceCidrs();
+        remote.replaceAll((_, cidrs) ->
+                cidrs.stream()
+                        .filter(cidr -> services.stream().noneMatch(cidr::overlaps))
+                        .toList());
         admitted.forEach((name, cidrs) -> remote.put(name, List.copyOf(cidrs)));
         return new OperatorInputs(intent.fabric(), fabric.uid(), fabric.workloads(), remote, facts);
     }

@@ -16,7 +16,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeSet;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -144,24 +143,10 @@ record FabEdgeClusterSet(boolean isMember, Intent intent, List<ObjectNode> objec
                                         self(), fabric.clusterCidrs(), fabric.serviceCidrs())));
         for (var member : members()) {
             var ranges = ranges(member);
-            var overlaps = ranges.overlaps(earlier);
-            overlaps.forEach(overlap ->
+            ranges.overlaps(earlier).forEach(overlap ->
                     notes.add(
                             "cluster %s cannot join: %s; change one of the ranges first"
                                     .formatted(ranges.name(), overlap)));
-            var taken =
-                    earlier.stream().flatMap(each -> each.reservedCidrs().stream()).toList();
-            var shared =
-                    ranges.reservedCidrs().stream()
-                            .filter(cidr -> taken.stream().anyMatch(cidr::overlaps))
-                            .toList();
-            if (overlaps.isEmpty() && !shared.isEmpty()) {
-                notes.add(
-                        ("Cluster %s would be rejected, because spec.cidrs lists the Service CIDRs %s,"
-                                        + " which another cluster also uses: uninstall FabEdge from that"
-                                        + " member, so that it no longer rewrites the field, and run: %s")
-                                .formatted(ranges.name(), shared, patchCommand(ranges)));
-            }
             earlier.add(ranges);
         }
         return notes;
@@ -185,15 +170,6 @@ record FabEdgeClusterSet(boolean isMember, Intent intent, List<ObjectNode> objec
         }
         pods.removeAll(services);
         return new ClusterRanges(KubeApiClient.name(cluster), pods, services);
-    }
-
-    private static String patchCommand(ClusterRanges ranges) {
-        return "kubectl patch cluster %s --type=merge -p '{\"spec\":{\"cidrs\":[%s]}}'"
-                .formatted(
-                        ranges.name(),
-                        ranges.podCidrs().stream()
-                                .map(cidr -> "\"" + cidr + "\"")
-                                .collect(Collectors.joining(",")));
     }
 
     private static void addExportNotes(JsonNode service, List<String> notes) {
@@ -239,13 +215,6 @@ record FabEdgeClusterSet(boolean isMember, Intent intent, List<ObjectNode> objec
                     "do not delete the Cluster objects when you uninstall FabEdge, because that"
                             + " removes the members");
         }
-        members().stream()
-                .map(FabEdgeClusterSet::ranges)
-                .filter(ranges -> !ranges.reservedCidrs().isEmpty())
-                .forEach(ranges ->
-                        steps.add(
-                                ("after uninstalling FabEdge, remove the Service CIDRs from Cluster %s: %s")
-                                        .formatted(ranges.name(), patchCommand(ranges))));
         boolean hasForeignObjects =
                 ofKind("GlobalService")
                         .anyMatch(each -> !each.at("/metadata/labels").has(IntentKind.IMPORT_LABEL));

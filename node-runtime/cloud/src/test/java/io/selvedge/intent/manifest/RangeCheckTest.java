@@ -83,7 +83,6 @@ class RangeCheckTest {
             textBlock =
                     """
                     10.240.0.0/13  | 10.240.0.0/13 overlaps 10.244.0.0/16 of Fabric beijing, declared at all.yaml:3
-                    10.96.4.0/24   | 10.96.4.0/24 overlaps 10.96.0.0/16 of Fabric beijing, declared at all.yaml:3
                     100.71.8.0/24  | 100.71.8.0/24 overlaps 100.71.0.0/16 of Fabric beijing, declared at all.yaml:3
                     10.50.0.0/17   | 10.50.0.0/17 overlaps 10.50.0.0/16 of Cluster shanghai, declared at all.yaml:
                     """)
@@ -94,6 +93,20 @@ class RangeCheckTest {
                 .singleElement()
                 .asString()
                 .contains(error);
+    }
+
+    @Test
+    void clustersMayListEqualServiceCidrsButNotAsTheirOnlyCidr() {
+        var clusters =
+                cluster("shanghai", "10.50.0.0/16, 10.96.0.0/16, 10.43.0.0/16")
+                        + cluster("suzhou", "10.51.0.0/16, 10.96.0.0/12, 10.43.0.0/16")
+                        + pool("10.244.0.0/17", false);
+        assertThat(assemble(fabric() + clusters)).isEmpty();
+
+        assertThat(assemble(fabric() + clusters + cluster("tianjin", "10.96.4.0/24")))
+                .singleElement()
+                .asString()
+                .contains("10.96.4.0/24 overlaps 10.96.0.0/16 of Fabric beijing");
     }
 
     @Test

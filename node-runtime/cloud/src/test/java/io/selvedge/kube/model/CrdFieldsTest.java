@@ -30,7 +30,7 @@ class CrdFieldsTest {
     private static final String SAMPLE_SPECS =
             """
             Community: { members: [beijing.edge1] }
-            Cluster: { cidrs: [10.245.0.0/16], exportNamespaces: [shop], token: secret, endpoints: [{ name: a }] }
+            Cluster: { cidrs: [10.245.0.0/16], exportNamespaces: [shop], token: secret, endpoints: [{ name: a }], endPoints: [{ name: a }] }
             GlobalService: {}
             Fabric:
               clusterCIDRs: [10.244.0.0/16]
@@ -44,6 +44,7 @@ class CrdFieldsTest {
               zone: pudong
               region: east
               nodeCIDRs: { cloud: [10.0.0.0/24], edges: [192.168.0.0/16] }
+              remoteCIDRs: [11.0.0.0/8]
               connectors: [{ node: cloud1, publicAddresses: [203.0.113.2] }]
               dns:
                 stubDomains: { corp.example: [10.0.0.53] }
@@ -61,7 +62,7 @@ class CrdFieldsTest {
             """;
 
     /** The fields in the spec of a Cluster that a controller writes, and that configure nothing. */
-    private static final Pattern CLUSTER_OUTPUT = Pattern.compile("/spec/(token|endpoints/.*)");
+    private static final Pattern CLUSTER_OUTPUT = Pattern.compile("/spec/(token|end[pP]oints/.*)");
 
     static List<Path> crds() throws IOException {
         try (var files = Files.list(Path.of("../../deploy/chart/crds"))) {

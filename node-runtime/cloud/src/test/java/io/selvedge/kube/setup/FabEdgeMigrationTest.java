@@ -128,8 +128,8 @@ class FabEdgeMigrationTest {
         assertThat(String.join("\n", report.steps()))
                 .contains(
                         "each member (shanghai)",
-                        "do not delete the Cluster objects",
-                        "cluster shanghai --type=merge -p '{\"spec\":{\"cidrs\":[\"10.250.0.0/16\"]}}'");
+                        "do not delete the Cluster objects")
+                .doesNotContain("kubectl patch");
     }
 
     @Test
@@ -140,10 +140,9 @@ class FabEdgeMigrationTest {
 
         assertThat(String.join("\n", inspect("host").notes()))
                 .contains(
-                        "Cluster shanghai would be rejected, because spec.cidrs lists the Service CIDRs [10.96.0.0/16]",
                         "pod CIDR 10.250.0.0/16 of cluster suzhou overlaps pod CIDR 10.250.0.0/16 of cluster shanghai",
                         "pod CIDR 10.244.0.0/16 of cluster wuhan overlaps pod CIDR 10.244.0.0/16 of cluster beijing")
-                .doesNotContain("shanghai cannot join");
+                .doesNotContain("shanghai cannot join", "rejected");
     }
 
     @Test
