@@ -255,8 +255,23 @@ public final class MultiClusterLab {
         var from = pair.getFirst();
         var to = pair.getLast();
         var address = cluster(to.cluster()).podAddress(to.name());
-        var netns = cluster(from.cluster()).netns(from.name());
-        return netns.run("ping", "-n", "-c", "1", "-W", "1", address).code() == 0;
+        var source = cluster(from.cluster());
+        return hasRoute(source, from.name(), address)
+                && source.netns(from.name()).run("ping", "-n", "-c", "1", "-W", "1", address).code()
+                        == 0;
+    }
+
+    /**
+     * Returns whether the node of a pod has a specific route to an address. Until a node has
+     * applied a join, it sends the packets for the new cluster unencrypted along its default route.
+     */
+    private static boolean hasRoute(Lab cluster, String pod, String address) {
+        return cluster.topology().pods().stream()
+                .filter(each -> each.name().equals(pod))
+                .map(each -> cluster.netns(each.node()))
+                .map(node -> node.runOrThrow("ip", "route", "show", "table", "all", "match", address))
+                .flatMap(String::lines)
+                .anyMatch(route -> !route.contains("default "));
     }
 
     private List<Pod> podsOf(ManifestObject community) {

@@ -1,0 +1,17 @@
+apiVersion: selvedge.io/v1alpha1
+kind: Fabric
+metadata:
+  name: shanghai
+  annotations: { selvedge.io/cluster-token-secret: cluster-token } # as the chart sets for a member
+spec:
+  clusterCIDRs: [10.245.0.0/16]
+  serviceCIDRs: [10.96.0.0/16]
+  connectors: [{ node: cloud1, publicAddresses: [10.99.2.2] }]
+---
+apiVersion: v1
+kind: Node
+metadata:
+  name: cloud1
+  labels: { node-role.kubernetes.io/connector: "" }
+spec: { podCIDRs: [10.245.0.0/24] }
+status: { addresses: [{ type: InternalIP, address: 10.99.2.2 }] }
