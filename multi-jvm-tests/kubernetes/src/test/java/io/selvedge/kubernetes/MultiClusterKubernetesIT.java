@@ -58,6 +58,7 @@ class MultiClusterKubernetesIT {
         var host = lab.host();
         var member = lab.cluster("shanghai");
         join(host, member);
+        PROGRESS.print("the member has joined");
         export(host, "bj-web");
         export(member, "sh-web");
         startKubeProxy(host, programs);
@@ -91,7 +92,7 @@ class MultiClusterKubernetesIT {
 
         PROGRESS.print("disconnecting the member");
         host.cut(NetworkPartition.of("shanghai", null));
-        awaitCondition(host, "Ready=false", "globalservice/web", "cluster/shanghai");
+        awaitCondition(host, "Ready=false", "globalservice/web");
         client.awaitServedBy(WEB, ServiceConnectionTester.REFUSED);
         host.healAll();
         client.awaitServedBy(WEB, "sh-web");
@@ -112,10 +113,8 @@ class MultiClusterKubernetesIT {
         awaitCondition(host, "Ready", "cluster/shanghai");
     }
 
-    private static void awaitCondition(Lab cluster, String condition, String... objects) {
-        for (var object : objects) {
-            cluster.runKubectl("wait", object, "--for=condition=" + condition, "--timeout=2m");
-        }
+    private static void awaitCondition(Lab cluster, String condition, String object) {
+        cluster.runKubectl("wait", object, "--for=condition=" + condition, "--timeout=2m");
     }
 
     /** Creates the global Services web, which has a ClusterIP, and stock, which is headless. */

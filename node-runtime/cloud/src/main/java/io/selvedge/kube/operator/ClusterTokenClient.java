@@ -72,7 +72,7 @@ public final class ClusterTokenClient implements AutoCloseable {
         if (System.nanoTime() - nextPoll >= 0) {
             nextPoll = System.nanoTime() + SECRET_POLL_INTERVAL.toNanos();
             try {
-                // The operator's Role may list Secrets, but not get them.
+                // The Roles permit listing the Secret by name, but not getting it.
                 var secrets =
                         client().list(
                                         "/api/v1/namespaces/%s/secrets?fieldSelector=metadata.name%%3D%s"
