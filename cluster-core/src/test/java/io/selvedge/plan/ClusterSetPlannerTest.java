@@ -189,7 +189,7 @@ class ClusterSetPlannerTest {
     void scatteredPrefixesOfAMemberDoNotMultiplyOnTheHost() {
         var keys = FLANNEL.keys();
         var scattered = new TreeSet<Cidr>();
-        for (int i = 0; i < 300; i++) {
+        for (int i = 0; i < ClusterProfile.MAX_CLOUD_PREFIXES; i++) {
             scattered.add(FLANNEL.range(false).address(2L * i).asCidr());
         }
         var old = keys.profile();
