@@ -206,20 +206,20 @@ class GlobalServicesIT {
                                                     null))
                                     .hasMessageContaining("may write only objects with the label"));
             var slice =
-                    "{\"metadata\":{\"name\":\"a\",\"labels\":{%s,\"kubernetes.io/service-name\":\"kubernetes\"}},\"addressType\":\"IPv4\"}";
+                    "{\"metadata\":{\"name\":\"a\",\"labels\":{%s,\"kubernetes.io/service-name\":\"kubernetes\"}},\"addressType\":\"IPv4\"}".formatted(label);
             assertThatThrownBy(() ->
                             client.send(
                                     "POST",
                                     "/apis/discovery.k8s.io/v1/namespaces/default/endpointslices",
-                                    KubeApiClient.JSON.readTree(slice.formatted(label))))
+                                    KubeApiClient.JSON.readTree(slice)))
                     .hasMessageContaining("may write only derived Services");
             var service =
-                    "{\"metadata\":{\"name\":\"%s\",\"labels\":{%s}},\"spec\":{\"ports\":[{\"port\":80}],\"externalIPs\":[\"192.0.2.1\"]}}";
+                    "{\"metadata\":{\"name\":\"%s\",\"labels\":{%s}},\"spec\":{\"ports\":[{\"port\":80}],\"externalIPs\":[\"192.0.2.1\"]}}".formatted(NEAREST, label);
             assertThatThrownBy(() ->
                             client.send(
                                     "POST",
                                     "/api/v1/namespaces/default/services",
-                                    KubeApiClient.JSON.readTree(service.formatted(NEAREST, label))))
+                                    KubeApiClient.JSON.readTree(service)))
                     .hasMessageContaining("without a selector or external IPs");
         }
     }

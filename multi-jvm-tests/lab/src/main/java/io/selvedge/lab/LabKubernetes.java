@@ -78,10 +78,11 @@ final class LabKubernetes {
             ControlPlaneFiles.create(paths.kubernetes(), PORT);
             var kubernetes = new LabKubernetes(paths, node);
             var ranges = OfflineLabEnroller.intent(paths).fabric().serviceCidrs();
+            var serviceCidr = replacement(DEFAULT_SERVICE_CIDR, ranges);
             if (!ranges.isEmpty() && ranges.first().isV6() != ranges.last().isV6()) {
                 Files.writeString(kubernetes.ranges, ranges.first() + "," + ranges.last());
-            } else if (replacement(DEFAULT_SERVICE_CIDR, ranges) instanceof Cidr range) {
-                Files.writeString(kubernetes.ranges, range.toString());
+            } else if (serviceCidr != null) {
+                Files.writeString(kubernetes.ranges, serviceCidr.toString());
             }
             kubernetes.start();
             kubernetes.initialize(paths);
@@ -160,7 +161,8 @@ final class LabKubernetes {
         var controllers = commands.controllers(/* nodeLifecycle= */ true);
         // The controller manager exits if the pod CIDR of a Node is outside its cluster CIDR.
         var podCidrs = OfflineLabEnroller.intent(paths).fabric().clusterCidrs();
-        if (replacement(DEFAULT_CLUSTER_CIDR, podCidrs) instanceof Cidr range) {
+        var range = replacement(DEFAULT_CLUSTER_CIDR, podCidrs);
+        if (range != null) {
             controllers.add("--cluster-cidr=" + range);
         }
         start(controllers);
