@@ -27,6 +27,7 @@ import io.selvedge.plan.FilterResource.OverlaySender;
 import io.selvedge.plan.service.ServiceRulesNodeConfig;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
@@ -254,6 +255,23 @@ class ClusterSetPlannerTest {
         assertThat(plan.cloud().connectorsByRemotePrefix())
                 .doesNotContainKey(HOST.pods(OTHER_EDGE, false));
         assertThat(IpResource.OverlayDevice.isPlanned(plan)).isFalse();
+    }
+
+    @Test
+    void cloudAgentPrefersARelayingConnectorToOneWithoutATunnel() {
+        var view =
+                FLANNEL.joined()
+                        .with(FLANNEL.route(CONNECTOR, HOST, State.RELAYED))
+                        .with(FLANNEL.route(STANDBY, HOST, State.DIRECT));
+        var plan = FLANNEL.plan(AGENT, view);
+
+        var ranked =
+                RemotePrefixPlanRewriter.of(plan, view, Set.of(FLANNEL.keys().subject(CONNECTOR)));
+
+        assertThat(ranked.cloud().connectorsByRemotePrefix().get(HOST.pods(AGENT, false)))
+                .startsWith(FLANNEL.pods(CONNECTOR, false).gateway())
+                .contains(FLANNEL.pods(STANDBY, false).gateway());
+        assertThat(RemotePrefixPlanRewriter.of(plan, view, Set.of())).isEqualTo(plan);
     }
 
     @Test

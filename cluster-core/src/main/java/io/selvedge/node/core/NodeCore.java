@@ -15,6 +15,7 @@ import io.selvedge.paths.PeerReachability;
 import io.selvedge.plan.HostNetwork;
 import io.selvedge.plan.IkeWorkerBypassRewriter;
 import io.selvedge.plan.Plan;
+import io.selvedge.plan.RemotePrefixPlanRewriter;
 import io.selvedge.plan.TcpFallbackPlanRewriter;
 import io.selvedge.plan.UplinkChoice;
 import io.selvedge.plan.service.FlapDamping;
@@ -231,9 +232,10 @@ public final class NodeCore {
             var byUdp = IkeWorkerBypassRewriter.of(planner.apply(newView), bypassedWorkers);
             var withTransport =
                     TcpFallbackPlanRewriter.of(uplinkChoice.applyTo(byUdp, underlay), udpBlocked);
+            var ranked = RemotePrefixPlanRewriter.of(withTransport, newView, reachablePeers);
             var plan =
                     underlay.withEdgeRoutes(
-                            underlay.withOverlapExceptions(withTransport, newView), unresponsive);
+                            underlay.withOverlapExceptions(ranked, newView), unresponsive);
             var overlaps = underlay.overlaps(newView);
             if (!overlaps.equals(overlapping)) {
                 overlapping = overlaps;
@@ -286,6 +288,9 @@ public final class NodeCore {
         if (!reachability.peers().equals(reachablePeers)) {
             reachablePeers = reachability.peers();
             effects.add(new NodeEffect.SetReachablePeers(reachablePeers));
+            if (!seen.plan().cloud().connectorsByRemotePrefix().isEmpty()) {
+                replan();
+            }
         }
         if (!reachability.observedEndpoints().isEmpty()) {
             effects.add(new NodeEffect.SetObservedEndpoints(reachability.observedEndpoints()));
