@@ -241,20 +241,21 @@ class MultiClusterIT {
         }
     }
 
-    /** Returns whether a ping arrives at a pod, even if the reply is dropped. */
     private static boolean delivers(String from, String to) {
-        netns(to)
-                .nft(
-                        """
-                        table ip arrivals
-                        delete table ip arrivals
-                        table ip arrivals { chain input { type filter hook input priority 0; ip saddr %s icmp type echo-request counter; }; }
-                        """
-                                .formatted(address(from)));
-        netns(from).run("ping", "-n", "-c", "3", "-i", "0.2", "-W", "1", address(to));
-        return !netns(to)
-                .runOrThrow("nft", "list", "table", "ip", "arrivals")
-                .contains("packets 0");
+        return delivers(netns(from), address(from), netns(to), address(to));
+    }
+
+    /** Returns whether a ping arrives at a pod, even if the reply is dropped. */
+    static boolean delivers(Netns from, String source, Netns to, String destination) {
+        to.nft(
+                """
+                table ip arrivals
+                delete table ip arrivals
+                table ip arrivals { chain input { type filter hook input priority 0; ip saddr %s icmp type echo-request counter; }; }
+                """
+                        .formatted(source));
+        from.run("ping", "-n", "-c", "3", "-i", "0.2", "-W", "1", destination);
+        return !to.runOrThrow("nft", "list", "table", "ip", "arrivals").contains("packets 0");
     }
 
     private static void awaitDisconnected(String pod, String... others) {

@@ -140,7 +140,7 @@ public record Netns(String name) {
     }
 
     /** Returns the ids of all processes that run in this network namespace. */
-    List<Long> pids() {
+    public List<Long> pids() {
         return ProcessRunner.run(List.of("ip", "netns", "pids", name), "")
                 .out()
                 .lines()

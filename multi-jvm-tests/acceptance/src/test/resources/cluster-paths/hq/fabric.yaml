@@ -1,0 +1,15 @@
+apiVersion: selvedge.io/v1alpha1
+kind: Fabric
+metadata: { name: hq }
+spec:
+  clusterCIDRs: [10.240.0.0/16]
+  serviceCIDRs: [10.96.0.0/16]
+  connectors: [{ node: cloud1, publicAddresses: [10.99.2.2] }]
+---
+apiVersion: v1
+kind: Node
+metadata:
+  name: cloud1
+  labels: { node-role.kubernetes.io/connector: "" }
+spec: { podCIDRs: [10.240.0.0/24] }
+status: { addresses: [{ type: InternalIP, address: 10.99.2.2 }] }
