@@ -96,7 +96,8 @@ class MultiClusterKubernetesIT {
         client.awaitServedBy(WEB, ServiceConnectionTester.REFUSED);
         host.healAll();
         client.awaitServedBy(WEB, "sh-web");
-        assertThat(ClearTextCounters.total(lab.counters().read())).isZero();
+        var counters = lab.counters().read();
+        assertThat(ClearTextCounters.total(counters)).as("clear text: %s", counters).isZero();
     }
 
     private static void join(Lab host, Lab member) {
@@ -144,6 +145,8 @@ class MultiClusterKubernetesIT {
 
     private static void startKubeProxy(Lab cluster, KubernetesBinaries programs)
             throws IOException {
+        // A ClusterIP for which kube-proxy has no rule yet would follow the default route.
+        cluster.netns("cloud1").ip(List.of("route add unreachable 10.96.0.0/16"));
         cluster.netns("cloud1")
                 .start(
                         cluster.files().resolve("kube-proxy.log"),
