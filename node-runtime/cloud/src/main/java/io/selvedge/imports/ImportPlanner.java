@@ -459,13 +459,17 @@ public final class ImportPlanner {
             return endpoint.isReady() || endpoint.exporter().spec().options().unreadyServe();
         }
 
-        /** Selects the nearest endpoints for each port and IP family, as the node agents do. */
+        /**
+         * Selects the nearest endpoints for each port and IP family, as the node agents do. If no
+         * exporter is reachable, the unreachable endpoints are selected, because the fault may be
+         * in this node while other connectors still have tunnels.
+         */
         DerivedService derive(String name, GlobalService service) {
             var ports = service.ports();
             var used = familiesOf(service);
             var usable =
                     service.endpoints().stream()
-                            .filter(each -> isServing(each) && isReachableByCloud(each))
+                            .filter(each -> isServing(each) && isSharedWithCloud(each))
                             .toList();
             var targets = new TreeMap<IpAddress, SortedMap<ServiceSpec.Port, Integer>>();
             for (var family : used) {
@@ -476,7 +480,8 @@ public final class ImportPlanner {
                                             Family.of(each.address()) == family
                                                     && each.target(port) != 0)
                                     .toList();
-                    for (var endpoint : GlobalService.nearest(serving)) {
+                    var reachable = serving.stream().filter(this::isReachable).toList();
+                    for (var endpoint : GlobalService.nearest(reachable.isEmpty() ? serving : reachable)) {
                         targets.computeIfAbsent(endpoint.address(), _ -> new TreeMap<>())
                                 .put(port, endpoint.target(port));
                     }
@@ -507,14 +512,17 @@ public final class ImportPlanner {
             return common.isEmpty() ? List.of(families.getFirst()) : common;
         }
 
-        private boolean isReachableByCloud(GlobalService.ClusterEndpoint endpoint) {
+        private boolean isReachable(GlobalService.ClusterEndpoint endpoint) {
+            return !endpoint.exporter().isRemote() || imported.reaches(endpoint.exporter().cluster());
+        }
+
+        private boolean isSharedWithCloud(GlobalService.ClusterEndpoint endpoint) {
             var cluster = endpoint.exporter().cluster();
             return !endpoint.exporter().isRemote()
-                    || (imported.reaches(cluster)
-                            && isWithin(
+                    || isWithin(
                                     endpoint.address(),
                                     reachableByCloud.computeIfAbsent(
-                                            cluster, this::prefixesSharedWithCloud)));
+                                            cluster, this::prefixesSharedWithCloud));
         }
 
         private List<Cidr> prefixesSharedWithCloud(String cluster) {

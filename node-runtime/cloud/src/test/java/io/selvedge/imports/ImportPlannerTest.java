@@ -83,7 +83,9 @@ class ImportPlannerTest {
         fixture.down(SUZHOU);
         assertThat(nearestBackends()).containsExactly("10.100.0.7 [8081]");
         fixture.down(SUZHOU, BEIJING);
-        assertThat(nearestBackends()).isEmpty();
+        assertThat(nearestBackends())
+                .as("the nearest endpoints, which another connector may still reach")
+                .containsExactly("10.102.1.7 [8082]");
         assertThat(fixture.till().exporters())
                 .extracting(Exporter::staleSince)
                 .containsExactly(
