@@ -146,7 +146,8 @@ class MultiClusterKubernetesIT {
     private static void startKubeProxy(Lab cluster, KubernetesBinaries programs)
             throws IOException {
         // A ClusterIP for which kube-proxy has no rule yet would follow the default route.
-        cluster.netns("cloud1").ip(List.of("route add unreachable 10.96.0.0/16"));
+        cluster.netns("cloud1")
+                .ip(List.of("link add sink up type bridge", "route add 10.96.0.0/16 dev sink"));
         cluster.netns("cloud1")
                 .start(
                         cluster.files().resolve("kube-proxy.log"),
