@@ -93,7 +93,9 @@ class MultiClusterKubernetesIT {
         PROGRESS.print("disconnecting the member");
         host.cut(NetworkPartition.of("shanghai", null));
         awaitCondition(host, "Ready=false", "globalservice/web");
-        client.awaitServedBy(WEB, ServiceConnectionTester.REFUSED);
+        // One rejection must suffice, because the kernel rate-limits ICMP errors.
+        var web = new ServiceConnectionTester(host.netns("client"), clusterIp.getFirst(), 80);
+        await().atMost(TIMEOUT).until(web::once, ServiceConnectionTester.REFUSED::equals);
         host.healAll();
         client.awaitServedBy(WEB, "sh-web");
         var counters = lab.counters().read();
