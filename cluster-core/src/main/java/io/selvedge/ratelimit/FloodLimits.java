@@ -32,6 +32,12 @@ public final class FloodLimits {
     public static final TokenBucketRate PEAK_SEND = new TokenBucketRate(32, 1, 128);
 
     /**
+     * The rate limit for gossip datagrams with exports that a node sends to one cloud node. It
+     * leaves a quarter of {@link #PEAK_SEND} for other records and for comparisons.
+     */
+    public static final TokenBucketRate EXPORT_SEND = new TokenBucketRate(24, 1, 96);
+
+    /**
      * The peak rate at which a node that runs the authority sends report batches. It is below the
      * receiver's nftables limit, {@link #NFT_REPORTS}.
      */

@@ -32,6 +32,8 @@ final class GossipNeighbour {
     private final GossipSettings settings;
     private final PushQueue pushQueue;
     private final TokenBucket sendBudget;
+    private final TokenBucket exportBytes;
+    private final TokenBucket exportDatagrams;
     private final TokenBucket forgeries;
     private final TokenBucket garbage;
     private final TokenBucket workBudget;
@@ -80,6 +82,8 @@ final class GossipNeighbour {
         this.settings = settings;
         this.pushQueue = new PushQueue(settings.maxQueuedSlots());
         this.sendBudget = settings.bucketPerTick(settings.budgetBytes(), now);
+        this.exportBytes = settings.exportShare(settings.budgetBytes(), now);
+        this.exportDatagrams = new TokenBucket(FloodLimits.EXPORT_SEND, now);
         this.forgeries = new TokenBucket(FloodLimits.FORGED_RECORDS, now);
         this.garbage = new TokenBucket(FloodLimits.OBSOLETE_RECORDS, now);
         this.cloudLimiter = cloudLimiter;
@@ -264,6 +268,18 @@ final class GossipNeighbour {
                 case CONNECTOR -> cloudLimiter.takePeakOnly();
                 case AUTHORITY -> {}
             }
+        }
+    }
+
+    boolean maySendExports(Instant now) {
+        return !exportBytes.isEmpty(now) && !exportDatagrams.isEmpty(now);
+    }
+
+    /** Charges a datagram with exports to their share of the send rate limits. */
+    void chargeExports(int bytes, GossipRateLimitTier sender) {
+        exportBytes.take(bytes);
+        if (cloudLimiter != null && sender.isRateLimited()) {
+            exportDatagrams.take(1);
         }
     }
 

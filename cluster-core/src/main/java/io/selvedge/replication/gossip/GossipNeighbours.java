@@ -73,6 +73,7 @@ final class GossipNeighbours {
     private final Map<Subject, ResponseBudget> responseBudgets = new HashMap<>();
 
     private final TokenBucket total;
+    private final TokenBucket totalExports;
     private Function<Subject, ScopeAcl> acls = _ -> ScopeAcl.ALL;
     private long aclRevision;
     private String site = "";
@@ -85,6 +86,7 @@ final class GossipNeighbours {
         this.records = records;
         this.settings = settings;
         this.total = settings.bucketPerTick(settings.totalBytes(), Instant.EPOCH);
+        this.totalExports = settings.exportShare(settings.totalBytes(), Instant.EPOCH);
     }
 
     @Nullable GossipNeighbour get(@Nullable Subject id) {
@@ -347,7 +349,7 @@ final class GossipNeighbours {
 
     /**
      * Sends queued records within the rate limits. Revocations go to all neighbours before any
-     * other records.
+     * other records, and exports after all other records.
      */
     void push(GossipEffects effects) {
         if (waiting.isEmpty()) {
@@ -356,8 +358,25 @@ final class GossipNeighbours {
         push(PushQueue.MOST_URGENT, effects);
         push(PushQueue.LEAST_URGENT, effects);
         waiting.removeIf(neighbour -> neighbour.pushQueue().isEmpty());
+        pushExports(effects);
         stalled.addAll(waiting);
         waiting.clear();
+    }
+
+    /**
+     * Sends queued exports. The neighbours that received some go to the end of the line, so that
+     * all neighbours take turns if the total budget runs out.
+     */
+    private void pushExports(GossipEffects effects) {
+        for (var neighbour : List.copyOf(waiting)) {
+            int queued = neighbour.pushQueue().size();
+            push(neighbour, PushQueue.EXPORTS, effects);
+            if (neighbour.pushQueue().isEmpty()) {
+                waiting.remove(neighbour);
+            } else if (neighbour.pushQueue().size() < queued) {
+                waiting.addLast(neighbour);
+            }
+        }
     }
 
     private void push(int leastUrgent, GossipEffects effects) {
@@ -367,14 +386,15 @@ final class GossipNeighbours {
     private void push(GossipNeighbour to, int leastUrgent, GossipEffects effects) {
         var batch = new ArrayList<Bytes>();
         int room = MessageSplitter.pushCapacity();
-        while (maySend(to, effects)) {
+        boolean exports = leastUrgent == PushQueue.EXPORTS;
+        while (maySend(to, effects) && (!exports || maySendExports(to, effects))) {
             var next = to.pushQueue().poll(leastUrgent);
             if (next == null) {
                 break;
             }
             for (var record : recordsToPush(to, next)) {
                 if (!batch.isEmpty() && MessageSplitter.space(record) > room) {
-                    emit(to, new GossipMessage.Push(batch), effects);
+                    emitPush(to, batch, exports, effects);
                     batch.clear();
                     room = MessageSplitter.pushCapacity();
                 }
@@ -383,7 +403,7 @@ final class GossipNeighbours {
             }
         }
         if (!batch.isEmpty()) {
-            emit(to, new GossipMessage.Push(batch), effects);
+            emitPush(to, batch, exports, effects);
         }
     }
 
@@ -398,10 +418,25 @@ final class GossipNeighbours {
         return !total.isEmpty(effects.now) && to.maySend(effects.now);
     }
 
-    private void emit(GossipNeighbour to, GossipMessage message, GossipEffects effects) {
+    private boolean maySendExports(GossipNeighbour to, GossipEffects effects) {
+        return !totalExports.isEmpty(effects.now) && to.maySendExports(effects.now);
+    }
+
+    private void emitPush(
+            GossipNeighbour to, List<Bytes> batch, boolean exports, GossipEffects effects) {
+        int bytes = emit(to, new GossipMessage.Push(batch), effects);
+        if (exports) {
+            to.chargeExports(SignedDatagram.cost(bytes), rateClass);
+            totalExports.take(bytes);
+        }
+    }
+
+    /** Sends a message, charges it to the send budgets, and returns the size of its datagram. */
+    private int emit(GossipNeighbour to, GossipMessage message, GossipEffects effects) {
         int bytes = GossipCodec.size(message) + SignedDatagram.OVERHEAD;
         to.chargeSend(SignedDatagram.cost(bytes), rateClass);
         total.take(bytes);
         effects.sends.add(new Send(to.id(), message));
+        return bytes;
     }
 }

@@ -63,6 +63,15 @@ public record GossipSettings(
         return TokenBucketRate.perSecond(1_250L * budgetBytes / tick.toMillis(), 4L * budgetBytes);
     }
 
+    /**
+     * Returns a full bucket for the exports' share of a budget per tick. A quarter of the budget
+     * remains for other records and for the comparisons that repair losses, however many exports
+     * another cluster publishes.
+     */
+    TokenBucket exportShare(int bytes, Instant now) {
+        return bucketPerTick(bytes - bytes / 4, now);
+    }
+
     /** Returns a full bucket that refills by the given number of bytes in each tick. */
     TokenBucket bucketPerTick(int bytes, Instant now) {
         return new TokenBucket(

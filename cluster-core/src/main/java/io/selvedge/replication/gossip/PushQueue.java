@@ -7,6 +7,7 @@ import io.selvedge.model.RecordType;
 import io.selvedge.model.Scope;
 import io.selvedge.replication.record.SignedRecord;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -21,7 +22,17 @@ final class PushQueue {
 
     static final int LEAST_URGENT = 6;
 
+    /** The priority of exports, which are sent after the records of all other priorities. */
+    static final int EXPORTS = LEAST_URGENT + 1;
+
+    /** The number of exports that a cluster can queue although another cluster has a backlog. */
+    private static final int RESERVED_EXPORTS = 8;
+
     private final TreeMap<Integer, LinkedHashMap<Bytes, Scope>> waiting = new TreeMap<>();
+
+    /** The queued exports by cluster. The clusters take turns, and none has an empty entry. */
+    private final LinkedHashMap<Scope, LinkedHashSet<Bytes>> exports = new LinkedHashMap<>();
+
     private final int max;
     private int size;
 
@@ -36,15 +47,17 @@ final class PushQueue {
 
     /**
      * Queues a record unless it is already queued. Returns false if the queue is full, in which
-     * case a later comparison with the neighbour delivers the record. Exports may fill only half of
-     * the queue.
+     * case a later comparison with the neighbour delivers the record.
      */
     boolean offer(Scope scope, Bytes slotHash, int urgency) {
+        if (urgency == EXPORTS) {
+            return offerExport(scope, slotHash);
+        }
         var queue = waiting.get(urgency);
         if (queue != null && queue.containsKey(slotHash)) {
             return true;
         }
-        if (size == max || (scope instanceof Scope.OfExports && size > max / 2)) {
+        if (size == max) {
             return false;
         }
         waiting.computeIfAbsent(urgency, _ -> new LinkedHashMap<>()).put(slotHash, scope);
@@ -52,7 +65,29 @@ final class PushQueue {
         return true;
     }
 
+    /** Exports may fill half of the queue, and the first few of each cluster another quarter. */
+    private boolean offerExport(Scope scope, Bytes slotHash) {
+        var queue = exports.getOrDefault(scope, new LinkedHashSet<>());
+        if (queue.contains(slotHash)) {
+            return true;
+        }
+        if (size >= (queue.size() < RESERVED_EXPORTS ? max - max / 4 : max / 2)) {
+            return false;
+        }
+        queue.add(slotHash);
+        exports.put(scope, queue);
+        size++;
+        return true;
+    }
+
     void remove(SignedRecord record) {
+        var ofCluster = exports.get(record.scope());
+        if (ofCluster != null && ofCluster.remove(record.slotHash())) {
+            size--;
+            if (ofCluster.isEmpty()) {
+                exports.remove(record.scope());
+            }
+        }
         var queue = waiting.get(urgency(record.scope(), record.header().type()));
         if (queue != null && queue.remove(record.slotHash()) != null) {
             size--;
@@ -72,7 +107,16 @@ final class PushQueue {
             }
             waiting.pollFirstEntry();
         }
-        return null;
+        var cluster = leastUrgent == EXPORTS ? exports.pollFirstEntry() : null;
+        if (cluster == null) {
+            return null;
+        }
+        var slotHash = cluster.getValue().removeFirst();
+        if (!cluster.getValue().isEmpty()) {
+            exports.put(cluster.getKey(), cluster.getValue());
+        }
+        size--;
+        return new QueuedSlot(cluster.getKey(), slotHash);
     }
 
     int size() {
@@ -89,7 +133,7 @@ final class PushQueue {
      */
     static int urgency(Scope scope, RecordType type) {
         if (scope instanceof Scope.OfExports) {
-            return LEAST_URGENT;
+            return EXPORTS;
         }
         return switch (type.number()) {
             case 6 -> MOST_URGENT; // Revocation

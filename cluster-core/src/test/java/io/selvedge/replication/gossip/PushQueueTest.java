@@ -28,4 +28,17 @@ class PushQueueTest {
         assertThat(queue.poll(PushQueue.LEAST_URGENT))
                 .isEqualTo(new PushQueue.QueuedSlot(shard, Bytes.ofLongs(8)));
     }
+
+    @Test
+    void backlogOfOneClusterNeitherDelaysNorDisplacesTheExportsOfAnother() {
+        var queue = new PushQueue(64);
+        var other = new PushQueue.QueuedSlot(new Scope.OfExports("shanghai"), Bytes.ofLongs(64));
+        for (int i = 0; i < 64; i++) {
+            queue.offer(new Scope.OfExports("suzhou"), Bytes.ofLongs(i), PushQueue.EXPORTS);
+        }
+
+        assertThat(queue.offer(other.scope(), other.slotHash(), PushQueue.EXPORTS)).isTrue();
+        assertThat(queue.poll(PushQueue.EXPORTS)).isNotEqualTo(other);
+        assertThat(queue.poll(PushQueue.EXPORTS)).isEqualTo(other);
+    }
 }

@@ -62,6 +62,10 @@ final class ClusterSetNetwork {
         @Nullable IpAddress controlAddress;
         RecordReplica replica;
         boolean down;
+
+        /** Whether the node has its tunnels, but runs no replica, so that a test can send for it. */
+        boolean isHostile;
+
         int signatureChecks;
 
         Host(TestCluster cluster, int number) {
@@ -97,7 +101,7 @@ final class ClusterSetNetwork {
         }
 
         List<ReplicaEffect> on(ReplicaInput input) {
-            var effects = down ? List.<ReplicaEffect>of() : replica.on(input, now, random);
+            var effects = down || isHostile ? List.<ReplicaEffect>of() : replica.on(input, now, random);
             perform(effects);
             replica.evictBodies();
             return effects;
