@@ -27,6 +27,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
@@ -39,6 +40,7 @@ record ClusterSetBenchmark(Path manifests, int changes, int failovers, ProgressP
     private static final Duration TIMEOUT = Duration.ofMinutes(3);
     private static final Duration SETTLE_TIME = Duration.ofMinutes(1);
     private static final Duration CONNECT_INTERVAL = Duration.ofMillis(50);
+    private static final Duration JITTER = Duration.ofMillis(500);
     private static final int CONNECT_TIMEOUT_MILLIS = 1_000;
     private static final int CLUSTERS = 100;
 
@@ -76,12 +78,17 @@ record ClusterSetBenchmark(Path manifests, int changes, int failovers, ProgressP
     }
 
     private List<Measurement> measureLatency(MultiClusterLab lab) {
-        var wan = lab.host().netns("wan");
-        wan.nft(
-                "table ip loss { chain forward { type filter hook forward priority -10; numgen random mod 100 0 drop; }; }\n");
-        var answers = Stream.generate(() -> changeEndpoint(lab)).limit(changes).toList();
-        wan.nft("delete table ip loss\n");
-        var outages = Stream.generate(() -> failOver(lab)).limit(failovers).toList();
+        var answers = new ArrayList<Double>();
+        var outages = new ArrayList<Double>();
+        var client = new GlobalServiceClient(lab.cluster(MEMBER), "sh-edge");
+        // The endpoint changes are made during the waits between the outages.
+        for (int outage = 1; outage <= failovers; outage++) {
+            client.awaitServedBy(WEB, "sz-cloud");
+            long recovered = System.nanoTime();
+            answers.addAll(changeEndpoints(lab, changes * outage / failovers - answers.size()));
+            sleepWithJitter(FLAP_WINDOW.minusNanos(System.nanoTime() - recovered));
+            outages.add(failOver(lab, client.awaitServedBy(WEB, "sz-cloud")));
+        }
         return List.of(
                 new Measurement(
                         "endpointChanges", "endpoint changes with 1% loss", Unit.COUNT, changes),
@@ -117,41 +124,50 @@ record ClusterSetBenchmark(Path manifests, int changes, int failovers, ProgressP
                 .get(Math.ceilDiv(samples.size() * percent, 100) - 1);
     }
 
-    /**
-     * Gives an edge pod a new address, and returns the seconds from the start of its creation until
-     * both other clusters resolve that address.
-     */
-    private double changeEndpoint(MultiClusterLab lab) {
-        var exporter = lab.cluster(MEMBER);
-        var before = exporter.podAddress("sh-edge");
-        awaitAnswers(lab, before);
-        sleepWithJitter(Duration.ofSeconds(1));
-        var start = new AtomicLong();
-        exporter.faultInjector().restart("sh-edge", null, true, () -> start.set(System.nanoTime()));
-        var after = exporter.podAddress("sh-edge");
-        if (after.equals(before)) {
-            throw new LabException("sh-edge restarted with its previous address " + before);
+    /** Changes the address of an edge pod while the WAN drops 1% of all packets. */
+    private List<Double> changeEndpoints(MultiClusterLab lab, int count) {
+        var clients =
+                List.of(
+                        new GlobalServiceClient(lab.host(), "bj-edge"),
+                        new GlobalServiceClient(lab.cluster(NEAREST), "sz-cloud"));
+        var wan = lab.host().netns("wan");
+        wan.nft(
+                "table ip loss { chain forward { type filter hook forward priority -10; numgen random mod 100 0 drop; }; }\n");
+        var seconds = new ArrayList<Double>();
+        while (seconds.size() < count) {
+            seconds.add(changeEndpoint(lab, MEMBER, "sh-edge", clients));
+            progress.print(
+                    "the other clusters resolved a new address after %.2f s"
+                            .formatted(seconds.getLast()));
         }
-        awaitAnswers(lab, after);
-        double seconds = (System.nanoTime() - start.get()) / 1e9;
-        progress.print("the other clusters resolved %s after %.2f s".formatted(after, seconds));
+        wan.nft("delete table ip loss\n");
         return seconds;
     }
 
-    private static void awaitAnswers(MultiClusterLab lab, String address) {
-        new GlobalServiceClient(lab.host(), "bj-edge")
-                .awaitFirstAddress(MEMBER + "." + STOCK, address);
-        new GlobalServiceClient(lab.cluster(NEAREST), "sz-cloud")
-                .awaitFirstAddress(MEMBER + "." + STOCK, address);
+    /**
+     * Gives the pod of a cluster's Service {@code stock} a new address, and returns the seconds
+     * from the start of its creation until all clients resolve that address.
+     */
+    static double changeEndpoint(
+            MultiClusterLab lab, String cluster, String pod, List<GlobalServiceClient> clients) {
+        var exporter = lab.cluster(cluster);
+        var name = cluster + "." + STOCK;
+        var before = exporter.podAddress(pod);
+        clients.forEach(client -> client.awaitFirstAddress(name, before));
+        sleepWithJitter(Duration.ofSeconds(1));
+        var start = new AtomicLong();
+        exporter.faultInjector().restart(pod, null, true, () -> start.set(System.nanoTime()));
+        var after = exporter.podAddress(pod);
+        if (after.equals(before)) {
+            throw new LabException(pod + " restarted with its previous address " + before);
+        }
+        clients.forEach(client -> client.awaitFirstAddress(name, after));
+        return (System.nanoTime() - start.get()) / 1e9;
     }
 
     /** Disconnects the nearest cluster, and returns the seconds until the next cluster responds. */
-    private double failOver(MultiClusterLab lab) {
+    private double failOver(MultiClusterLab lab, String clusterIp) {
         var importer = lab.cluster(MEMBER);
-        var client = new GlobalServiceClient(importer, "sh-edge");
-        client.awaitServedBy(WEB, "sz-cloud");
-        sleepWithJitter(FLAP_WINDOW);
-        var clusterIp = client.awaitServedBy(WEB, "sz-cloud");
         long start = System.nanoTime();
         lab.host().cut(NetworkPartition.of(NEAREST, null));
         double seconds =
@@ -206,7 +222,8 @@ record ClusterSetBenchmark(Path manifests, int changes, int failovers, ProgressP
 
     /** Varies the wait, so that events are not synchronized with periodic probes and gossip. */
     private static void sleepWithJitter(Duration minimum) {
-        Await.sleep(minimum.plusMillis(ThreadLocalRandom.current().nextInt(1_000)));
+        Await.sleep(minimum);
+        LockSupport.parkNanos(ThreadLocalRandom.current().nextLong(JITTER.toNanos()));
     }
 
     private List<Measurement> measureMemory(MultiClusterLab lab) {

@@ -15,7 +15,10 @@ import picocli.CommandLine.Option;
         description =
                 "Measure a connector's CPU usage while an enrolled node floods it, for each"
                         + " kind of message.",
-        footer = "  selvedge bench flood --rate 6000 --rounds 1")
+        footer = {
+            "  selvedge bench flood --rate 6000 --rounds 1",
+            "  selvedge bench flood --member --rounds 1"
+        })
 final class FloodBenchCommand extends AbstractBenchCommand {
     @Option(
             names = "--rate",
@@ -45,6 +48,13 @@ final class FloodBenchCommand extends AbstractBenchCommand {
     private boolean fromAuthority;
 
     @Option(
+            names = "--member",
+            description =
+                    "Flood the host of a cluster set from a member's connector, with garbage,"
+                            + " queries and exports in turn.")
+    private boolean fromMember;
+
+    @Option(
             names = "--minute",
             description = "Send only the first kind of message, for one minute.")
     private boolean oneMinute;
@@ -58,6 +68,15 @@ final class FloodBenchCommand extends AbstractBenchCommand {
         }
         if (rate < 1) {
             throw new IllegalArgumentException("--rate must be at least 1");
+        }
+        if (fromMember) {
+            if (fromConnector || fromAuthority || oneMinute || first != FloodGenerator.Kind.PUSH) {
+                throw new IllegalArgumentException(
+                        "--member cannot be combined with --connector, --authority, --first or"
+                                + " --minute, because it has its own sender and kinds of message");
+            }
+            return new ClusterFloodBenchmark(
+                    current.file("examples/multi-cluster"), rate, progress);
         }
         if (fromConnector && fromAuthority) {
             throw new IllegalArgumentException(

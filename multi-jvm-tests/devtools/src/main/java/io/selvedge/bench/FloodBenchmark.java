@@ -162,15 +162,20 @@ record FloodBenchmark(
 
     private Process startFlooder(Lab lab, FloodGenerator.Kind kind) throws IOException {
         progress.print("sending %d messages per second: %s".formatted(rate, name(kind)));
-        var command =
-                JvmCommand.of(
-                        FloodGenerator.class.getName(),
-                        List.of(
-                                lab.files().resolve("nodes", hostile, "node.conf").toString(),
-                                kind.name(),
-                                Integer.toString(rate)));
+        return startFlooder(
+                lab, hostile, FloodGenerator.class, kind.name(), Integer.toString(rate));
+    }
+
+    /**
+     * Runs a flood program on a node, and waits until it is sending. The program's first argument
+     * is the node's configuration file.
+     */
+    static Process startFlooder(Lab lab, String node, Class<?> program, String... arguments)
+            throws IOException {
+        var all = new ArrayList<>(List.of(arguments));
+        all.addFirst(lab.files().resolve("nodes", node, "node.conf").toString());
         var flooder =
-                new ProcessBuilder(lab.netns(hostile).command(command))
+                new ProcessBuilder(lab.netns(node).command(JvmCommand.of(program.getName(), all)))
                         .redirectError(ProcessBuilder.Redirect.INHERIT)
                         .start();
         if (flooder.getInputStream().read() < 0) {
@@ -179,7 +184,7 @@ record FloodBenchmark(
         return flooder;
     }
 
-    private static void stopFlooder(Process flooder) {
+    static void stopFlooder(Process flooder) {
         if (!flooder.isAlive()) {
             throw new LabException(
                     "the flooder process exited before the measurement was complete");
@@ -187,7 +192,8 @@ record FloodBenchmark(
         flooder.destroyForcibly().onExit().join();
     }
 
-    private static double cpuUsage(NetnsProcesses node) {
+    /** Measures a node's CPU usage for ten seconds, in milliseconds per second. */
+    static double cpuUsage(NetnsProcesses node) {
         var before = node.cpuTime();
         long start = System.nanoTime();
         Await.sleep(MEASURE_TIME);

@@ -43,7 +43,7 @@ final class FloodGenerator {
      * of the receiver's cache of verified messages and the receiver's per-minute limit for one
      * sender.
      */
-    private static final int DISTINCT_MESSAGES = 2_400;
+    static final int DISTINCT_MESSAGES = 2_400;
 
     /**
      * The epoch (the most significant part of a record version) for flood messages. It is the
@@ -52,7 +52,7 @@ final class FloodGenerator {
      */
     @SuppressWarnings("TimeInStaticInitializer") // Reading the clock once at class loading is safe,
     // because each process runs only one flood.
-    private static final long EPOCH = Instant.now().getEpochSecond();
+    static final long EPOCH = Instant.now().getEpochSecond();
 
     private static final int REPORTS_PER_BATCH = 32;
     private static final Scope FABRIC = new Scope.Fabric();
@@ -123,7 +123,6 @@ final class FloodGenerator {
         var self = NodeIdentity.load(settings.enrollment());
         var kind = Kind.valueOf(arguments[1]);
         int rate = Integer.parseInt(arguments[2]);
-        long intervalNanos = TimeUnit.SECONDS.toNanos(1) / rate;
         var sender =
                 switch (kind.component()) {
                     case FABRIC -> datagrams(settings, self, kind);
@@ -131,7 +130,13 @@ final class FloodGenerator {
                             new AkkaPortFlooder(settings, self.grant(), connector(self)).of(kind);
                     case TUNNELS -> new TunnelFlooder(settings, connector(self)).of(kind, rate);
                 };
-        System.out.println(kind);
+        run(sender, rate);
+    }
+
+    /** Prints one line, and then sends the given number of messages per second. */
+    static void run(Sender sender, int rate) throws IOException {
+        long intervalNanos = TimeUnit.SECONDS.toNanos(1) / rate;
+        System.out.println("flooding");
         long start = System.nanoTime();
         for (long sent = 0; !Thread.interrupted(); sent++) {
             LockSupport.parkNanos(start + sent * intervalNanos - System.nanoTime());
@@ -212,7 +217,7 @@ final class FloodGenerator {
                 .bytes();
     }
 
-    private static Bytes hash(int size, int number) {
+    static Bytes hash(int size, int number) {
         return Bytes.of(ByteBuffer.allocate(size).putInt(number).array());
     }
 

@@ -29,7 +29,7 @@ import picocli.CommandLine.TypeConversionException;
  */
 @Command(
         name = "simulate",
-        subcommands = ChaosCommand.class,
+        subcommands = {ChaosCommand.class, ClusterScaleCommand.class},
         description =
                 "Simulate gossip among thousands of nodes in virtual time, and measure"
                         + " convergence and traffic.",
@@ -121,12 +121,12 @@ public final class SimulateCommand implements Callable<Integer> {
         }
     }
 
-    private static boolean isTerminal() {
+    static boolean isTerminal() {
         return Optional.ofNullable(System.console()).filter(Console::isTerminal).isPresent();
     }
 
     /** Parses a command-line rate given as a fraction (0.01) or as a percentage (1%). */
-    private static final class RateConverter implements ITypeConverter<Double> {
+    static final class RateConverter implements ITypeConverter<Double> {
         @Override
         public Double convert(String text) {
             boolean percent = text.endsWith("%");
