@@ -12,6 +12,7 @@ import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.EmbeddedTrust;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -36,6 +37,15 @@ public final class ClusterSetRules {
     private final Map<String, ClusterAdmission> admissions;
     private final Map<String, TrustedAuthorities> authorities;
 
+    /**
+     * The Communities of each cluster that is not removed. Gossip checks the access to every scope
+     * in each comparison, so this map and the next are computed in advance.
+     */
+    private final Map<String, Set<String>> communities = new HashMap<>();
+
+    /** The local names of the Communities of each other cluster whose records this cluster stores. */
+    private final Map<String, List<String>> localCommunities = new HashMap<>();
+
     /** The name of this node's cluster, and its membership, which may have ended. */
     record Owner(String cluster, ClusterMembership membership) {}
 
@@ -56,6 +66,16 @@ public final class ClusterSetRules {
         this.owner = owner;
         this.admissions = admissions;
         this.authorities = authorities;
+        admissions.forEach((name, admission) -> {
+            if (!admission.removed()) {
+                communities.put(name, Set.copyOf(admission.communities().keySet()));
+            }
+        });
+        communities.forEach((name, shared) -> {
+            if (!name.equals(clusterSet.self()) && mayKnow(clusterSet.self(), name)) {
+                localCommunities.put(name, shared.stream().map(clusterSet::localName).toList());
+            }
+        });
     }
 
     public ClusterSetView clusterSet() {
@@ -92,16 +112,11 @@ public final class ClusterSetRules {
     }
 
     private boolean mayKnow(String reader, String cluster) {
-        var one = admissions.get(reader);
-        var other = admissions.get(cluster);
+        var one = communities.get(reader);
+        var other = communities.get(cluster);
         return one != null
-                && !one.removed()
                 && other != null
-                && !other.removed()
-                && (isHost(reader)
-                        || reader.equals(cluster)
-                        || !Collections.disjoint(
-                                one.communities().keySet(), other.communities().keySet()));
+                && (isHost(reader) || reader.equals(cluster) || !Collections.disjoint(one, other));
     }
 
     /**
@@ -130,13 +145,8 @@ public final class ClusterSetRules {
     }
 
     private boolean sharesCommunity(Payload.NodeGrant edge, String cluster) {
-        var admission = admissions.get(cluster);
-        return admission != null
-                && !cluster.equals(clusterSet.self())
-                && mayKnow(clusterSet.self(), cluster)
-                && admission.communities().keySet().stream()
-                        .anyMatch(community ->
-                                edge.communities().contains(clusterSet.localName(community)));
+        return !Collections.disjoint(
+                edge.communities(), localCommunities.getOrDefault(cluster, List.of()));
     }
 
     /**
