@@ -33,13 +33,12 @@ import org.jspecify.annotations.Nullable;
  * trust checks. The run is determined by the seed.
  */
 public final class ClusterScaleSimulation {
-    private static final int SERVICES = 3;
     private static final int ENDPOINTS = 3;
     private static final int CHANGE_INTERVAL_MILLIS = 100;
     private static final int TIMEOUT_MILLIS = 120_000;
 
-    /** The idle time after the first synchronization, in which the rate limits recover. */
-    private static final int SETTLE_MILLIS = 5_000;
+    /** The idle time before and after the first synchronization. */
+    private static final int SETTLE_MILLIS = 3_000;
 
     private static final long TICK_MILLIS = GossipSettings.DEFAULT.tick().toMillis();
     private static final int TICK_JITTER_MILLIS = 20;
@@ -72,7 +71,6 @@ public final class ClusterScaleSimulation {
         final IpAddress controlAddress;
         final Map<IpAddress, Node> fabric;
         final RecordReplica replica;
-        final Map<String, ServiceSpec> ownExports = new HashMap<>();
         TrustedExports imports = TrustedExports.NONE;
         long received;
 
@@ -110,24 +108,21 @@ public final class ClusterScaleSimulation {
 
     private ClusterScaleReport measure() {
         startNodes();
+        run(SETTLE_MILLIS);
         meter.startPhase("synchronizing the first exports");
-        for (var connector : connectors) {
-            IntStream.range(0, SERVICES).forEach(service -> export(connector, service, 2));
-        }
+        connectors.forEach(connector -> export(connector, 2));
         while (now < TIMEOUT_MILLIS && !nodes.stream().allMatch(this::hasAllExports)) {
             run(CHANGE_INTERVAL_MILLIS);
         }
-        double firstSyncSeconds = now / 1e3;
+        double firstSyncSeconds = (now - SETTLE_MILLIS) / 1e3;
         run(SETTLE_MILLIS);
 
         meter.startPhase("changing endpoints");
         connectors.forEach(connector -> connector.received = 0);
         var changes = new ArrayList<ChangePropagation>();
-        for (int service = 0; service < SERVICES; service++) {
-            for (var connector : connectors) {
-                changes.add(change(connector, service));
-                run(CHANGE_INTERVAL_MILLIS);
-            }
+        for (var connector : connectors) {
+            changes.add(change(connector));
+            run(CHANGE_INTERVAL_MILLIS);
         }
         long busiest = connectors.stream().mapToLong(each -> each.received).max().orElseThrow();
         long deadline = now + TIMEOUT_MILLIS;
@@ -185,30 +180,25 @@ public final class ClusterScaleSimulation {
     private boolean hasAllExports(Node node) {
         return connectors.stream()
                 .filter(each -> each.cluster.number() != node.cluster.number())
-                .allMatch(each ->
-                        node.imports.of(each.cluster.name()).values().stream()
-                                .anyMatch(copy -> copy.names().count() == SERVICES));
+                .allMatch(each -> !node.imports.of(each.cluster.name()).isEmpty());
     }
 
     /** Exports a Service whose first endpoint has the given offset in its node's pod CIDR. */
-    private ServiceSpec export(Node connector, int service, int offset) {
+    private ServiceSpec export(Node connector, int offset) {
         var pods = new ArrayList<ServiceSpec.Pod>();
         for (int pod = 0; pod < ENDPOINTS; pod++) {
-            var cidr = connector.cluster.pods((1 + service * ENDPOINTS + pod) % settings.nodes());
+            var cidr = connector.cluster.pods((1 + pod) % settings.nodes());
             pods.add(
                     new ServiceSpec.Pod(
                             null, "pod" + pod, cidr.address(pod == 0 ? offset : 10 + pod), null));
         }
-        var spec =
-                ExportedService.of(ServiceSpec.tombstone("default", "service" + service), pods)
-                        .spec();
-        connector.ownExports.put(spec.id(), spec);
-        schedule(0, connector, new ReplicaInput.ExportsChanged(connector.ownExports));
+        var spec = ExportedService.of(ServiceSpec.tombstone("default", "web"), pods).spec();
+        schedule(0, connector, new ReplicaInput.ExportsChanged(Map.of(spec.id(), spec)));
         return spec;
     }
 
-    private ChangePropagation change(Node connector, int service) {
-        var spec = export(connector, service, 3);
+    private ChangePropagation change(Node connector) {
+        var spec = export(connector, 3);
         var importers =
                 nodes.stream()
                         .filter(each -> each.cluster.number() != connector.cluster.number())
