@@ -4,6 +4,7 @@ package io.selvedge.bench;
 
 import io.selvedge.authority.files.ClusterSetStore;
 import io.selvedge.bench.Measurement.Unit;
+import io.selvedge.disk.AtomicFile;
 import io.selvedge.lab.Await;
 import io.selvedge.lab.GlobalServiceClient;
 import io.selvedge.lab.Lab;
@@ -161,8 +162,24 @@ record ClusterSetBenchmark(Path manifests, int changes, int failovers, ProgressP
         if (after.equals(before)) {
             throw new LabException(pod + " restarted with its previous address " + before);
         }
+        updateEndpointSlice(exporter, after);
         clients.forEach(client -> client.awaitFirstAddress(name, after));
         return (System.nanoTime() - start.get()) / 1e9;
+    }
+
+    /**
+     * Lists the new address in the manifests, as the EndpointSlice controller of Kubernetes would.
+     * A node reports an address that is not listed only after it has waited ten seconds for that.
+     */
+    private static void updateEndpointSlice(Lab cluster, String address) {
+        var file = cluster.intentDirectory().resolve("stock.yaml");
+        try {
+            AtomicFile.write(
+                    file,
+                    Files.readString(file).replaceFirst("(addresses: \\[)[^]]*", "$1" + address));
+        } catch (IOException failure) {
+            throw new LabException("failed to update %s: %s".formatted(file, failure), failure);
+        }
     }
 
     /** Disconnects the nearest cluster, and returns the seconds until the next cluster responds. */
