@@ -28,6 +28,8 @@ import java.util.regex.Pattern;
  *     packets for them do not leave a node unencrypted.
  * @param retainedCidrs the pod CIDRs that the cluster had earlier, which stay unreachable for the
  *     same reason. They give the cluster no rights.
+ * @param left whether the membership was ended by the member and not by the host
+ * @param generation the number of joins under this name
  */
 public record ClusterAdmission(
         String name,
@@ -38,7 +40,9 @@ public record ClusterAdmission(
         SortedSet<String> exportNamespaces,
         SortedMap<String, SortedSet<String>> communities,
         boolean removed,
-        SortedSet<Cidr> retainedCidrs)
+        SortedSet<Cidr> retainedCidrs,
+        boolean left,
+        int generation)
         implements Payload {
 
     /** The range of all control addresses, from the reserved class E (RFC 1112, section 4). */
@@ -107,6 +111,38 @@ public record ClusterAdmission(
                 communities,
                 removed,
                 new TreeSet<>());
+    }
+
+    /** Creates an admission of generation 0 for a cluster that has not left. */
+    public ClusterAdmission(
+            String name,
+            RecordPublicKey root,
+            SortedSet<Cidr> podCidrs,
+            SortedSet<Cidr> reservedCidrs,
+            Cidr controlCidr,
+            SortedSet<String> exportNamespaces,
+            SortedMap<String, SortedSet<String>> communities,
+            boolean removed,
+            SortedSet<Cidr> retainedCidrs) {
+        this(
+                name,
+                root,
+                podCidrs,
+                reservedCidrs,
+                controlCidr,
+                exportNamespaces,
+                communities,
+                removed,
+                retainedCidrs,
+                false,
+                0);
+    }
+
+    /** Returns whether another admission of this cluster reflects a later join or removal. */
+    public boolean precedes(ClusterAdmission other) {
+        return generation == other.generation
+                ? !removed && other.removed
+                : generation < other.generation;
     }
 
     /** The names reach journals, conditions and terminals of clusters that did not choose them. */

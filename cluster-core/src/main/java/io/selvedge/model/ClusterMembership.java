@@ -18,6 +18,7 @@ import java.util.TreeSet;
  *     join, because a node receives this record before the admissions.
  * @param allowedCidrs see {@link ClusterSetIntent#remoteCidrs}
  * @param nodeCidrs see {@link ClusterSetIntent#nodeCidrs}
+ * @param generation the number of times that this cluster has joined a host
  */
 public record ClusterMembership(
         String host,
@@ -25,7 +26,8 @@ public record ClusterMembership(
         boolean active,
         SortedSet<Cidr> retainedCidrs,
         SortedSet<Cidr> allowedCidrs,
-        SortedSet<Cidr> nodeCidrs)
+        SortedSet<Cidr> nodeCidrs,
+        int generation)
         implements Payload {
     public ClusterMembership {
         retainedCidrs = Collections.unmodifiableSortedSet(new TreeSet<>(retainedCidrs));
@@ -36,6 +38,17 @@ public record ClusterMembership(
     public ClusterMembership(
             String host, RecordPublicKey hostRoot, boolean active, SortedSet<Cidr> retainedCidrs) {
         this(host, hostRoot, active, retainedCidrs, new TreeSet<>(), new TreeSet<>());
+    }
+
+    /** Creates a membership of generation 0. */
+    public ClusterMembership(
+            String host,
+            RecordPublicKey hostRoot,
+            boolean active,
+            SortedSet<Cidr> retainedCidrs,
+            SortedSet<Cidr> allowedCidrs,
+            SortedSet<Cidr> nodeCidrs) {
+        this(host, hostRoot, active, retainedCidrs, allowedCidrs, nodeCidrs, 0);
     }
 
     public ClusterMembership(String host, RecordPublicKey hostRoot, boolean active) {

@@ -33,6 +33,7 @@ final class ClusterSetCodec {
                 .setHost(membership.host())
                 .setHostRoot(WireFields.string(membership.hostRoot().bytes()))
                 .setActive(membership.active())
+                .setGeneration(membership.generation())
                 .addAllRetainedCidrs(WireFields.cidrs(membership.retainedCidrs()))
                 .addAllAllowedCidrs(WireFields.cidrs(membership.allowedCidrs()))
                 .addAllNodeCidrs(WireFields.cidrs(membership.nodeCidrs()))
@@ -47,7 +48,8 @@ final class ClusterSetCodec {
                 proto.getActive(),
                 WireFields.cidrs("membership.retained_cidrs", proto.getRetainedCidrsList()),
                 WireFields.cidrs("membership.allowed_cidrs", proto.getAllowedCidrsList()),
-                WireFields.cidrs("membership.node_cidrs", proto.getNodeCidrsList()));
+                WireFields.cidrs("membership.node_cidrs", proto.getNodeCidrsList()),
+                proto.getGeneration());
     }
 
     static ClusterAdmissionProto admission(ClusterAdmission admission) {
@@ -60,7 +62,9 @@ final class ClusterSetCodec {
                         .addAllRetainedCidrs(WireFields.cidrs(admission.retainedCidrs()))
                         .setControlCidr(WireFields.cidr(admission.controlCidr()))
                         .addAllExportNamespaces(admission.exportNamespaces())
-                        .setRemoved(admission.removed());
+                        .setRemoved(admission.removed())
+                        .setLeft(admission.left())
+                        .setGeneration(admission.generation());
         admission
                 .communities()
                 .forEach((name, members) ->
@@ -103,7 +107,9 @@ final class ClusterSetCodec {
                                 namespaces,
                                 communities,
                                 proto.getRemoved(),
-                                retained));
+                                retained,
+                                proto.getLeft(),
+                                proto.getGeneration()));
     }
 
     static ClusterProfileProto profile(ClusterProfile profile) {

@@ -49,12 +49,16 @@ final class ResourceEventMapper {
     }
 
     private static AuditEventMapper admission(IntentVersion version, ClusterAdmission admission) {
+        if (admission.left()) {
+            return summarize("cluster %s left the cluster set".formatted(admission.name()))
+                    .causedByIntent(version, "the cluster announced that it has left")
+                    .asEvent("cluster-left");
+        }
         return admission.removed()
                 ? summarize(
                                 "cluster %s was removed from the cluster set"
                                         .formatted(admission.name()))
-                        .causedByIntent(
-                                version, "the host removed the cluster, or the cluster left")
+                        .causedByIntent(version, "the host removed the cluster")
                         .asEvent("cluster-removed")
                 : summarize(
                                 "cluster %s is admitted with root key %.8s, pod CIDRs %s, Communities %s and exports from %s"

@@ -46,6 +46,14 @@ public final class MembershipEntity extends ResourceEntity {
         return record.version().sequence() % 2 == 0;
     }
 
+    /** Prevents a cloud node with outdated files from undoing a join or a removal. */
+    @Override
+    boolean isStale(Payload desired, Payload current) {
+        return desired instanceof ClusterAdmission next
+                && current instanceof ClusterAdmission admission
+                && next.precedes(admission);
+    }
+
     private Scope scope(Payload payload) {
         return switch (payload) {
             case ClusterAdmission _ -> new Scope.ClusterSet();

@@ -48,6 +48,11 @@ public abstract sealed class ResourceEntity
         return true;
     }
 
+    /** Returns whether a declaration is older than the current one, and must be ignored. */
+    boolean isStale(Payload desired, Payload current) {
+        return false;
+    }
+
     /** Returns the resource's kind and name for use in messages. */
     abstract String title();
 
@@ -66,7 +71,9 @@ public abstract sealed class ResourceEntity
         var builder = new DecisionBuilder<ResourceEvent, ResourceState>(state, this::evolve);
         switch (command) {
             case ResourceCommand.Declare(var version, var desired) -> {
-                if (isCurrent(state, version) && !isUnchanged(state, version, desired)) {
+                boolean stale =
+                        state instanceof Wanted(_, var current, _) && isStale(desired, current);
+                if (!stale && isCurrent(state, version) && !isUnchanged(state, version, desired)) {
                     builder.emit(new ResourceEvent.Declared(version, desired));
                 }
             }

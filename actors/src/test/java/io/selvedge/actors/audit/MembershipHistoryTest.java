@@ -43,6 +43,27 @@ class MembershipHistoryTest {
     }
 
     @Test
+    void hostShowsThatAMemberLeft() {
+        var admitted = (ClusterAdmission) SampleJournals.clusterSetPayloads().getFirst();
+        var left =
+                new ClusterAdmission(
+                        admitted.name(),
+                        admitted.root(),
+                        admitted.podCidrs(),
+                        admitted.reservedCidrs(),
+                        admitted.controlCidr(),
+                        new TreeSet<>(),
+                        new TreeMap<>(),
+                        true,
+                        new TreeSet<>(),
+                        true,
+                        1);
+
+        assertThat(audit(left).entry().message())
+                .isEqualTo("cluster shanghai left the cluster set");
+    }
+
+    @Test
     void memberShowsJoinAndLeaveUnderTheHostsName() {
         var joined = (ClusterMembership) SampleJournals.clusterSetPayloads().get(1);
 

@@ -177,7 +177,7 @@ final class ClusterSetReader {
         }
         var problem =
                 admission.removed()
-                        ? ClusterSetView.REMOVED
+                        ? remote && admission.left() ? ClusterSetView.LEFT : ClusterSetView.REMOVED
                         : conflict == null ? conflictWithAdmitted(admission) : conflict;
         if (problem != null) {
             problems.put(name, problem);

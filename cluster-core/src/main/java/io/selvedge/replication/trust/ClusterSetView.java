@@ -41,7 +41,7 @@ public record ClusterSetView(
     /** The entry in {@link #problems} for a cluster that has announced that it left. */
     public static final String LEFT = "the cluster has left the cluster set";
 
-    /** The entry in {@link #problems} for a cluster whose admission is marked as removed. */
+    /** The entry in {@link #problems} for a cluster whose membership the host has ended. */
     public static final String REMOVED = "the host has removed the cluster";
 
     public ClusterSetView {

@@ -39,6 +39,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
@@ -208,6 +209,12 @@ final class ClusterCommand extends CommandGroup {
             if (!await(invitations::isServed)) {
                 warn(
                         "the cloud node is not serving the join port yet; start the node, or run 'selvedge doctor'");
+            }
+            var conflict =
+                    invitations.portConflict(
+                            NodeSettings.port(location.node().all(), "authority.tokens.port"));
+            if (!conflict.isEmpty()) {
+                warn(conflict);
             }
             var member = enrollment.authority().clusterSet().read().state().members().get(name);
             if (member != null && !member.removed()) {
@@ -536,13 +543,11 @@ final class ClusterCommand extends CommandGroup {
                     }
                     return state.with(member.withCidrsReleased());
                 });
-                boolean isActive =
-                        released.activeMembers().stream()
-                                .anyMatch(member -> member.name().equals(cluster));
+                var member = Objects.requireNonNull(released.members().get(cluster));
                 print(
                         cluster,
                         self,
-                        isActive ? Stage.JOINED : Stage.REMOVED,
+                        !member.removed() ? Stage.JOINED : member.left() ? Stage.LEFT : Stage.REMOVED,
                         "released the earlier pod CIDRs of cluster " + cluster);
                 return;
             }

@@ -6,11 +6,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.authority.clusterset.ClusterRanges;
 import io.selvedge.authority.clusterset.ClusterSetState;
+import io.selvedge.authority.clusterset.JoinVersion;
 import io.selvedge.authority.clusterset.JoinedHost;
 import io.selvedge.authority.clusterset.JoinedMember;
 import io.selvedge.authority.files.ClusterSetStore;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.disk.DirectoryLock;
+import io.selvedge.enrollment.AuthorityDirectory;
+import io.selvedge.enrollment.ClusterInvitations;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.node.settings.NodeIdentity;
@@ -97,6 +100,21 @@ class ClusterCommandTest {
     }
 
     @Test
+    void warnsIfAnInviteCommandServesAnotherPort() throws IOException {
+        var invite = "cluster invite shanghai --address 127.0.0.1:1" + createCluster("beijing");
+        var directory = Files.createDirectories(temp.resolve("beijing/authority/invitations"));
+        var invitations =
+                new ClusterInvitations(new AuthorityDirectory(temp.resolve("beijing/authority")));
+        Files.writeString(directory.resolve(".port"), "8000");
+        assertThat(invitations.portConflict(7949)).as("after the command has ended").isEmpty();
+        try (var _ = DirectoryLock.tryAcquire(directory)) {
+            assertThat(invitations.portConflict(8000)).isEmpty();
+            assertThat(run(ExitCode.DONE, invite))
+                    .contains("warning: port 7949 is closed while", "serves port 8000");
+        }
+    }
+
+    @Test
     void doesNotReuseTheTokenOfADeletedCluster() throws IOException {
         var invite = "cluster invite shanghai --address 127.0.0.1:1" + createCluster("beijing");
         try (var _ =
@@ -124,7 +142,9 @@ class ClusterCommandTest {
                         null,
                         false,
                         false,
-                        new TreeSet<>());
+                        new TreeSet<>(),
+                        false,
+                        new JoinVersion(1, false));
         store.update(_ ->
                 new ClusterSetState(
                                 new TreeMap<>(),
@@ -166,7 +186,9 @@ class ClusterCommandTest {
                         null,
                         false,
                         false,
-                        new TreeSet<>(List.of(earlier)));
+                        new TreeSet<>(List.of(earlier)),
+                        false,
+                        new JoinVersion(1, false));
         store.update(state -> state.with(member).withHostedCidrs(member.retainedCidrs()));
 
         run(ExitCode.DONE, "cluster release shanghai" + config);

@@ -58,6 +58,7 @@ final class ClusterSetController {
     private List<String> savedHostRecords = List.of();
     private @Nullable Long leftAtNanos;
     private boolean notifyingHost;
+    private boolean comparedWithJournal;
 
     ClusterSetController(
             ClusterSetStore store,
@@ -115,7 +116,7 @@ final class ClusterSetController {
         }
         var stored = store.read();
         stored.problems().forEach(onInvalidFile);
-        var recovered = recover(intent.fabric().cluster(), stored.state());
+        var recovered = recover(intent.fabric().cluster(), stored.state(), view);
         inputs =
                 ClusterSetAssembler.isStandalone(intent, recovered, view)
                         ? List.of()
@@ -158,24 +159,30 @@ final class ClusterSetController {
                 && System.nanoTime() - leftAtNanos < LEAVE_GRACE_PERIOD.toNanos();
     }
 
-    /** Completes the store from the journal, after a file was lost or the store was restored. */
-    private ClusterSetState recover(String self, ClusterSetState state)
+    /**
+     * Updates the store from the journal, because a file may be lost or outdated. After the first
+     * call, a member's entity is queried only if the view suggests that the result would matter.
+     */
+    private ClusterSetState recover(String self, ClusterSetState state, View view)
             throws IOException, IntentReconciler.NoReplyException, InterruptedException {
         boolean restored = store.isRestored();
+        boolean all = restored || !comparedWithJournal;
+        var expected =
+                state.recovered(self, ClusterSetAssembler.ownRecords(view), false).members();
+        Predicate<String> mayDiffer =
+                id -> {
+                    var member = state.members().get(id);
+                    return all
+                            || member == null
+                            || member.version().endPending()
+                            || !member.equals(expected.get(id));
+                };
         var published =
-                SignedRecords.decoded(
-                        reconciler.publishedMemberships(
-                                id -> restored || !state.members().containsKey(id)));
-        var recovered =
-                update(
-                        state,
-                        now -> {
-                            var next = now;
-                            for (var record : published) {
-                                next = next.recovered(self, record.payload(), restored);
-                            }
-                            return next;
-                        });
+                SignedRecords.decoded(reconciler.publishedMemberships(mayDiffer)).stream()
+                        .map(DecodedRecord::payload)
+                        .toList();
+        var recovered = update(state, now -> now.recovered(self, published, restored));
+        comparedWithJournal = true;
         if (restored) {
             store.finishRestore();
         }
@@ -216,7 +223,8 @@ final class ClusterSetController {
                                         joined.name(),
                                         joined.root(),
                                         SignedRecords.newest(all.toList()),
-                                        joined.left()));
+                                        joined.left(),
+                                        joined.version()));
                     });
             savedHostRecords = versions;
         }

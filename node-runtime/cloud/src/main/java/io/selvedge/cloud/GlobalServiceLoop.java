@@ -12,6 +12,8 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.SortedSet;
+import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -30,6 +32,9 @@ final class GlobalServiceLoop implements Runnable {
     /** The interval for checking the local node's state. The check causes no network traffic. */
     private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
 
+    /** The interval for a cluster that is in no cluster set and has no global service. */
+    private static final Duration IDLE_INTERVAL = Duration.ofMillis(1_500);
+
     private static final Duration RETRY_DELAY = Duration.ofSeconds(10);
 
     /**
@@ -43,6 +48,10 @@ final class GlobalServiceLoop implements Runnable {
     private final DnsSettings dns;
     private final @Nullable KubeImportWriter writer;
     private final ImportPlanner planner = new ImportPlanner();
+
+    /** The changed services that have not been passed on yet, because a round has failed. */
+    private final SortedSet<String> changed = new TreeSet<>();
+
     private DerivedServiceAllocator.Request request = DerivedServiceAllocator.Request.UNKNOWN;
     private long completeAt = Long.MAX_VALUE;
 
@@ -67,7 +76,10 @@ final class GlobalServiceLoop implements Runnable {
         try (var _ = writer) {
             while (true) {
                 try {
-                    Thread.sleep(runRound() ? Duration.ZERO : POLL_INTERVAL);
+                    Thread.sleep(
+                            runRound()
+                                    ? Duration.ZERO
+                                    : planner.isUnused() ? IDLE_INTERVAL : POLL_INTERVAL);
                 } catch (RuntimeException failed) {
                     LOG.warn("failed to update the global services", failed);
                     report(List.of("failed to update the global services: " + failed));
@@ -88,7 +100,7 @@ final class GlobalServiceLoop implements Runnable {
         long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
         completeAt = Math.min(completeAt, millis + LOAD_TIME.toMillis());
         boolean complete = millis >= completeAt;
-        var changed = planner.update(facts);
+        changed.addAll(planner.update(facts));
         var problems = new ArrayList<>(planner.problems());
         boolean more = false;
         if (writer == null) {
@@ -96,12 +108,14 @@ final class GlobalServiceLoop implements Runnable {
                     new DerivedServiceAllocator.Request(
                             changed.isEmpty() ? request.services() : planner.derivedServices(),
                             complete);
+            changed.clear();
             if (!next.equals(request)) {
                 request = next;
                 authority.updateDerivedServices(next);
             }
         } else {
             changed.forEach(id -> writer.update(id, planner.get(id)));
+            changed.clear();
             writer.updateDns(
                     planner.dnsService(
                             dns.externalAddresses(), dns.enabled() ? dns.externalPort() : 0));

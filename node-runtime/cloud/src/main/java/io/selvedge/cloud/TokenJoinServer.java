@@ -66,6 +66,13 @@ record TokenJoinServer(
                         "the port is in use by 'selvedge invite'; stop that command"
                                 + " (its invitations remain valid)");
             }
+            var conflict =
+                    listener == null && isNeeded()
+                            ? new ClusterInvitations(enrollment.authority()).portConflict(port(node))
+                            : "";
+            if (!conflict.isEmpty()) {
+                throw new IOException(conflict);
+            }
             host.faults().clear(FAULT_KEY);
             while (listener != null && isNeeded()) {
                 Thread.sleep(settings == null ? POLL_INTERVAL.toMillis() : Long.MAX_VALUE);

@@ -3,6 +3,8 @@
 package io.selvedge.enrollment;
 
 import io.selvedge.authority.clusterset.ClusterRanges;
+import io.selvedge.authority.clusterset.ClusterSetAssembler;
+import io.selvedge.authority.clusterset.ClusterSetState;
 import io.selvedge.model.Intent;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RemoteCidrLimits;
@@ -55,6 +57,11 @@ record AuthorityRecords(List<SignedRecord> records, View view) {
     /** Returns the view of records whose signatures are already verified. */
     static View view(Collection<SignedRecord> records, RecordPublicKey root) {
         return View.of(records.stream().flatMap(record -> record.decode().stream()).toList(), root);
+    }
+
+    /** Returns a stored state with the later joins and removals that these records contain. */
+    ClusterSetState update(String self, ClusterSetState stored) {
+        return stored.recovered(self, ClusterSetAssembler.ownRecords(view), false);
     }
 
     /** Returns this cluster's ranges. The view must contain the fabric settings. */

@@ -5,10 +5,8 @@ package io.selvedge.enrollment;
 import io.selvedge.authority.clusterset.ClusterRanges;
 import io.selvedge.authority.clusterset.ClusterSetState;
 import io.selvedge.enrollment.ClusterInventoryEntry.Stage;
-import io.selvedge.model.ClusterProfile;
 import io.selvedge.model.ClusterRoutes;
 import io.selvedge.model.Intent;
-import io.selvedge.model.Scope;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.ClusterSetView;
 import io.selvedge.replication.trust.View;
@@ -158,15 +156,9 @@ public final class ClusterInventory {
         }
         return entry(
                 name,
-                member == null ? Stage.DECLARED : hasLeft(name) ? Stage.LEFT : Stage.REMOVED,
+                member == null ? Stage.DECLARED : member.left() ? Stage.LEFT : Stage.REMOVED,
                 null,
                 "");
-    }
-
-    private boolean hasLeft(String name) {
-        return view.stored(new Scope.OfCluster(name)).stream()
-                .anyMatch(record ->
-                        record.payload() instanceof ClusterProfile profile && profile.left());
     }
 
     private ClusterInventoryEntry entry(

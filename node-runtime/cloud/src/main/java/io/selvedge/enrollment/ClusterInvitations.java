@@ -54,6 +54,19 @@ public record ClusterInvitations(AuthorityDirectory authority) {
     }
 
     /**
+     * Returns a message if another process prevents the cloud node from opening the port that the
+     * tokens contain, and otherwise an empty string.
+     */
+    public String portConflict(int port) throws IOException {
+        var served = authority.invitations().servedPort();
+        return served.isEmpty() || served.equals(String.valueOf(port))
+                ? ""
+                : ("port %d is closed while the command that invites nodes serves port %s; stop that"
+                                + " command, or wait until it ends")
+                        .formatted(port, served);
+    }
+
+    /**
      * Checks that this cluster can invite a cluster with the given name.
      *
      * @throws IllegalArgumentException if the name or the validity is invalid

@@ -3,6 +3,7 @@
 package io.selvedge.enrollment;
 
 import io.selvedge.authority.clusterset.ClusterProfiles;
+import io.selvedge.authority.clusterset.ClusterSetAssembler;
 import io.selvedge.authority.clusterset.JoinedHost;
 import io.selvedge.authority.clusterset.JoinedMember;
 import io.selvedge.disk.AtomicFile;
@@ -53,11 +54,19 @@ public record ClusterJoin(NodeEnrollment enrollment, InstantSource clock) {
         var authority = enrollment.authority();
         requireUsable(token);
         var intent = enrollment.effectiveIntent();
+        var stored = authority.clusterSet().read().state();
         var own =
                 AuthorityRecords.await(
                         enrollment,
-                        view -> view.settings() != null,
-                        "this cluster's authority has published no settings yet; start its cloud node, then try again");
+                        view ->
+                                view.settings() != null
+                                        && !ClusterSetAssembler.isLeaveUnpublished(
+                                                token.cluster(), stored, view),
+                        "this cluster's authority has %s yet; start its cloud node, then try again"
+                                .formatted(
+                                        stored.host() == null || stored.isMember()
+                                                ? "published no settings"
+                                                : "not published the end of the previous membership"));
         var signer = authority.signer();
         var profile =
                 ClusterProfiles.signForJoin(
@@ -83,12 +92,8 @@ public record ClusterJoin(NodeEnrollment enrollment, InstantSource clock) {
             authority
                     .clusterSet()
                     .update(state ->
-                            state.with(
-                                    new JoinedHost(
-                                            token.host(),
-                                            token.invitation().root(),
-                                            records,
-                                            false)));
+                            own.update(token.cluster(), state)
+                                    .join(token.host(), token.invitation().root(), records));
             AtomicFile.write(
                     file(USED_FILE), ClusterInvitations.text(file(USED_FILE)) + hash(token) + "\n");
             recordFailure("");

@@ -25,6 +25,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -68,13 +69,19 @@ final class ClusterJoinRegistrar {
                         enrollment,
                         view -> view.settings() != null,
                         "host %s is still starting; try again".formatted(host));
+        int generation;
         try (var _ = authority.lock()) {
             register(request, profile, intent, own);
+            generation = authority.clusterSet().read().state().generation(cluster);
         }
+        // An earlier admission is not enough, because its removal may still be published.
         var published =
                 AuthorityRecords.await(
                         enrollment,
-                        view -> admits(view.clusterSet(), cluster, request.root()),
+                        view ->
+                                admits(view.clusterSet(), cluster, request.root())
+                                        && Stream.ofNullable(view.clusterSet().clusters().get(cluster))
+                                                .anyMatch(each -> each.admission().generation() >= generation),
                         ("host %s accepted the token, but has not published the admission of %s yet; run"
                                         + " 'selvedge status' on the host, then try again with the same token")
                                 .formatted(host, cluster));
@@ -116,7 +123,8 @@ final class ClusterJoinRegistrar {
             throws IOException {
         var cluster = request.cluster();
         var token = invitation(request);
-        var state = authority.clusterSet().read().state();
+        var host = authority.fabric();
+        var state = own.update(host, authority.clusterSet().read().state());
         if (token.usedBy() != null) {
             var member = state.members().get(cluster);
             if (token.hasJoined()
@@ -151,7 +159,8 @@ final class ClusterJoinRegistrar {
         authority
                 .clusterSet()
                 .update(now ->
-                        now.admit(request.ranges(), request.root(), profileToStore(request, now)));
+                        own.update(host, now)
+                                .admit(request.ranges(), request.root(), profileToStore(request, now)));
         invitations.markUsed(token, request.root());
         LOG.info("cluster {} joined with root key {}", cluster, request.root());
     }

@@ -69,6 +69,18 @@ public record InvitationStore(Path directory) {
         return DirectoryLock.tryAcquire(directory);
     }
 
+    /** Stores the port on which the owner of the {@link #tryLock lock} serves join requests. */
+    void storePort(int port) throws IOException {
+        AtomicFile.write(directory.resolve(".port"), String.valueOf(port));
+    }
+
+    /** Returns the port on which a process serves join requests, or an empty string. */
+    String servedPort() throws IOException {
+        try (var lock = tryLock()) {
+            return lock == null ? ClusterInvitations.text(directory.resolve(".port")).strip() : "";
+        }
+    }
+
     private Path file(String node) {
         return directory.resolve(node + SUFFIX);
     }

@@ -91,6 +91,7 @@ public final class JoinListener implements AutoCloseable {
             return null;
         }
         try {
+            enrollment.authority().invitations().storePort(address.getPort());
             var server = HttpsServer.create(address, 0);
             server.setHttpsConfigurator(
                     new HttpsConfigurator(tls) {

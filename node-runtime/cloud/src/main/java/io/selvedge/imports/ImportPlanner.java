@@ -82,29 +82,48 @@ public final class ImportPlanner {
 
     private @Nullable Inputs inputs;
 
-    /** Applies a new snapshot, and returns the {@code namespace/name} of each changed service. */
+    /** The changed services that no update has returned yet. */
+    private final SortedSet<String> changed = new TreeSet<>();
+
+    /**
+     * Applies a new snapshot, and returns the {@code namespace/name} of each changed service. After
+     * an exception, the next call plans all services, and also returns the failed call's changes.
+     */
     public SortedSet<String> update(ServiceDnsSnapshot facts) {
-        var changed = new TreeSet<String>();
         var before = inputs;
-        if (before != null && before.facts.isSameAs(facts)) {
-            return changed;
+        if (before == null || !before.facts.isSameAs(facts)) {
+            inputs = null;
+            if (before == null) {
+                labeled.clear();
+            }
+            inputs = planChanges(before, facts);
         }
+        var result = new TreeSet<>(changed);
+        changed.clear();
+        return result;
+    }
+
+    /** Returns whether the cluster is known to be in no cluster set and to have no global service. */
+    public boolean isUnused() {
+        return inputs != null && services.isEmpty() && !inputs.clusterSet.isMember();
+    }
+
+    private Inputs planChanges(@Nullable Inputs before, ServiceDnsSnapshot facts) {
         var now = new Inputs(facts);
         // The ClusterIPs from before a restart have precedence if the limit is reached.
         var affected = affected(before, now);
         affected.stream().filter(now::hasDerivedService).forEach(pending::add);
         pending.addAll(affected);
         quotaFreed = before != null && before.maxDerived < now.maxDerived;
-        planPending(now, changed);
+        planPending(now);
         if (quotaFreed) {
             pending.addAll(overLimit);
-            planPending(now, changed);
+            planPending(now);
         }
-        inputs = now;
-        return changed;
+        return now;
     }
 
-    private void planPending(Inputs now, Set<String> changed) {
+    private void planPending(Inputs now) {
         while (!pending.isEmpty()) {
             var id = pending.removeFirst();
             var next = plan(id, now);
@@ -158,7 +177,7 @@ public final class ImportPlanner {
      */
     public @Nullable DerivedService dnsService(List<IpAddress> addresses, int port) {
         var now = inputs;
-        if (now == null || port == 0 || (services.isEmpty() && !now.clusterSet.isMember())) {
+        if (now == null || port == 0 || isUnused()) {
             return null;
         }
         var targets = new TreeMap<ServiceSpec.Port, Integer>();

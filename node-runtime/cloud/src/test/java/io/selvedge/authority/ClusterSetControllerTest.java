@@ -624,6 +624,112 @@ class ClusterSetControllerTest {
     }
 
     @Test
+    void staleFilesOfAnotherCloudNodeUndoNeitherARemovalNorALaterJoin() throws Exception {
+        connect();
+        var admitted = host.store.files();
+        remove();
+        var removed = host.store.files();
+
+        replaceFiles(host, admitted);
+        host.restart(host.entities.history());
+        assertThat(host.view().clusterSet().problems())
+                .containsEntry("shanghai", ClusterSetView.REMOVED);
+        assertThat(host.store.read().state().activeMembers()).isEmpty();
+
+        member.join(host);
+        replaceFiles(host, removed);
+        host.settle();
+        assertConnected();
+        assertThat(host.store.read().state().activeMembers()).hasSize(1);
+    }
+
+    @Test
+    void entityIgnoresAnAdmissionFromBeforeTheRemoval() throws Exception {
+        connect();
+        var admitted = host.store.files();
+        var admissions = new TreeMap<>(host.node);
+        remove();
+
+        // This cloud node has not received the removal yet, so it declares the admission again.
+        replaceFiles(host, admitted);
+        host.node.putAll(admissions);
+        host.settle();
+
+        assertThat(host.view().clusterSet().problems())
+                .containsEntry("shanghai", ClusterSetView.REMOVED);
+    }
+
+    @Test
+    void staleFilesOfAnotherCloudNodeDoNotUndoLeaving() throws Exception {
+        connect();
+        var files = member.store.files();
+        leave();
+        dropHostRecords();
+
+        replaceFiles(member, files);
+        member.restart(member.entities.history());
+
+        assertThat(member.view().clusterSet().isMember()).isFalse();
+    }
+
+    @Test
+    void removalAndLeavingAfterARestoreApplyToALaterJoin() throws Exception {
+        connect();
+        var hostFiles = host.store.files();
+        var memberFiles = member.store.files();
+        member.join(host);
+
+        deleteFiles(host);
+        host.store.restore(hostFiles);
+        host.store.update(state -> state.with(state.activeMembers().getFirst().asRemoved()));
+        host.restart(host.entities.history());
+        assertThat(host.view().clusterSet().problems())
+                .containsEntry("shanghai", ClusterSetView.REMOVED);
+
+        deleteFiles(member);
+        member.store.restore(memberFiles);
+        member.store.update(state -> state.with(Objects.requireNonNull(state.host()).asLeft()));
+        member.restart(member.entities.history());
+        dropHostRecords();
+        assertThat(member.view().clusterSet().isMember()).isFalse();
+    }
+
+    @Test
+    void hostShowsThatAMemberLeftAlsoWithoutItsProfileAndFile() throws Exception {
+        connect();
+        leave();
+        member.gossip(host);
+        dropMemberRecords();
+        deleteFiles(host);
+        host.restart(host.entities.history());
+
+        assertThat(host.view().clusterSet().problems())
+                .containsEntry("shanghai", ClusterSetView.LEFT);
+        assertThat(host.store.read().state().members().values())
+                .singleElement()
+                .matches(JoinedMember::left);
+
+        member.join(host);
+        assertConnected();
+        remove();
+        assertThat(host.view().clusterSet().problems())
+                .containsEntry("shanghai", ClusterSetView.REMOVED);
+    }
+
+    private void remove() throws Exception {
+        host.store.update(state -> state.with(state.activeMembers().getFirst().asRemoved()));
+        host.settle();
+        host.settle(); // The change of the file triggers another reconciliation.
+    }
+
+    private static void replaceFiles(FakeClusterAuthority cluster, Map<String, String> files)
+            throws IOException {
+        for (var file : files.entrySet()) {
+            Files.writeString(cluster.store.directory().resolve(file.getKey()), file.getValue());
+        }
+    }
+
+    @Test
     void oversizedRecordsAreTruncatedAndReported() throws Exception {
         connect();
         var edges =

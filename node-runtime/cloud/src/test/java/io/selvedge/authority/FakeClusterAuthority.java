@@ -7,7 +7,6 @@ import io.selvedge.actors.behavior.InMemoryEntityClient;
 import io.selvedge.actors.behavior.IntentReconciler;
 import io.selvedge.authority.clusterset.ClusterProfiles;
 import io.selvedge.authority.clusterset.ClusterRanges;
-import io.selvedge.authority.clusterset.JoinedHost;
 import io.selvedge.authority.clusterset.RemoteRangeCheck;
 import io.selvedge.authority.files.ClusterSetStore;
 import io.selvedge.authority.files.OfflineRootKey;
@@ -188,7 +187,7 @@ final class FakeClusterAuthority {
         host.store.update(state -> state.admit(ranges(), root.key(), profile));
         host.settle();
         var reply = host.records.hostRecords();
-        store.update(state -> state.with(new JoinedHost(host.name, host.root.key(), reply, false)));
+        store.update(state -> state.join(host.name, host.root.key(), reply));
         settle();
     }
 

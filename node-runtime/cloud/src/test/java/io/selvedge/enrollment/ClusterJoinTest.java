@@ -93,6 +93,36 @@ class ClusterJoinTest {
     }
 
     @Test
+    void joinsAgainOnlyAfterTheLeaveIsPublished() throws IOException {
+        member.join().join(host.invite("shanghai"));
+        member.publish();
+        member.stall(true);
+        member.join().leave();
+        var token = host.invite("shanghai");
+
+        assertThatThrownBy(() -> member.join().join(token))
+                .hasMessageContaining("has not published the end of the previous membership");
+        member.stall(false);
+        member.join().join(token);
+
+        assertThat(member.entry("shanghai").stage()).isEqualTo(Stage.JOINED);
+    }
+
+    @Test
+    void doesNotRespondWithTheAdmissionFromBeforeARemoval() throws IOException {
+        member.join().join(host.invite("shanghai"));
+        host.stall(true);
+        host.invitations().remove("shanghai");
+        var token = host.invite("shanghai");
+
+        assertThatThrownBy(() -> member.join().join(token)).hasMessageContaining("try again");
+        host.stall(false);
+        member.join().join(token);
+
+        assertThat(host.entry("shanghai").stage()).isEqualTo(Stage.JOINED);
+    }
+
+    @Test
     void repeatsTheAnswerOnlyForTheSameRootAndOnlyUntilRemoval() throws IOException {
         var token = host.invite("shanghai");
         host.stall(true);

@@ -143,6 +143,14 @@ public final class ImportFixture {
         return planner.update(new ServiceDnsSnapshot(services, view, plan, links, exports));
     }
 
+    /** Passes a snapshot without a plan, on which the planner fails at the first local Service. */
+    @SuppressWarnings("NullAway")
+    void updateWithoutPlan() {
+        var decoded = records.values().stream().flatMap(each -> each.decode().stream()).toList();
+        var view = View.of(decoded, SHANGHAI.root().key());
+        planner.update(new ServiceDnsSnapshot(services, view, null, links, exports));
+    }
+
     public ImportPlanner planner() {
         return planner;
     }

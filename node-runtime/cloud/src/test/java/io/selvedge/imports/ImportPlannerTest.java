@@ -8,6 +8,7 @@ import static io.selvedge.testing.TestCluster.BEIJING;
 import static io.selvedge.testing.TestCluster.SHANGHAI;
 import static io.selvedge.testing.TestCluster.SUZHOU;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNullPointerException;
 
 import io.selvedge.imports.ImportedService.Exporter;
 import io.selvedge.imports.ImportedService.Problem;
@@ -124,6 +125,40 @@ class ImportPlannerTest {
         assertThat(fixture.till().conflicts())
                 .extracting(Problem::reason)
                 .containsExactly("PortConflict");
+    }
+
+    @Test
+    void returnsTheChangesOfAFailedUpdateWithTheNextUpdate() {
+        fixture.update();
+        var till = till(SHANGHAI, 0, 8080);
+        fixture.export(BEIJING, till(BEIJING, 0, 8080));
+        fixture.declare(
+                new ServiceSpec(
+                        "shop",
+                        "warehouse",
+                        till.clusterIps(),
+                        till.ports(),
+                        0,
+                        ServiceSpec.Distribution.EVEN,
+                        till.pods(),
+                        till.options()));
+
+        assertThatNullPointerException().isThrownBy(fixture::updateWithoutPlan);
+
+        assertThat(fixture.update()).containsExactly(TILL, "shop/warehouse");
+        assertThat(fixture.update()).isEmpty();
+    }
+
+    @Test
+    void isUnusedOnlyWithoutClusterSetAndGlobalServices() {
+        fixture.update();
+        assertThat(fixture.planner().isUnused()).isFalse();
+        fixture.makeStandalone();
+        fixture.update();
+        assertThat(fixture.planner().isUnused()).isTrue();
+        fixture.declare(till(SHANGHAI, 0, 8080));
+        fixture.update();
+        assertThat(fixture.planner().isUnused()).isFalse();
     }
 
     @Test

@@ -30,6 +30,7 @@ import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Completes the desired state with the records of a cluster set and, on a member, with the local
@@ -110,8 +111,9 @@ public final class ClusterSetAssembler {
                         : state.hosting(own.podCidrs());
         for (var member : state.activeMembers()) {
             var cluster = intent.clusterSet().clusters().get(member.name());
-            if (hasLeft(member, view)
-                    || (cluster == null && member.declared() && isAbsent.test(member.name()))) {
+            if (hasLeft(member, view)) {
+                next = next.with(member.asLeft());
+            } else if (cluster == null && member.declared() && isAbsent.test(member.name())) {
                 next = next.with(member.asRemoved());
             } else if (cluster != null) {
                 var ranges = declaredRanges(member, cluster);
@@ -128,7 +130,9 @@ public final class ClusterSetAssembler {
                                         member.profile(),
                                         true,
                                         false,
-                                        member.blockedCidrs()));
+                                        member.blockedCidrs(),
+                                        false,
+                                        member.version()));
             }
         }
         return endsMembership(intent, next, view.clusterSet())
@@ -188,6 +192,8 @@ public final class ClusterSetAssembler {
                         .anyMatch(record ->
                                 record.header().subject().equals(subject)
                                         && record.payload() instanceof ClusterAdmission admission
+                                        && !admission.removed()
+                                        && admission.generation() == member.version().generation()
                                         && admission.root().equals(member.root()))
                 && (joined == null || isReflected(joined, view));
     }
@@ -198,6 +204,40 @@ public final class ClusterSetAssembler {
      */
     public static boolean isReflected(SignedRecord profile, View view) {
         return isStored(profile, view) || view.with(profile).clusterSet().equals(view.clusterSet());
+    }
+
+    /** Returns the memberships and admissions in a view that this cluster's authorities signed. */
+    public static List<Payload> ownRecords(View view) {
+        return Stream.of(new Scope.Fabric(), new Scope.ClusterSet())
+                .flatMap(scope -> view.stored(scope).stream())
+                .filter(record ->
+                        record.payload() instanceof ClusterMembership
+                                || record.payload() instanceof ClusterAdmission)
+                .filter(record ->
+                        view.trust().isUnconstrained(record.header().writer())
+                                && !view.isRevoked(record.header().writer()))
+                .map(DecodedRecord::payload)
+                .toList();
+    }
+
+    /**
+     * Returns whether this cluster has left a cluster set, but has not published that yet. Its last
+     * profile would then supersede the profile of a join request, and end the new membership.
+     */
+    public static boolean isLeaveUnpublished(String self, ClusterSetState state, View view) {
+        if (state.host() == null || state.isMember()) {
+            return false;
+        }
+        boolean announced =
+                view.stored(new Scope.OfCluster(self)).stream()
+                        .anyMatch(record ->
+                                record.payload() instanceof ClusterProfile profile
+                                        && profile.left());
+        return ownRecords(view).stream()
+                .noneMatch(payload ->
+                        payload instanceof ClusterMembership membership
+                                && membership.generation() >= state.generation()
+                                && (announced || membership.host().equals(self)));
     }
 
     /** Returns whether the view has a record or a newer version of it. */
@@ -281,7 +321,7 @@ public final class ClusterSetAssembler {
                 0,
                 ownCluster == null ? new TreeSet<>() : ownCluster.exportNamespaces(),
                 ownCommunities,
-                false,
+                null,
                 own.givenUp(state.hostedCidrs()));
         publishProfile(ownCommunities);
         for (var member : state.members().values()) {
@@ -292,7 +332,7 @@ public final class ClusterSetAssembler {
                     member.controlIndex(),
                     member.exportNamespaces(),
                     communities == null || member.removed() ? new TreeMap<>() : communities,
-                    member.removed(),
+                    member,
                     member.retainedCidrs());
         }
         state.activeMembers().forEach(member -> checkCluster(state, member, own, limits));
@@ -527,16 +567,18 @@ public final class ClusterSetAssembler {
                         active,
                         new TreeSet<>(retained.stream().limit(MAX_RETAINED_CIDRS).toList()),
                         declared.remoteCidrs(),
-                        declared.nodeCidrs()));
+                        declared.nodeCidrs(),
+                        state.generation()));
     }
 
+    /** Publishes the admission of a member, or of this cluster if {@code joined} is null. */
     private void publishAdmission(
             ClusterRanges ranges,
             RecordPublicKey root,
             int controlIndex,
             SortedSet<String> namespaces,
             SortedMap<String, SortedSet<String>> communities,
-            boolean removed,
+            @Nullable JoinedMember joined,
             SortedSet<Cidr> givenUp) {
         var retained =
                 new TreeSet<>(givenUp.stream().limit(ClusterAdmission.MAX_BLOCKED_CIDRS).toList());
@@ -567,8 +609,10 @@ public final class ClusterSetAssembler {
                             JoinedMember.controlCidr(controlIndex),
                             namespaces,
                             listed,
-                            removed,
-                            retained);
+                            joined != null && joined.removed(),
+                            retained,
+                            joined != null && joined.left(),
+                            joined == null ? 0 : joined.version().generation());
                 });
     }
 

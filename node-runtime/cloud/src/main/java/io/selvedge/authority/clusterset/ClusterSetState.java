@@ -142,7 +142,25 @@ public record ClusterSetState(
                         profile,
                         false,
                         false,
-                        before == null ? new TreeSet<>() : before.blockedCidrs()));
+                        before == null ? new TreeSet<>() : before.blockedCidrs(),
+                        false,
+                        JoinVersion.of(generation(joining.name()) + 1)));
+    }
+
+    /** Returns the state after this cluster has joined a host. */
+    public ClusterSetState join(String name, RecordPublicKey root, List<SignedRecord> records) {
+        return with(new JoinedHost(name, root, records, false, JoinVersion.of(generation() + 1)));
+    }
+
+    /** Returns the number of times that this cluster has joined a host. */
+    public int generation() {
+        return host == null ? 0 : host.version().generation();
+    }
+
+    /** Returns the number of times that a cluster has joined this host. */
+    public int generation(String cluster) {
+        var member = members.get(cluster);
+        return member == null ? 0 : member.version().generation();
     }
 
     /** Returns the records of other clusters that this cluster's nodes need in order to connect. */
@@ -155,60 +173,101 @@ public record ClusterSetState(
     }
 
     /**
-     * Returns this state completed from a membership or an admission that this cluster published,
-     * so that a lost file does not end a membership. Other payloads are ignored.
+     * Returns this state updated from the memberships and admissions that this cluster published,
+     * so that a lost file does not end a membership, and an outdated file does not undo a join or a
+     * removal. Other payloads are ignored.
      *
      * @param self the name of this cluster
-     * @param replace whether the record also overrides an existing entry, because this state comes
-     *     from a backup and may be older
+     * @param restored whether this state comes from a backup, so that a record also overrides the
+     *     CIDRs of an entry that is otherwise current
      */
-    public ClusterSetState recovered(String self, Payload published, boolean replace) {
-        if (published
-                instanceof ClusterMembership(var name, var root, var active, var retained, _, _)) {
-            var base =
-                    replace || host == null
-                            ? new ClusterSetState(
-                                    members,
-                                    host,
-                                    retained,
-                                    released && retained.isEmpty(),
-                                    hostedCidrs)
-                            : this;
-            if (name.equals(self)) {
-                return replace && host != null ? base.with(host.asLeft()) : base;
+    public ClusterSetState recovered(String self, List<Payload> published, boolean restored) {
+        var next = this;
+        for (var payload : published) {
+            if (payload instanceof ClusterMembership membership) {
+                next = next.withMembership(self, membership, restored);
+            } else if (payload instanceof ClusterAdmission admission) {
+                if (!admission.name().equals(self)) {
+                    next = next.withAdmission(admission, restored);
+                } else if (restored || next.hostedCidrs.isEmpty()) {
+                    next = next.withHostedCidrs(admission.retainedCidrs());
+                }
             }
-            var records =
-                    host != null && host.root().equals(root)
-                            ? host.records()
-                            : List.<SignedRecord>of();
-            return host == null || replace
-                    ? base.with(new JoinedHost(name, root, records, !active))
+        }
+        return next;
+    }
+
+    private ClusterSetState withMembership(
+            String self, ClusterMembership published, boolean restored) {
+        boolean hosts = published.host().equals(self);
+        boolean left = hosts || !published.active();
+        var version = JoinVersion.of(published.generation());
+        var retained = published.retainedCidrs();
+        var base = new ClusterSetState(members, host, retained, released && retained.isEmpty(), hostedCidrs);
+        if (host == null) {
+            return hosts
+                    ? base
+                    : base.with(
+                            new JoinedHost(
+                                    published.host(), published.hostRoot(), List.of(), left, version));
+        }
+        int order =
+                published.generation() == generation()
+                        ? Boolean.compare(left, host.left())
+                        : Integer.compare(published.generation(), generation());
+        if (order < 0 || (order == 0 && !restored)) {
+            return host.version().endPending()
+                    ? with(
+                            new JoinedHost(
+                                    host.name(), host.root(), host.records(), true, host.version().compared()))
                     : this;
         }
-        if (!(published instanceof ClusterAdmission admission)) {
-            return this;
+        var root = hosts ? host.root() : published.hostRoot();
+        return base.with(
+                new JoinedHost(
+                        hosts ? host.name() : published.host(),
+                        root,
+                        root.equals(host.root()) ? host.records() : List.of(),
+                        left || host.version().endPending(),
+                        version));
+    }
+
+    private ClusterSetState withAdmission(ClusterAdmission published, boolean restored) {
+        var before = members.get(published.name());
+        if (before != null) {
+            int generation = before.version().generation();
+            int order =
+                    published.generation() == generation
+                            ? Integer.compare(
+                                    progress(published.removed(), published.podCidrs()),
+                                    progress(before.removed(), before.ranges().podCidrs()))
+                            : Integer.compare(published.generation(), generation);
+            if (order < 0 || (order == 0 && !restored)) {
+                return before.version().endPending()
+                        ? with(before.withVersion(before.version().compared()))
+                        : this;
+            }
         }
-        if (admission.name().equals(self)) {
-            return replace || hostedCidrs.isEmpty()
-                    ? withHostedCidrs(admission.retainedCidrs())
-                    : this;
-        }
-        var before = members.get(admission.name());
-        var same = before != null && before.root().equals(admission.root()) ? before : null;
-        return before != null && !replace
-                ? this
-                : with(
-                        new JoinedMember(
-                                ClusterRanges.of(admission),
-                                admission.root(),
-                                (int)
-                                        ClusterAdmission.CONTROL_RANGE.blockIndex(
-                                                ClusterAdmission.CONTROL_LENGTH,
-                                                admission.controlCidr().base()),
-                                admission.exportNamespaces(),
-                                same == null ? null : same.profile(),
-                                same != null && same.declared(),
-                                admission.removed(),
-                                admission.retainedCidrs()));
+        var same = before != null && before.root().equals(published.root()) ? before : null;
+        return with(
+                new JoinedMember(
+                        ClusterRanges.of(published),
+                        published.root(),
+                        (int)
+                                ClusterAdmission.CONTROL_RANGE.blockIndex(
+                                        ClusterAdmission.CONTROL_LENGTH,
+                                        published.controlCidr().base()),
+                        published.exportNamespaces(),
+                        same == null ? null : same.profile(),
+                        same != null && same.declared(),
+                        published.removed() || (before != null && before.version().endPending()),
+                        published.retainedCidrs(),
+                        published.left(),
+                        JoinVersion.of(published.generation())));
+    }
+
+    /** Orders the states within a generation: admitted, removed, and removed with released CIDRs. */
+    private static int progress(boolean removed, SortedSet<Cidr> podCidrs) {
+        return !removed ? 0 : podCidrs.isEmpty() ? 2 : 1;
     }
 }

@@ -15,9 +15,18 @@ import java.util.List;
  * @param left whether this cluster has ended its membership
  */
 public record JoinedHost(
-        String name, RecordPublicKey root, List<SignedRecord> records, boolean left) {
+        String name,
+        RecordPublicKey root,
+        List<SignedRecord> records,
+        boolean left,
+        JoinVersion version) {
     public JoinedHost {
         records = List.copyOf(records);
+    }
+
+    /** Creates an entry of generation 0. {@link ClusterSetState#join} assigns the generation. */
+    public JoinedHost(String name, RecordPublicKey root, List<SignedRecord> records, boolean left) {
+        this(name, root, records, left, JoinVersion.of(0));
     }
 
     /** Returns whether a record is an admission by a host or the profile of that host. */
@@ -28,6 +37,6 @@ public record JoinedHost(
     }
 
     public JoinedHost asLeft() {
-        return new JoinedHost(name, root, records, true);
+        return new JoinedHost(name, root, records, true, version.withEndPending());
     }
 }

@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  *     that it was deleted
  * @param removed whether the membership has ended
  * @param retainedCidrs see {@link ClusterAdmission#retainedCidrs}
+ * @param left whether the member has ended the membership itself
  */
 public record JoinedMember(
         ClusterRanges ranges,
@@ -32,7 +33,9 @@ public record JoinedMember(
         @Nullable SignedRecord profile,
         boolean declared,
         boolean removed,
-        SortedSet<Cidr> retainedCidrs) {
+        SortedSet<Cidr> retainedCidrs,
+        boolean left,
+        JoinVersion version) {
 
     /** The number of control CIDRs, which limits the size of a cluster set. */
     static final int CONTROL_CIDRS = ClusterAdmission.MAX_CLUSTERS;
@@ -52,8 +55,29 @@ public record JoinedMember(
     }
 
     public JoinedMember asRemoved() {
+        return with(true, left, version.withEndPending());
+    }
+
+    JoinedMember asLeft() {
+        return with(true, true, version);
+    }
+
+    JoinedMember withVersion(JoinVersion next) {
+        return with(removed, left, next);
+    }
+
+    private JoinedMember with(boolean isRemoved, boolean hasLeft, JoinVersion next) {
         return new JoinedMember(
-                ranges, root, controlIndex, exportNamespaces, profile, declared, true, retainedCidrs);
+                ranges,
+                root,
+                controlIndex,
+                exportNamespaces,
+                profile,
+                declared,
+                isRemoved,
+                retainedCidrs,
+                hasLeft,
+                next);
     }
 
     /** Returns the current and the retained pod CIDRs, which a change of the ranges must retain. */
@@ -78,12 +102,14 @@ public record JoinedMember(
                 profile,
                 declared,
                 removed,
-                new TreeSet<>());
+                new TreeSet<>(),
+                left,
+                version);
     }
 
     public JoinedMember withProfile(SignedRecord newer) {
         return new JoinedMember(
-                ranges, root, controlIndex, exportNamespaces, newer, declared, removed, retainedCidrs);
+                ranges, root, controlIndex, exportNamespaces, newer, declared, removed, retainedCidrs, left, version);
     }
 
     static Cidr controlCidr(int index) {

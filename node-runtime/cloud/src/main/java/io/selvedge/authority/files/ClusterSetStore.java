@@ -4,6 +4,7 @@ package io.selvedge.authority.files;
 
 import io.selvedge.authority.clusterset.ClusterRanges;
 import io.selvedge.authority.clusterset.ClusterSetState;
+import io.selvedge.authority.clusterset.JoinVersion;
 import io.selvedge.authority.clusterset.JoinedHost;
 import io.selvedge.authority.clusterset.JoinedMember;
 import io.selvedge.disk.AtomicFile;
@@ -43,7 +44,7 @@ import java.util.stream.Stream;
  * files contain no secrets.
  *
  * <p>A missing or invalid file does not end a membership, because the authority recreates the file
- * from the records that it has published.
+ * from the records that it has published. It updates an outdated file in the same manner.
  */
 public record ClusterSetStore(Path directory) {
     private static final String HOST_FILE = "host.properties";
@@ -195,8 +196,9 @@ public record ClusterSetStore(Path directory) {
         export-namespaces=%s
         declared=%b
         removed=%b
+        left=%b
         profile=%s
-        """
+        %s"""
                 .formatted(
                         member.root().hex(),
                         joined(member.ranges().podCidrs()),
@@ -206,16 +208,29 @@ public record ClusterSetStore(Path directory) {
                         joined(member.exportNamespaces()),
                         member.declared(),
                         member.removed(),
-                        profile == null ? "" : profile.bytes().hex());
+                        member.left(),
+                        profile == null ? "" : profile.bytes().hex(),
+                        text(member.version()));
     }
 
     private static String text(JoinedHost host) {
-        return "name=%s\nroot=%s\nleft=%b\nrecords=%s\n"
+        return "name=%s\nroot=%s\nleft=%b\nrecords=%s\n%s"
                 .formatted(
                         host.name(),
                         host.root().hex(),
                         host.left(),
-                        joined(host.records().stream().map(SignedRecord::bytes).toList()));
+                        joined(host.records().stream().map(SignedRecord::bytes).toList()),
+                        text(host.version()));
+    }
+
+    private static String text(JoinVersion version) {
+        return "generation=%d\nend-pending=%b\n"
+                .formatted(version.generation(), version.endPending());
+    }
+
+    private static JoinVersion version(Properties file) {
+        return new JoinVersion(
+                Integer.parseInt(value(file, "generation")), flag(file, "end-pending"));
     }
 
     private static String retainedText(ClusterSetState state) {
@@ -243,7 +258,9 @@ public record ClusterSetStore(Path directory) {
                 profile.isEmpty() ? null : profile.getFirst(),
                 flag(file, "declared"),
                 flag(file, "removed"),
-                cidrs(file, "retained-cidrs"));
+                cidrs(file, "retained-cidrs"),
+                flag(file, "left"),
+                version(file));
     }
 
     private static JoinedHost host(Properties file) throws MalformedRecord {
@@ -251,7 +268,8 @@ public record ClusterSetStore(Path directory) {
                 value(file, "name"),
                 RecordPublicKey.ofHex(value(file, "root")),
                 records(file, "records"),
-                flag(file, "left"));
+                flag(file, "left"),
+                version(file));
     }
 
     private static List<SignedRecord> records(Properties file, String key) throws MalformedRecord {

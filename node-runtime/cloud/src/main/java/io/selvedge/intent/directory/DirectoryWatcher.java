@@ -76,6 +76,7 @@ public final class DirectoryWatcher implements AutoCloseable {
     @Override
     public void close() {
         closing.countDown();
+        closeEvents();
         if (Thread.currentThread() != thread) {
             try {
                 thread.join();
@@ -106,6 +107,8 @@ public final class DirectoryWatcher implements AutoCloseable {
             }
         } catch (InterruptedException interrupted) {
             LOG.atWarn().addKeyValue("directory", directory).log("directory watcher interrupted");
+        } catch (ClosedWatchServiceException closed) {
+            LOG.atDebug().addKeyValue("directory", directory).log("directory watcher closed");
         } finally {
             closeEvents();
         }
@@ -177,20 +180,16 @@ public final class DirectoryWatcher implements AutoCloseable {
         }
     }
 
+    /** Waits for an event or the timeout. {@link #close} ends the wait. */
     private void awaitChange(Duration timeout) throws InterruptedException {
-        long deadline = System.nanoTime() + timeout.toNanos();
-        long step = TimeUnit.MILLISECONDS.toNanos(100);
-        while (System.nanoTime() < deadline && !closed()) {
-            if (events == null) {
-                closing.await(POLL_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
-                return;
-            }
-            var signalled = events.poll(step, TimeUnit.NANOSECONDS);
-            if (signalled != null) {
-                signalled.pollEvents();
-                signalled.reset();
-                return;
-            }
+        if (events == null) {
+            closing.await(POLL_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
+            return;
+        }
+        var signalled = events.poll(timeout.toNanos(), TimeUnit.NANOSECONDS);
+        if (signalled != null) {
+            signalled.pollEvents();
+            signalled.reset();
         }
     }
 
