@@ -48,8 +48,12 @@ record ClusterFloodBenchmark(Path manifests, int rate, ProgressPrinter progress)
 
     private List<Measurement> measure(MultiClusterLab lab) throws IOException {
         var hostile = lab.cluster(HOSTILE);
-        // The node agent would delete the flood's exports. Its IKE daemon and tunnels remain.
-        hostile.process(CONNECTOR).kill();
+        // The hostile node agent keeps running, because the flood can disrupt its own tunnel.
+        lab.host()
+                .netns(CONNECTOR)
+                .nft(
+                        "table ip bench { chain input { type filter hook input priority -400; ip saddr %s meta l4proto udp counter; }; }\n"
+                                .formatted(controlAddress(hostile)));
         Await.sleep(SETTLE_TIME);
         var results = new ArrayList<>(measure(lab, "idle"));
         for (var kind : ClusterFloodGenerator.Kind.values()) {
@@ -84,6 +88,8 @@ record ClusterFloodBenchmark(Path manifests, int rate, ProgressPrinter progress)
         var host = lab.host();
         var member = lab.cluster(MEMBER);
         var connector = NetnsProcesses.of(host.netns(CONNECTOR));
+        long receivedBefore = received(host);
+        long start = System.nanoTime();
         double cpu;
         PingReport pings;
         try (var pinger =
@@ -91,6 +97,7 @@ record ClusterFloodBenchmark(Path manifests, int rate, ProgressPrinter progress)
             cpu = (FloodBenchmark.cpuUsage(connector) + FloodBenchmark.cpuUsage(connector)) / 2;
             pings = Pinger.stop(List.of(pinger)).getFirst();
         }
+        double received = (received(host) - receivedBefore) * 1e9 / (System.nanoTime() - start);
         var atHost = List.of(new GlobalServiceClient(host, "bj-edge"));
         var atMember = List.of(new GlobalServiceClient(member, "sh-edge"));
         double slowest = 0;
@@ -109,6 +116,8 @@ record ClusterFloodBenchmark(Path manifests, int rate, ProgressPrinter progress)
                         Unit.MILLISECONDS,
                         cpu),
                 new Measurement(
+                        phase + "Received", "  datagrams out of the tunnel", Unit.RATE, received),
+                new Measurement(
                         phase + "PingsSent",
                         "  pings between the other clusters",
                         Unit.COUNT,
@@ -120,6 +129,14 @@ record ClusterFloodBenchmark(Path manifests, int rate, ProgressPrinter progress)
                         "  slowest endpoint change",
                         Unit.SECONDS,
                         slowest));
+    }
+
+    /** Returns the number of datagrams that have reached the host from the hostile connector. */
+    private static long received(Lab host) {
+        return Long.parseLong(
+                host.netns(CONNECTOR)
+                        .runOrThrow("nft", "list", "table", "ip", "bench")
+                        .replaceFirst("(?s).*packets (\\d+).*", "$1"));
     }
 
     private static String controlAddress(Lab cluster) {
