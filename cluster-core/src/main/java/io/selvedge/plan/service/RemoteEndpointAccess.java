@@ -11,17 +11,17 @@ import io.selvedge.plan.ConnectorRanker;
 import io.selvedge.plan.Plan;
 import io.selvedge.replication.service.ImportedServices;
 import io.selvedge.replication.service.TrustedExports;
-import io.selvedge.replication.trust.ClusterSetView;
+import io.selvedge.replication.trust.TrustedCluster;
 import io.selvedge.replication.trust.View;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeMap;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 
 /**
@@ -31,14 +31,13 @@ import java.util.function.Function;
 final class RemoteEndpointAccess {
     private static final PeerLink DOWN = new PeerLink(PeerLink.State.DOWN, 0, 0);
 
-    private final ClusterSetView clusterSet;
     private final ImportedServices imports;
 
     /** The node's own prefixes in each shared Community that includes the node. */
     private final Map<String, SortedSet<Cidr>> communities = new TreeMap<>();
 
-    /** Caches the prefixes of each cluster that the node may reach. Several threads may read it. */
-    private final Map<String, List<Cidr>> allowed = new ConcurrentHashMap<>();
+    /** The prefixes of each partner that the node may reach. */
+    private final Map<String, List<Cidr>> allowed = new HashMap<>();
 
     /** The state of the best link to a connector, which all traffic to other clusters uses. */
     private final PeerLink connectorLink;
@@ -49,7 +48,7 @@ final class RemoteEndpointAccess {
             Payload.NodeGrant own,
             Map<Subject, PeerLink> links,
             TrustedExports exports) {
-        this.clusterSet = view.clusterSet();
+        var clusterSet = view.clusterSet();
         var home = clusterSet.own();
         Function<Subject, PeerLink.State> state =
                 connector -> links.getOrDefault(connector, PeerLink.STABLE).state();
@@ -83,6 +82,7 @@ final class RemoteEndpointAccess {
                                             : shared);
                         }
                     });
+            clusterSet.partners().forEach(each -> allowed.put(each.name(), allowedPrefixes(each)));
         }
     }
 
@@ -101,20 +101,17 @@ final class RemoteEndpointAccess {
     }
 
     private boolean isAllowed(String cluster, IpAddress address) {
-        return allowed.computeIfAbsent(cluster, this::allowedPrefixes).stream()
+        return allowed.getOrDefault(cluster, List.of()).stream()
                 .anyMatch(prefix -> prefix.contains(address));
     }
 
-    private List<Cidr> allowedPrefixes(String cluster) {
-        var remote = clusterSet.clusters().get(cluster);
+    private List<Cidr> allowedPrefixes(TrustedCluster remote) {
         var prefixes = new ArrayList<Cidr>();
-        if (remote != null) {
             communities.forEach((community, own) ->
                     remote.podCidrs(community).stream()
                             .filter(prefix ->
                                     own.stream().anyMatch(each -> each.isV6() == prefix.isV6()))
                             .forEach(prefixes::add));
-        }
         return prefixes;
     }
 

@@ -13,7 +13,6 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.ratelimit.FloodLimits;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
@@ -35,7 +34,6 @@ final class DnsClientAccessControl {
     private final Map<Bytes, Client> localClients = new HashMap<>();
     private final List<Client> connected = new ArrayList<>();
     private List<Cidr> admitted = List.of();
-    private Collection<Cidr> rejected = List.of();
     private @Nullable Function<IpAddress, @Nullable IpAddress> nodes;
 
     DnsClientAccessControl(DnsResponder responder, DnsCounters counts) {
@@ -51,11 +49,6 @@ final class DnsClientAccessControl {
         }
     }
 
-    /** Sets the prefixes whose addresses may not query a listener for external clients. */
-    void reject(Collection<Cidr> prefixes) {
-        rejected = prefixes;
-    }
-
     /** Replaces the admitted prefixes as described in {@link DnsServer#admitNodes}. */
     void admitNodes(Function<IpAddress, @Nullable IpAddress> nodeOfAddress) {
         nodes = nodeOfAddress;
@@ -63,8 +56,8 @@ final class DnsClientAccessControl {
     }
 
     /**
-     * Returns the client with the given source address, or null if the address may not query this
-     * kind of listener.
+     * Returns the client with the given source address, or null if the listener is only for local
+     * clients and the address is not local.
      */
     @Nullable Client client(byte[] address, boolean external) {
         var sender = Bytes.of(address);
@@ -73,10 +66,10 @@ final class DnsClientAccessControl {
             return known;
         }
         var client = new Client(new IpAddress(sender), !external);
-        if (external && rejected.stream().noneMatch(each -> each.contains(new IpAddress(sender)))) {
+        if (external) {
             return client;
         }
-        client = external ? null : admittedAs(client);
+        client = admittedAs(client);
         if (client == null) {
             counts.add(DnsCounters.DropReason.EXTERNAL);
             return null;

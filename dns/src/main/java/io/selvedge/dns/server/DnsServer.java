@@ -109,8 +109,6 @@ public final class DnsServer implements AutoCloseable {
         sockets.loop()
                 .execute(() -> {
                     responder.update(facts);
-                    // Pods of other clusters must not learn what third clusters export.
-                    admission.reject(facts.view().clusterSet().remoteCidrs());
                     var grant = facts.view().grant(facts.plan().self());
                     var host =
                             settings.resolve().zones().addresses().stream().map(IpAddress::asCidr);

@@ -14,14 +14,9 @@ import io.selvedge.dns.resolve.DnsJava;
 import io.selvedge.dns.resolve.DnsResponseSource;
 import io.selvedge.dns.resolve.ResolveSettings;
 import io.selvedge.dns.zone.DnsFixtures;
-import io.selvedge.model.Cidr;
-import io.selvedge.model.ClusterAdmission;
 import io.selvedge.model.IpAddress;
-import io.selvedge.plan.service.ServiceDnsSnapshot;
 import io.selvedge.plan.service.ServiceFixture;
 import io.selvedge.ratelimit.FloodLimits;
-import io.selvedge.replication.trust.View;
-import io.selvedge.testing.TestCluster;
 import java.io.BufferedOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -40,7 +35,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.function.UnaryOperator;
@@ -121,51 +115,6 @@ class DnsServerTest {
 
         assertThat(DnsJava.summary(receive(socket))).isEqualTo("REFUSED");
         await().ignoreExceptions().untilAsserted(() -> new DatagramSocket(serverAddress).close());
-    }
-
-    @Test
-    void dropsPodsOfOtherClustersOnExternalListener() throws Exception {
-        var host = TestCluster.BEIJING;
-        var old = TestCluster.SHANGHAI.admission();
-        var loopback = new TreeSet<>(List.of(Cidr.parse("127.0.1.0/24")));
-        var member =
-                new ClusterAdmission(
-                        old.name(),
-                        old.root(),
-                        loopback,
-                        old.reservedCidrs(),
-                        old.controlCidr(),
-                        old.exportNamespaces(),
-                        old.communities(),
-                        false);
-        var records =
-                Stream.concat(
-                        host.localRecords(host).stream(),
-                        Stream.of(
-                                host.sign(host.authority(), host.profile(), 1),
-                                host.admit(host.admission(), 1),
-                                host.admit(member, 1)));
-        var view =
-                View.of(
-                        records.flatMap(each -> each.decode().stream()).toList(),
-                        host.root().key());
-        start(Map.of(), Duration.ofMinutes(1));
-        var server = (DnsServer) opened.getFirst();
-        var external =
-                new InetSocketAddress(InetAddress.ofLiteral("127.0.53.2"), serverAddress.getPort());
-        server.serve(
-                new ServiceDnsSnapshot(
-                        plant.facts().services(), view, plant.facts().plan(), Map.of()),
-                Set.of(new DnsServer.ListenEndpoint(external, true)));
-        assertThat(conditions.take().bindErrors()).isEmpty();
-        var query = DnsJava.query(TILL, DnsType.A).toWire();
-        var other = udp("127.0.0.2");
-
-        udp("127.0.1.2").send(new DatagramPacket(query, query.length, external));
-        other.send(new DatagramPacket(query, query.length, external));
-
-        assertThat(DnsJava.summary(receive(other))).isEqualTo("REFUSED");
-        await().until(() -> server.counts().of(DnsCounters.DropReason.EXTERNAL) == 1);
     }
 
     @Test

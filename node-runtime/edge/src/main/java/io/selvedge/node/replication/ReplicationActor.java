@@ -97,7 +97,13 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
     record Incoming(IpAddress from, Bytes datagram, long at) implements Command {}
 
     /** A gossip datagram that arrived at this connector's control address. */
-    private record RemoteIncoming(IpAddress from, Bytes datagram) implements Command {}
+    private record RemoteIncoming(IpAddress from, Bytes datagram) {}
+
+    /**
+     * Signals that a queue of datagrams from other clusters is not empty. The message refers to the
+     * queue because the mailbox outlives a restart of the actor.
+     */
+    private record RemoteQueued(FairQueue<Cidr, RemoteIncoming> queue) implements Command {}
 
     /** An announcement received on the LAN. */
     private record AnnouncementReceived(Bytes announcement) implements Command {}
@@ -302,7 +308,7 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
                 .onMessage(
                         PublishOwn.class,
                         own -> handle(new ReplicaInput.LocalRecordChanged(own.payload())))
-                .onMessage(RemoteIncoming.class, this::onRemoteDatagram)
+                .onMessage(RemoteQueued.class, queued -> onRemoteDatagram(queued.queue().take()))
                 .onMessage(
                         PublishExports.class,
                         exports -> handle(new ReplicaInput.ExportsChanged(exports.parts())))
@@ -384,6 +390,7 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
         var actor = getContext().getSelf();
         // Rate-limit on the socket's thread, so that a flood does not even wake this actor.
         var rates = new KeyedLimiter<Cidr>(FloodLimits.CLUSTER_GOSSIP_BYTES);
+        var queue = new FairQueue<Cidr, RemoteIncoming>(each -> actor.tell(new RemoteQueued(each)));
         controlSocket =
                 GossipSocket.open(
                         address,
@@ -398,7 +405,7 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
                                             clock.instant())) {
                                 remoteDatagrams.shed();
                             } else if (remoteDatagrams.tryAcquire(cluster, datagram.size())) {
-                                actor.tell(new RemoteIncoming(from, datagram));
+                                queue.add(cluster, new RemoteIncoming(from, datagram));
                             }
                         },
                         statusRegistry.faults());
