@@ -25,6 +25,7 @@ import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.Plan;
 import io.selvedge.plan.PlanReason;
 import io.selvedge.plan.PlannedResource;
+import io.selvedge.replication.trust.ClusterSetView;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumMap;
@@ -397,10 +398,12 @@ public final class ClusterPathSelector {
                                             + " on UDP "
                                             + each.remotePorts())
                             .collect(Collectors.joining(", "));
-            return targets.isEmpty()
-                    ? "the cluster has no usable public address and has not connected to this connector"
-                    : "no tunnel is established; check that the cluster is running and reachable at "
-                            + targets;
+            var problem =
+                    targets.isEmpty()
+                            ? "the cluster has no usable public address and has not connected to this connector"
+                            : "no tunnel is established; check that the cluster is running and reachable at "
+                                    + targets;
+            return cluster.host() ? problem + "; " + ClusterSetView.MISSED_REMOVAL_FIX : problem;
         }
 
         private Route reported(RemoteCluster cluster, PeerPlan connector) {

@@ -228,6 +228,17 @@ class ClusterPathSelectorTest {
     }
 
     @Test
+    void mentionsPossibleRemovalOnlyForUnreachableHost() {
+        unresponsive.addAll(Set.of(SUZHOU1, SUZHOU2, BEIJING1, controlAddress(BEIJING, 2)));
+        withoutSa.addAll(unresponsive);
+        run(10_000);
+
+        assertThat(Objects.requireNonNull(decision.paths().get("beijing")).problem())
+                .contains("no tunnel is established", "join again with a new token");
+        assertThat(suzhou().problem()).isNotEmpty().doesNotContain("new token");
+    }
+
+    @Test
     void relaysThroughHostUntilHoldDownIsOver() {
         hostRelays = true;
         run(5_000);

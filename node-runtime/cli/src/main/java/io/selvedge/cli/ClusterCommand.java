@@ -388,12 +388,9 @@ final class ClusterCommand extends CommandGroup {
                         each.zone(),
                         each.region(),
                         String.join(",", each.communities()));
-                if (!each.problem().isEmpty()) {
-                    notes.append("%s: %s%n".formatted(each.name(), each.problem()));
-                }
-                if (!each.unroutedCidrs().isEmpty()) {
-                    notes.append("%s: %s%n".formatted(each.name(), each.unroutedNote()));
-                }
+                Stream.of(each.problem(), each.unroutedNote(), each.unreachableHostNote())
+                        .filter(note -> !note.isEmpty())
+                        .forEach(note -> notes.append("%s: %s%n".formatted(each.name(), note)));
                 var expiry = each.tokenExpiresAt();
                 if (expiry != null) {
                     notes.append(

@@ -22,6 +22,7 @@ import java.util.Collection;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -112,14 +113,18 @@ record ClusterObjectLoop(
             Collection<ClusterInventoryEntry> clusters, String secret, String tokenError) {
         var joined = new TreeMap<String, ClusterSetStatus.Condition>();
         var ready = new TreeMap<String, ClusterSetStatus.Condition>();
+        var hostNote =
+                clusters.stream()
+                        .map(ClusterInventoryEntry::unreachableHostNote)
+                        .collect(Collectors.joining());
         for (var cluster : clusters) {
             if (!cluster.isSelf()) {
-                var condition = joined(cluster, tokenError);
+                var condition = joined(cluster, tokenError, cluster.unroutedNote());
                 joined.put(cluster.name(), condition);
                 ready.put(cluster.name(), condition.isTrue() ? ready(cluster) : condition);
             } else if (cluster.stage() != Stage.STANDALONE) {
                 if (!cluster.isHost()) {
-                    joined.put(cluster.name(), joined(cluster, ""));
+                    joined.put(cluster.name(), joined(cluster, "", hostNote));
                 } else if (!cluster.problem().isEmpty()) {
                     joined.put(
                             cluster.name(),
@@ -138,8 +143,9 @@ record ClusterObjectLoop(
         return new ClusterSetStatus(joined, ready);
     }
 
+    /** Returns the Joined condition. A note is appended to the message of a joined cluster. */
     private static ClusterSetStatus.Condition joined(
-            ClusterInventoryEntry cluster, String tokenError) {
+            ClusterInventoryEntry cluster, String tokenError, String note) {
         var problem = cluster.problem();
         var waiting =
                 tokenError.isEmpty()
@@ -154,9 +160,7 @@ record ClusterObjectLoop(
                                     + (problem.isEmpty()
                                             ? ""
                                             : ", but another join failed: " + problem)
-                                    + (cluster.unroutedCidrs().isEmpty()
-                                            ? ""
-                                            : "; " + cluster.unroutedNote()));
+                                    + (note.isEmpty() ? "" : "; " + note));
             case STANDALONE, DECLARED, INVITED ->
                     problem.isEmpty()
                             ? new ClusterSetStatus.Condition(false, "AwaitingJoin", waiting)

@@ -4,6 +4,7 @@ package io.selvedge.enrollment;
 
 import io.selvedge.model.Cidr;
 import io.selvedge.model.ClusterRoutes;
+import io.selvedge.replication.trust.ClusterSetView;
 import java.time.Instant;
 import java.util.Locale;
 import java.util.SortedSet;
@@ -59,6 +60,14 @@ public record ClusterInventoryEntry(
                 ? ""
                 : "%s in spec.cidrs is not routed, because only pod CIDRs are; use global services instead of ClusterIPs"
                         .formatted(unroutedCidrs);
+    }
+
+    /** Returns advice if this is the host of this cluster and is unreachable, or an empty string. */
+    public String unreachableHostNote() {
+        return isHost && route == ClusterRoutes.State.DOWN
+                ? "no connector reaches the host; run 'selvedge doctor', and "
+                        + ClusterSetView.MISSED_REMOVAL_FIX
+                : "";
     }
 
     public boolean isConnected() {

@@ -73,6 +73,26 @@ class ClusterLoopsTest {
     }
 
     @Test
+    void advisesMemberThatMissedItsRemovalAndLetsItJoinWithoutLeaving() throws IOException {
+        secret.set(host.invite("shanghai").text());
+        assertThat(step()).isEqualTo("Joined");
+        host.invitations().remove("shanghai");
+        assertThat(joinedReason(host)).isEqualTo("Removed");
+
+        var status = ClusterObjectLoop.status(member.inventory().values(), "cluster-token", "");
+        assertThat(Objects.requireNonNull(status.joined().get("shanghai")).message())
+                .contains("no connector reaches the host", "join again with a new token");
+        assertThat(member.entry("shanghai").unreachableHostNote()).isEmpty();
+
+        secret.set(host.invite("shanghai").text());
+        assertThat(step()).isEqualTo("Joined");
+        assertThat(member.join().failure()).isEmpty();
+        assertThat(joinedReason(host)).isEqualTo("Joined");
+        assertThat(host.state().generation("shanghai")).isEqualTo(2);
+        assertThat(host.entry("shanghai").unreachableHostNote()).isEmpty();
+    }
+
+    @Test
     void writesRenewsAndRemovesTheTokenOfAClusterObject() throws IOException {
         host.declare("shanghai", "");
         objects.putAll(Map.of("shanghai", "a FabEdge token", "beijing", "another FabEdge token"));
