@@ -102,7 +102,8 @@ final class ClusterPathPlanner {
             var name = remote.name();
             if (set.arePeers(set.self(), name)
                     && (connector
-                            || !Collections.disjoint(communities, remote.admission().communities().keySet()))) {
+                            || !Collections.disjoint(
+                                    communities, remote.admission().communities().keySet()))) {
                 boolean partner = !home.sharedWith(remote).isEmpty();
                 boolean routed = usesOverlay && (partner || set.isHost());
                 clusters.put(

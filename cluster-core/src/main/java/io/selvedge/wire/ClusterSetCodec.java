@@ -11,7 +11,6 @@ import io.selvedge.model.ExportedService;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.Payload;
 import io.selvedge.model.RecordPublicKey;
-import io.selvedge.model.ServiceSpec;
 import io.selvedge.wire.proto.ClusterAdmissionProto;
 import io.selvedge.wire.proto.ClusterCommunityProto;
 import io.selvedge.wire.proto.ClusterConnectorProto;

@@ -107,11 +107,11 @@ final class RemoteEndpointAccess {
 
     private List<Cidr> allowedPrefixes(TrustedCluster remote) {
         var prefixes = new ArrayList<Cidr>();
-            communities.forEach((community, own) ->
-                    remote.podCidrs(community).stream()
-                            .filter(prefix ->
-                                    own.stream().anyMatch(each -> each.isV6() == prefix.isV6()))
-                            .forEach(prefixes::add));
+        communities.forEach((community, own) ->
+                remote.podCidrs(community).stream()
+                        .filter(prefix ->
+                                own.stream().anyMatch(each -> each.isV6() == prefix.isV6()))
+                        .forEach(prefixes::add));
         return prefixes;
     }
 

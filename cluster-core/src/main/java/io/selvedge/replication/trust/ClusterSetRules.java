@@ -43,7 +43,9 @@ public final class ClusterSetRules {
      */
     private final Map<String, Set<String>> communities = new HashMap<>();
 
-    /** The local names of the Communities of each other cluster whose records this cluster stores. */
+    /**
+     * The local names of the Communities of each other cluster whose records this cluster stores.
+     */
     private final Map<String, List<String>> localCommunities = new HashMap<>();
 
     /** The name of this node's cluster, and its membership, which may have ended. */

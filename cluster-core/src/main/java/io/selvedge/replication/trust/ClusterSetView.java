@@ -44,7 +44,9 @@ public record ClusterSetView(
     /** The entry in {@link #problems} for a cluster whose membership the host has ended. */
     public static final String REMOVED = "the host has removed the cluster";
 
-    /** The advice for a member that cannot reach its host, because it may have missed its removal. */
+    /**
+     * The advice for a member that cannot reach its host, because it may have missed its removal.
+     */
     public static final String MISSED_REMOVAL_FIX =
             "if 'selvedge cluster list' on the host does not show this cluster as joined, join again with a new token, or run 'selvedge cluster leave'";
 

@@ -106,7 +106,13 @@ class ClusterGossipTest {
         network.run(0);
 
         assertThat(stored(effects)).hasSize(1);
-        assertThat(requireNonNull(network.edge(SHANGHAI).exports.of("suzhou", "cloud1").get("shop/till")).spec())
+        assertThat(
+                        requireNonNull(
+                                        network.edge(SHANGHAI)
+                                                .exports
+                                                .of("suzhou", "cloud1")
+                                                .get("shop/till"))
+                                .spec())
                 .isEqualTo(moved);
     }
 
@@ -128,7 +134,9 @@ class ClusterGossipTest {
         network.run(40);
 
         assertThat(network.edge(SHANGHAI).imports(SUZHOU)).containsExactly("shop/cart");
-        assertThat(requireNonNull(network.edge(SHANGHAI).clusterSet().clusters().get("suzhou")).podCidrs("east"))
+        assertThat(
+                        requireNonNull(network.edge(SHANGHAI).clusterSet().clusters().get("suzhou"))
+                                .podCidrs("east"))
                 .contains(SUZHOU.pods(7));
     }
 
@@ -298,7 +306,9 @@ class ClusterGossipTest {
                 .extracting(record -> record.header().writer())
                 .containsExactly(next.key());
         assertThat(connector.everStored).doesNotContain(stolen);
-        assertThat(requireNonNull(network.edge(SHANGHAI).clusterSet().clusters().get("suzhou")).podCidrs("east"))
+        assertThat(
+                        requireNonNull(network.edge(SHANGHAI).clusterSet().clusters().get("suzhou"))
+                                .podCidrs("east"))
                 .contains(SUZHOU.pods(7));
     }
 

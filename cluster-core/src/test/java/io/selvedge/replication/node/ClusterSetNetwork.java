@@ -63,7 +63,9 @@ final class ClusterSetNetwork {
         RecordReplica replica;
         boolean down;
 
-        /** Whether the node has its tunnels, but runs no replica, so that a test can send for it. */
+        /**
+         * Whether the node has its tunnels, but runs no replica, so that a test can send for it.
+         */
         boolean isHostile;
 
         int signatureChecks;
@@ -101,7 +103,8 @@ final class ClusterSetNetwork {
         }
 
         List<ReplicaEffect> on(ReplicaInput input) {
-            var effects = down || isHostile ? List.<ReplicaEffect>of() : replica.on(input, now, random);
+            var effects =
+                    down || isHostile ? List.<ReplicaEffect>of() : replica.on(input, now, random);
             perform(effects);
             replica.evictBodies();
             return effects;

@@ -245,7 +245,9 @@ class ClusterSetViewTest {
 
     @Test
     void processesALimitedNumberOfAdmissionsIncludingItsOwnAndTheHosts() {
-        var all = new ArrayList<>(records.values().stream().flatMap(r -> r.decode().stream()).toList());
+        var all =
+                new ArrayList<>(
+                        records.values().stream().flatMap(r -> r.decode().stream()).toList());
         var old = SUZHOU.admission();
         for (int i = 0; i < 1_030; i++) {
             var admission =

@@ -170,7 +170,8 @@ class OverlayNetnsIT {
     @Test
     void remotePodsReachNoPortOfANodeButPingItAndReplyToIt() throws Exception {
         for (var node : List.of(edge, connector, receiving, sending, agent)) {
-            for (boolean v6 : node.cluster.equals(FLANNEL) ? List.of(false) : List.of(false, true)) {
+            for (boolean v6 :
+                    node.cluster.equals(FLANNEL) ? List.of(false) : List.of(false, true)) {
                 var gateway = node.gateway(v6);
                 assertThat(reachesHost(hostEdge, node, v6, PORT)).as("%s", gateway).isFalse();
                 assertThat(hostEdge.pod.succeeds("ping -c 1 -W 2 " + gateway)).isTrue();

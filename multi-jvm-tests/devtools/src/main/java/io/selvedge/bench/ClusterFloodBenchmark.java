@@ -77,7 +77,8 @@ record ClusterFloodBenchmark(Path manifests, int rate, ProgressPrinter progress)
         // Proves that the flood has passed the tunnel and that its exports were valid.
         var client = new GlobalServiceClient(lab.host(), "bj-cloud");
         if (IntStream.range(0, 10)
-                .allMatch(i -> client.resolve("flood%d.default.svc.global".formatted(i)).isEmpty())) {
+                .allMatch(
+                        i -> client.resolve("flood%d.default.svc.global".formatted(i)).isEmpty())) {
             throw new LabException("the host imported none of the flood's exports");
         }
         return results;
@@ -122,8 +123,7 @@ record ClusterFloodBenchmark(Path manifests, int rate, ProgressPrinter progress)
                         "  pings between the other clusters",
                         Unit.COUNT,
                         pings.sent()),
-                new Measurement(
-                        phase + "PingsLost", "  pings lost", Unit.COUNT, pings.lost()),
+                new Measurement(phase + "PingsLost", "  pings lost", Unit.COUNT, pings.lost()),
                 new Measurement(
                         phase + "ChangeMaxSeconds",
                         "  slowest endpoint change",

@@ -57,7 +57,9 @@ final class ClusterFloodGenerator {
             // Ed25519 rejects an invalid point or a large scalar early, so use the key as the point
             // and leave the top byte of the scalar zero.
             ThreadLocalRandom.current().nextBytes(signature);
-            ByteBuffer.wrap(signature).put(key.bytes().toArray()).put(signature.length - 1, (byte) 0);
+            ByteBuffer.wrap(signature)
+                    .put(key.bytes().toArray())
+                    .put(signature.length - 1, (byte) 0);
             return Bytes.of(signature);
         }
     }

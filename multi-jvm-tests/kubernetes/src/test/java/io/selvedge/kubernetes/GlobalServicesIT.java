@@ -206,7 +206,8 @@ class GlobalServicesIT {
                                                     null))
                                     .hasMessageContaining("may write only objects with the label"));
             var slice =
-                    "{\"metadata\":{\"name\":\"a\",\"labels\":{%s,\"kubernetes.io/service-name\":\"kubernetes\"}},\"addressType\":\"IPv4\"}".formatted(label);
+                    "{\"metadata\":{\"name\":\"a\",\"labels\":{%s,\"kubernetes.io/service-name\":\"kubernetes\"}},\"addressType\":\"IPv4\"}"
+                            .formatted(label);
             assertThatThrownBy(() ->
                             client.send(
                                     "POST",
@@ -214,7 +215,8 @@ class GlobalServicesIT {
                                     KubeApiClient.JSON.readTree(slice)))
                     .hasMessageContaining("may write only derived Services");
             var service =
-                    "{\"metadata\":{\"name\":\"%s\",\"labels\":{%s}},\"spec\":{\"ports\":[{\"port\":80}],\"externalIPs\":[\"192.0.2.1\"]}}".formatted(NEAREST, label);
+                    "{\"metadata\":{\"name\":\"%s\",\"labels\":{%s}},\"spec\":{\"ports\":[{\"port\":80}],\"externalIPs\":[\"192.0.2.1\"]}}"
+                            .formatted(NEAREST, label);
             assertThatThrownBy(() ->
                             client.send(
                                     "POST",

@@ -269,7 +269,8 @@ public final class MultiClusterLab {
         return cluster.topology().pods().stream()
                 .filter(each -> each.name().equals(pod))
                 .map(each -> cluster.netns(each.node()))
-                .map(node -> node.runOrThrow("ip", "route", "show", "table", "all", "match", address))
+                .map(node ->
+                        node.runOrThrow("ip", "route", "show", "table", "all", "match", address))
                 .flatMap(String::lines)
                 .anyMatch(route -> !route.contains("default "));
     }

@@ -61,9 +61,9 @@ class MultiClusterManifestTest {
         var cluster = Files.createDirectory(directory.resolve(name));
         Files.writeString(cluster.resolve("fabric.yaml"), document("Fabric", fabric, ""));
         var spec =
-                "sites: [{name: s, subnet: %1$s.0/24}], nodes: [{name: n1, site: s, address: %1$s.2}]".formatted(network);
-        Files.writeString(
-                cluster.resolve("lab.yaml"), document("Lab", name, spec));
+                "sites: [{name: s, subnet: %1$s.0/24}], nodes: [{name: n1, site: s, address: %1$s.2}]"
+                        .formatted(network);
+        Files.writeString(cluster.resolve("lab.yaml"), document("Lab", name, spec));
     }
 
     private static String document(String kind, String name, String spec) {

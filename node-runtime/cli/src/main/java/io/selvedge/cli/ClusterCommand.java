@@ -524,27 +524,30 @@ final class ClusterCommand extends CommandGroup {
                 return;
             }
             if (cluster != null) {
-                var released = store.update(state -> {
-                    var member = state.members().get(cluster);
-                    if (member == null) {
-                        throw new CommandException(
-                                ExitCode.NOT_FOUND,
-                                "cluster %s has never joined this cluster; on a cluster that has left, omit the name"
-                                        .formatted(cluster));
-                    }
-                    if (!member.removed() && member.retainedCidrs().isEmpty()) {
-                        throw new CommandException(
-                                ExitCode.REFUSED,
-                                "cluster %s is still a member, and has given up no pod CIDRs; first run 'selvedge cluster remove %s'"
-                                        .formatted(cluster, cluster));
-                    }
-                    return state.with(member.withCidrsReleased());
-                });
+                var released =
+                        store.update(state -> {
+                            var member = state.members().get(cluster);
+                            if (member == null) {
+                                throw new CommandException(
+                                        ExitCode.NOT_FOUND,
+                                        "cluster %s has never joined this cluster; on a cluster that has left, omit the name"
+                                                .formatted(cluster));
+                            }
+                            if (!member.removed() && member.retainedCidrs().isEmpty()) {
+                                throw new CommandException(
+                                        ExitCode.REFUSED,
+                                        "cluster %s is still a member, and has given up no pod CIDRs; first run 'selvedge cluster remove %s'"
+                                                .formatted(cluster, cluster));
+                            }
+                            return state.with(member.withCidrsReleased());
+                        });
                 var member = Objects.requireNonNull(released.members().get(cluster));
                 print(
                         cluster,
                         self,
-                        !member.removed() ? Stage.JOINED : member.left() ? Stage.LEFT : Stage.REMOVED,
+                        !member.removed()
+                                ? Stage.JOINED
+                                : member.left() ? Stage.LEFT : Stage.REMOVED,
                         "released the earlier pod CIDRs of cluster " + cluster);
                 return;
             }

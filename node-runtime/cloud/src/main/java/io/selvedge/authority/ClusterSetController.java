@@ -167,8 +167,7 @@ final class ClusterSetController {
             throws IOException, IntentReconciler.NoReplyException, InterruptedException {
         boolean restored = store.isRestored();
         boolean all = restored || !comparedWithJournal;
-        var expected =
-                state.recovered(self, ClusterSetAssembler.ownRecords(view), false).members();
+        var expected = state.recovered(self, ClusterSetAssembler.ownRecords(view), false).members();
         Predicate<String> mayDiffer =
                 id -> {
                     var member = state.members().get(id);

@@ -21,8 +21,8 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 
 /**
- * Looks up the signed records of the cluster set in the local node agent. The
- * methods block, and are thread-safe.
+ * Looks up the signed records of the cluster set in the local node agent. The methods block, and
+ * are thread-safe.
  *
  * @param view supplies the node's current view
  */

@@ -68,7 +68,8 @@ record TokenJoinServer(
             }
             var conflict =
                     listener == null && isNeeded()
-                            ? new ClusterInvitations(enrollment.authority()).portConflict(port(node))
+                            ? new ClusterInvitations(enrollment.authority())
+                                    .portConflict(port(node))
                             : "";
             if (!conflict.isEmpty()) {
                 throw new IOException(conflict);

@@ -62,7 +62,9 @@ public record ClusterInventoryEntry(
                         .formatted(unroutedCidrs);
     }
 
-    /** Returns advice if this is the host of this cluster and is unreachable, or an empty string. */
+    /**
+     * Returns advice if this is the host of this cluster and is unreachable, or an empty string.
+     */
     public String unreachableHostNote() {
         return isHost && route == ClusterRoutes.State.DOWN
                 ? "no connector reaches the host; run 'selvedge doctor', and "

@@ -220,8 +220,7 @@ public record ClusterJoin(NodeEnrollment enrollment, InstantSource clock) {
         var verifier = new RecordVerifier();
         if (!records.stream()
                 .allMatch(record ->
-                        JoinedHost.isForMembers(record, token.host())
-                                && verifier.test(record))) {
+                        JoinedHost.isForMembers(record, token.host()) && verifier.test(record))) {
             throw new IOException(
                     invalid.formatted(token.host(), " (it contains an invalid record)"));
         }

@@ -80,8 +80,11 @@ final class ClusterJoinRegistrar {
                         enrollment,
                         view ->
                                 admits(view.clusterSet(), cluster, request.root())
-                                        && Stream.ofNullable(view.clusterSet().clusters().get(cluster))
-                                                .anyMatch(each -> each.admission().generation() >= generation),
+                                        && Stream.ofNullable(
+                                                        view.clusterSet().clusters().get(cluster))
+                                                .anyMatch(each ->
+                                                        each.admission().generation()
+                                                                >= generation),
                         ("host %s accepted the token, but has not published the admission of %s yet; run"
                                         + " 'selvedge status' on the host, then try again with the same token")
                                 .formatted(host, cluster));
@@ -160,7 +163,10 @@ final class ClusterJoinRegistrar {
                 .clusterSet()
                 .update(now ->
                         own.update(host, now)
-                                .admit(request.ranges(), request.root(), profileToStore(request, now)));
+                                .admit(
+                                        request.ranges(),
+                                        request.root(),
+                                        profileToStore(request, now)));
         invitations.markUsed(token, request.root());
         LOG.info("cluster {} joined with root key {}", cluster, request.root());
     }

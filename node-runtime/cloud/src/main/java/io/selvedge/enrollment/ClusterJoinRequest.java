@@ -85,7 +85,8 @@ record ClusterJoinRequest(
             Signer authority) {
         var secret = token.invitation().secret();
         var unsigned =
-                new ClusterJoinRequest(ranges, limits, secret, root, profile, Bytes.of(new byte[0]));
+                new ClusterJoinRequest(
+                        ranges, limits, secret, root, profile, Bytes.of(new byte[0]));
         var proof = authority.sign(unsigned.signingInput(token.host(), token.invitation().root()));
         return new ClusterJoinRequest(ranges, limits, secret, root, profile, proof);
     }

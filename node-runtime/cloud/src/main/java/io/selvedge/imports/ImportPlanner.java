@@ -103,7 +103,9 @@ public final class ImportPlanner {
         return result;
     }
 
-    /** Returns whether the cluster is known to be in no cluster set and to have no global service. */
+    /**
+     * Returns whether the cluster is known to be in no cluster set and to have no global service.
+     */
     public boolean isUnused() {
         return inputs != null && services.isEmpty() && !inputs.clusterSet.isMember();
     }
@@ -160,7 +162,8 @@ public final class ImportPlanner {
                     ("%d global services, such as %s, resolve to pods instead of a ClusterIP, because"
                                     + " the limit of derived Services is reached, and cluster %s uses the most:"
                                     + " export fewer Services, or set spec.exportNamespaces of its Cluster")
-                            .formatted(overLimit.size(), overLimit.getFirst(), quota.largestUser()));
+                            .formatted(
+                                    overLimit.size(), overLimit.getFirst(), quota.largestUser()));
         }
         if (inputs != null) {
             problems.addAll(0, inputs.facts.exports().problems().values());
@@ -359,7 +362,9 @@ public final class ImportPlanner {
 
         Inputs(ServiceDnsSnapshot facts) {
             var view = facts.view();
-            var settings = Optional.ofNullable(view.settings()).map(each -> each.payload()).stream().toList();
+            var settings =
+                    Optional.ofNullable(view.settings()).map(each -> each.payload()).stream()
+                            .toList();
             this.facts = facts;
             this.clusterSet = view.clusterSet();
             this.connectors =
@@ -500,7 +505,8 @@ public final class ImportPlanner {
                                                     && each.target(port) != 0)
                                     .toList();
                     var reachable = serving.stream().filter(this::isReachable).toList();
-                    for (var endpoint : GlobalService.nearest(reachable.isEmpty() ? serving : reachable)) {
+                    for (var endpoint :
+                            GlobalService.nearest(reachable.isEmpty() ? serving : reachable)) {
                         targets.computeIfAbsent(endpoint.address(), _ -> new TreeMap<>())
                                 .put(port, endpoint.target(port));
                     }
@@ -532,16 +538,17 @@ public final class ImportPlanner {
         }
 
         private boolean isReachable(GlobalService.ClusterEndpoint endpoint) {
-            return !endpoint.exporter().isRemote() || imported.reaches(endpoint.exporter().cluster());
+            return !endpoint.exporter().isRemote()
+                    || imported.reaches(endpoint.exporter().cluster());
         }
 
         private boolean isSharedWithCloud(GlobalService.ClusterEndpoint endpoint) {
             var cluster = endpoint.exporter().cluster();
             return !endpoint.exporter().isRemote()
                     || isWithin(
-                                    endpoint.address(),
-                                    reachableByCloud.computeIfAbsent(
-                                            cluster, this::prefixesSharedWithCloud));
+                            endpoint.address(),
+                            reachableByCloud.computeIfAbsent(
+                                    cluster, this::prefixesSharedWithCloud));
         }
 
         private List<Cidr> prefixesSharedWithCloud(String cluster) {

@@ -384,7 +384,8 @@ class ClusterSetControllerTest {
         connect();
         member.fabricYaml =
                 member.fabricYaml.replace(
-                        "  connectors:", "  dns: { upstreamServers: [10.100.0.53] }\n  connectors:");
+                        "  connectors:",
+                        "  dns: { upstreamServers: [10.100.0.53] }\n  connectors:");
         member.settle();
 
         assertThat(member.problems).singleElement().asString().contains("10.100.0.53 in spec.dns");

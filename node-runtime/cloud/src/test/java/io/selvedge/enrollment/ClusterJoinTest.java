@@ -219,7 +219,8 @@ class ClusterJoinTest {
         host.addToFabric("remoteCIDRs: [10.0.0.0/8, 12.0.0.0/8]");
         var suzhou = cluster("suzhou", "12.0.0.0/16");
         assertRejectedOnBothSides(
-                suzhou, "11.0.0.0/16 of cluster wuhan is outside spec.remoteCIDRs of Fabric suzhou");
+                suzhou,
+                "11.0.0.0/16 of cluster wuhan is outside spec.remoteCIDRs of Fabric suzhou");
         suzhou.addToFabric("remoteCIDRs: [11.0.0.0/8]");
         suzhou.join().join(host.invite("suzhou"));
         assertThat(suzhou.entry("wuhan").stage()).isEqualTo(Stage.JOINED);
@@ -395,10 +396,16 @@ class ClusterJoinTest {
                                 earlier.profile(),
                                 earlier.proof()),
                         ClusterJoinRequest.sign(
-                                token, victim.ranges(), victim.limits(), victim.root(), victim.profile(), key),
+                                token,
+                                victim.ranges(),
+                                victim.limits(),
+                                victim.root(),
+                                victim.profile(),
+                                key),
                         ClusterJoinRequest.sign(
                                 token,
-                                victim.ranges(), victim.limits(),
+                                victim.ranges(),
+                                victim.limits(),
                                 victim.root(),
                                 request(attacker, token).profile(),
                                 key))) {
@@ -458,7 +465,12 @@ class ClusterJoinTest {
                         own.records(),
                         intent.clusterSet());
         return ClusterJoinRequest.sign(
-                token, own.ranges(intent), own.limits(intent), authority.root(), profile, authority.signer());
+                token,
+                own.ranges(intent),
+                own.limits(intent),
+                authority.root(),
+                profile,
+                authority.signer());
     }
 
     private static void assertRejected(ThrowingCallable action, String message) {

@@ -139,7 +139,8 @@ public final class LoopbackCluster implements AutoCloseable {
     public void addToFabric(String field) throws IOException {
         var file = directory.resolve("intent").resolve("fabric.yaml");
         Files.writeString(
-                file, Files.readString(file).replace("  connectors:", "  " + field + "\n  connectors:"));
+                file,
+                Files.readString(file).replace("  connectors:", "  " + field + "\n  connectors:"));
     }
 
     public void declare(String cluster, String cidrs) throws IOException {

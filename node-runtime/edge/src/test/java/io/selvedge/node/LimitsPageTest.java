@@ -74,7 +74,8 @@ class LimitsPageTest {
                 .containsEntry("Imported backends", List.of((long) ExportLimits.MAX_BACKENDS))
                 .containsEntry("Admitted pod CIDRs", List.of((long) ClusterAdmission.MAX_POD_CIDRS))
                 .containsEntry("Blocked CIDRs", List.of((long) ClusterAdmission.MAX_BLOCKED_CIDRS))
-                .containsEntry("Processed admissions", List.of((long) ClusterAdmission.MAX_CLUSTERS))
+                .containsEntry(
+                        "Processed admissions", List.of((long) ClusterAdmission.MAX_CLUSTERS))
                 .containsEntry(
                         "Profile prefixes",
                         List.of(

@@ -87,7 +87,10 @@ record ClusterRecordGenerator(int number, int nodes) {
         var edges = new TreeSet<Subject>();
         for (int node = 0; node < nodes; node++) {
             records.add(
-                    publish(subject(node), new Scope.OfNode(subject(node)), grant(node, community)));
+                    publish(
+                            subject(node),
+                            new Scope.OfNode(subject(node)),
+                            grant(node, community)));
             if (node > 0) {
                 edges.add(subject(node));
             }

@@ -56,7 +56,9 @@ public record ClusterScaleReport(
                 wallSeconds);
     }
 
-    /** Returns the results as the JSON document that {@code cluster-scale.schema.json} describes. */
+    /**
+     * Returns the results as the JSON document that {@code cluster-scale.schema.json} describes.
+     */
     public Map<String, Object> document() {
         var document = new LinkedHashMap<String, Object>();
         document.put("clusters", settings.clusters());

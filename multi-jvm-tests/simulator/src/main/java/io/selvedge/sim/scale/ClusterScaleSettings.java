@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.scale;
 
-
 /**
  * The parameters of a scale simulation of a cluster set.
  *

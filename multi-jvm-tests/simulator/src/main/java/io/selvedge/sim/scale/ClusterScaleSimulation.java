@@ -241,7 +241,9 @@ public final class ClusterScaleSimulation {
         }
     }
 
-    /** Notes the changes that the node's global Services, the source of its DNS answers, contain. */
+    /**
+     * Notes the changes that the node's global Services, the source of its DNS answers, contain.
+     */
     private void onImported(Node node, TrustedExports exports) {
         var before = node.imports;
         node.imports = exports;

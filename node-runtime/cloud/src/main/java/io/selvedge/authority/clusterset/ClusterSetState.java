@@ -203,13 +203,19 @@ public record ClusterSetState(
         boolean left = hosts || !published.active();
         var version = JoinVersion.of(published.generation());
         var retained = published.retainedCidrs();
-        var base = new ClusterSetState(members, host, retained, released && retained.isEmpty(), hostedCidrs);
+        var base =
+                new ClusterSetState(
+                        members, host, retained, released && retained.isEmpty(), hostedCidrs);
         if (host == null) {
             return hosts
                     ? base
                     : base.with(
                             new JoinedHost(
-                                    published.host(), published.hostRoot(), List.of(), left, version));
+                                    published.host(),
+                                    published.hostRoot(),
+                                    List.of(),
+                                    left,
+                                    version));
         }
         int order =
                 published.generation() == generation()
@@ -219,7 +225,11 @@ public record ClusterSetState(
             return host.version().endPending()
                     ? with(
                             new JoinedHost(
-                                    host.name(), host.root(), host.records(), true, host.version().compared()))
+                                    host.name(),
+                                    host.root(),
+                                    host.records(),
+                                    true,
+                                    host.version().compared()))
                     : this;
         }
         var root = hosts ? host.root() : published.hostRoot();
@@ -266,7 +276,9 @@ public record ClusterSetState(
                         JoinVersion.of(published.generation())));
     }
 
-    /** Orders the states within a generation: admitted, removed, and removed with released CIDRs. */
+    /**
+     * Orders the states within a generation: admitted, removed, and removed with released CIDRs.
+     */
     private static int progress(boolean removed, SortedSet<Cidr> podCidrs) {
         return !removed ? 0 : podCidrs.isEmpty() ? 2 : 1;
     }

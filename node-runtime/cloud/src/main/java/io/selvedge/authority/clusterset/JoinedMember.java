@@ -109,7 +109,16 @@ public record JoinedMember(
 
     public JoinedMember withProfile(SignedRecord newer) {
         return new JoinedMember(
-                ranges, root, controlIndex, exportNamespaces, newer, declared, removed, retainedCidrs, left, version);
+                ranges,
+                root,
+                controlIndex,
+                exportNamespaces,
+                newer,
+                declared,
+                removed,
+                retainedCidrs,
+                left,
+                version);
     }
 
     static Cidr controlCidr(int index) {

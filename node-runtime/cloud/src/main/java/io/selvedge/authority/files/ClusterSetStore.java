@@ -39,8 +39,8 @@ import java.util.stream.Stream;
 
 /**
  * Stores the {@link ClusterSetState} in a directory: one {@code member-NAME.properties} file for
- * each cluster that joined this host, and {@code host.properties} if this cluster joined a host.
- * A host stores its own pod CIDRs in {@code self.properties}. Each file is replaced atomically. The
+ * each cluster that joined this host, and {@code host.properties} if this cluster joined a host. A
+ * host stores its own pod CIDRs in {@code self.properties}. Each file is replaced atomically. The
  * files contain no secrets.
  *
  * <p>A missing or invalid file does not end a membership, because the authority recreates the file
@@ -198,7 +198,8 @@ public record ClusterSetStore(Path directory) {
         removed=%b
         left=%b
         profile=%s
-        %s"""
+        %s\
+        """
                 .formatted(
                         member.root().hex(),
                         joined(member.ranges().podCidrs()),

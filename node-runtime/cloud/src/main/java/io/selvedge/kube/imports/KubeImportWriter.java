@@ -178,7 +178,9 @@ public final class KubeImportWriter implements AutoCloseable {
     /** Returns the current problems, each with its fix. */
     public SortedSet<String> problems() {
         var problems = reconciler.problems();
-        Stream.of(error, corefileProblem).filter(Objects::nonNull).forEach(problem -> problems.add(problem));
+        Stream.of(error, corefileProblem)
+                .filter(Objects::nonNull)
+                .forEach(problem -> problems.add(problem));
         return problems;
     }
 

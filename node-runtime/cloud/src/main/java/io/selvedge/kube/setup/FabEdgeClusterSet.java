@@ -143,10 +143,11 @@ record FabEdgeClusterSet(boolean isMember, Intent intent, List<ObjectNode> objec
                                         self(), fabric.clusterCidrs(), fabric.serviceCidrs())));
         for (var member : members()) {
             var ranges = ranges(member);
-            ranges.overlaps(earlier).forEach(overlap ->
-                    notes.add(
-                            "cluster %s cannot join: %s; change one of the ranges first"
-                                    .formatted(ranges.name(), overlap)));
+            ranges.overlaps(earlier)
+                    .forEach(overlap ->
+                            notes.add(
+                                    "cluster %s cannot join: %s; change one of the ranges first"
+                                            .formatted(ranges.name(), overlap)));
             earlier.add(ranges);
         }
         return notes;
@@ -203,7 +204,10 @@ record FabEdgeClusterSet(boolean isMember, Intent intent, List<ObjectNode> objec
                             .formatted(self()));
         }
         var waiting =
-                members().stream().filter(each -> !hasJoined(each)).map(KubeApiClient::name).toList();
+                members().stream()
+                        .filter(each -> !hasJoined(each))
+                        .map(KubeApiClient::name)
+                        .toList();
         if (!waiting.isEmpty()) {
             steps.add(
                     ("install Selvedge on this host cluster, and then on each member (%s) with the new"
@@ -217,7 +221,8 @@ record FabEdgeClusterSet(boolean isMember, Intent intent, List<ObjectNode> objec
         }
         boolean hasForeignObjects =
                 ofKind("GlobalService")
-                        .anyMatch(each -> !each.at("/metadata/labels").has(IntentKind.IMPORT_LABEL));
+                        .anyMatch(
+                                each -> !each.at("/metadata/labels").has(IntentKind.IMPORT_LABEL));
         if (hasForeignObjects) {
             steps.add(
                     "after uninstalling FabEdge, delete its GlobalService objects: kubectl delete"

@@ -222,8 +222,7 @@ class ImportReconcilerTest {
         assertThat(requests).containsExactly("DELETE");
 
         assertThat(reconcile())
-                .containsSubsequence(
-                        "DELETE " + SERVICE.path(), "POST " + SERVICE.path());
+                .containsSubsequence("DELETE " + SERVICE.path(), "POST " + SERVICE.path());
     }
 
     @Test

@@ -126,9 +126,7 @@ class FabEdgeMigrationTest {
                         "ClusterIPs and node addresses of other clusters")
                 .doesNotContain("cannot join", "rejected");
         assertThat(String.join("\n", report.steps()))
-                .contains(
-                        "each member (shanghai)",
-                        "do not delete the Cluster objects")
+                .contains("each member (shanghai)", "do not delete the Cluster objects")
                 .doesNotContain("kubectl patch");
     }
 
@@ -150,7 +148,8 @@ class FabEdgeMigrationTest {
         addNode("edge2", "edge", 2);
         others.add(deployment("--mode=client, --zone=haidian, --region=north"));
         addTunnels("edge1", "{ name: beijing.connector }, { name: beijing.edge2 }");
-        addTunnels("connector", "{ name: wuhan.connector, subnets: [10.96.0.0/16, 10.244.9.0/24] }");
+        addTunnels(
+                "connector", "{ name: wuhan.connector, subnets: [10.96.0.0/16, 10.244.9.0/24] }");
         var report = inspect("member");
 
         assertThat(report.values().toString())

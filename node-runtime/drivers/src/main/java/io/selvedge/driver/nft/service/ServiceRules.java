@@ -151,8 +151,8 @@ record ServiceRules(
     }
 
     /**
-     * Returns a rule for the packets of other clusters. At the node's own addresses, they reach only
-     * the host-network endpoints of global Services, and no NodePort.
+     * Returns a rule for the packets of other clusters. At the node's own addresses, they reach
+     * only the host-network endpoints of global Services, and no NodePort.
      */
     private List<String> fromOverlay(String rule) {
         return baseConfig.tunnels().contains(HostNetworkSettings.OVERLAY_DEVICE)
