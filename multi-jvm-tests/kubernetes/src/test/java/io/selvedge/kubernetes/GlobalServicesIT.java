@@ -32,7 +32,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /**
  * Tests the objects of global services, and the permissions to write them, on a real API server.
  */
-@Tag("apiserver")
+@Tag("kubernetes")
 class GlobalServicesIT {
     @RegisterExtension static final KubernetesServer KUBERNETES = new KubernetesServer();
 
