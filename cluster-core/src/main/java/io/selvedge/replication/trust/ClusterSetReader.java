@@ -17,6 +17,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -69,7 +70,7 @@ final class ClusterSetReader {
         // This cluster's own authority has listed these CIDRs, so they were allowed at that time.
         membership.payload().retainedCidrs().stream()
                 .filter(cidr -> !reader.limits.overlapsLocal(cidr))
-                .forEach(reader.remoteCidrs::add);
+                .forEach(cidr -> reader.remoteCidrs.add(cidr));
         var clusterSet =
                 membership.payload().active()
                         ? reader.read(membership.payload(), root)
@@ -101,7 +102,7 @@ final class ClusterSetReader {
         cidrs.stream()
                 .limit(ClusterAdmission.MAX_BLOCKED_CIDRS)
                 .filter(limits::permits)
-                .forEach(remoteCidrs::add);
+                .forEach(cidr -> remoteCidrs.add(cidr));
     }
 
     /** Returns the admission of each cluster, in the order of the control CIDRs. */
@@ -197,7 +198,7 @@ final class ClusterSetReader {
         var records =
                 Stream.concat(
                         Stream.of(claim.toTrusted().record()),
-                        Stream.ofNullable(profile).map(each -> each.toTrusted().record()));
+                        Optional.ofNullable(profile).map(each -> each.toTrusted().record()).stream());
         claimedCidrs(admission).forEach(cidr -> owners.put(cidr, name));
         clusters.put(
                 name,

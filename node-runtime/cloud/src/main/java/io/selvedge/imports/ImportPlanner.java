@@ -224,6 +224,7 @@ public final class ImportPlanner {
         }
         if (before == null
                 || !before.routes.equals(now.routes)
+                || !before.reportedRoutes.equals(now.reportedRoutes)
                 || !before.families.equals(now.families)
                 || !before.clusterSet.equals(now.clusterSet)) {
             ids.addAll(services.keySet());
@@ -354,6 +355,10 @@ public final class ImportPlanner {
         private final List<Subject> connectors;
 
         private final List<ClusterRoutes> routes;
+
+        /** The last reported routes of all connectors, including those that are down. */
+        private final List<ClusterRoutes> reportedRoutes;
+
         private final List<Family> families;
         private final long maxDerived;
         private final ImportedServices imported;
@@ -376,6 +381,11 @@ public final class ImportPlanner {
                             .sorted(Comparator.comparing(each -> !each.equals(facts.plan().self())))
                             .toList();
             this.routes = connectors.stream().map(view::clusterRoutes).toList();
+            this.reportedRoutes =
+                    settings.stream()
+                            .flatMap(each -> each.connectors().keySet().stream())
+                            .map(view::clusterRoutes)
+                            .toList();
             var served =
                     familiesOf(
                             settings.stream()
@@ -485,8 +495,8 @@ public final class ImportPlanner {
 
         /**
          * Selects the nearest endpoints for each port and IP family, as the node agents do. If no
-         * exporter is reachable, the unreachable endpoints are selected, because the fault may be
-         * in this node while other connectors still have tunnels.
+         * exporter is reachable, the last reports of unresponsive connectors are used, because the
+         * fault may be in this node while those connectors still have tunnels.
          */
         DerivedService derive(String name, GlobalService service) {
             var ports = service.ports();
@@ -494,6 +504,7 @@ public final class ImportPlanner {
             var usable =
                     service.endpoints().stream()
                             .filter(each -> isServing(each) && isSharedWithCloud(each))
+.filter(this::isReportedReachable)
                             .toList();
             var targets = new TreeMap<IpAddress, SortedMap<ServiceSpec.Port, Integer>>();
             for (var family : used) {
@@ -540,6 +551,12 @@ public final class ImportPlanner {
         private boolean isReachable(GlobalService.ClusterEndpoint endpoint) {
             return !endpoint.exporter().isRemote()
                     || imported.reaches(endpoint.exporter().cluster());
+        }
+
+        private boolean isReportedReachable(GlobalService.ClusterEndpoint endpoint) {
+            return !endpoint.exporter().isRemote()
+                    || reportedRoutes.stream()
+                            .anyMatch(each -> each.reaches(endpoint.exporter().cluster()));
         }
 
         private boolean isSharedWithCloud(GlobalService.ClusterEndpoint endpoint) {

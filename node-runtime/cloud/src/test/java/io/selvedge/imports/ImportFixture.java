@@ -90,6 +90,10 @@ public final class ImportFixture {
         planner = new ImportPlanner();
     }
 
+    void connectorUnresponsive() {
+        links.put(SHANGHAI.subject(0), new PeerLink(PeerLink.State.DOWN, 0, 0));
+    }
+
     void edgeDown() {
         links.put(SHANGHAI.subject(1), new PeerLink(PeerLink.State.DOWN, 0, 0));
     }

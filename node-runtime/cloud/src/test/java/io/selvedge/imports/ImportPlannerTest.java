@@ -84,15 +84,23 @@ class ImportPlannerTest {
         fixture.down(SUZHOU);
         assertThat(nearestBackends()).containsExactly("10.100.0.7 [8081]");
         fixture.down(SUZHOU, BEIJING);
-        assertThat(nearestBackends())
-                .as("the nearest endpoints, which another connector may still reach")
-                .containsExactly("10.102.1.7 [8082]");
+        assertThat(nearestBackends()).isEmpty();
         assertThat(fixture.till().exporters())
                 .extracting(Exporter::staleSince)
                 .containsExactly(
                         Instant.parse("2026-01-01T00:00:00Z"),
                         null,
                         Instant.parse("2026-01-01T00:00:00Z"));
+    }
+
+    @Test
+    void usesLastReportOfUnresponsiveConnectorIfNoExporterIsReachable() {
+        fixture.export(BEIJING, till(BEIJING, 0, 8081));
+        fixture.connectorUnresponsive();
+        assertThat(nearestBackends()).containsExactly("10.100.0.7 [8081]");
+
+        fixture.down(BEIJING);
+        assertThat(nearestBackends()).isEmpty();
     }
 
     @Test

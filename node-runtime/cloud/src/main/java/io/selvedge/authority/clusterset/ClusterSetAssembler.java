@@ -147,9 +147,8 @@ public final class ClusterSetAssembler {
             ClusterRanges own,
             RemoteCidrLimits limits) {
         var overlaps = state.overlaps(ranges, own);
-        return overlaps.isEmpty()
-                ? Stream.ofNullable(limits.violation(ranges.name(), ranges.podCidrs())).toList()
-                : overlaps;
+        var violation = limits.violation(ranges.name(), ranges.podCidrs());
+        return overlaps.isEmpty() && violation != null ? List.of(violation) : overlaps;
     }
 
     /**
@@ -527,7 +526,7 @@ public final class ClusterSetAssembler {
                     for (var member : members) {
                         if (member.equals(ClusterAdmission.CLOUD_MEMBER)) {
                             intent.fabric().connectors().keySet().stream()
-                                    .filter(intent.nodes()::containsKey)
+                                    .filter(node -> intent.nodes().containsKey(node))
                                     .forEach(node -> nodes.add(own.name() + "." + node));
                         } else if (isEdge(intent, member)
                                 && !intent.clusterSet().deletedNodes().contains(member)) {
