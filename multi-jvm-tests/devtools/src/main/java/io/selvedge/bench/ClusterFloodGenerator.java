@@ -18,11 +18,14 @@ import io.selvedge.wire.GossipMessage;
 import io.selvedge.wire.RecordCodec;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.net.NoRouteToHostException;
 import java.nio.ByteBuffer;
 import java.nio.channels.DatagramChannel;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 
 /**
  * A benchmark process that uses the key and the tunnel of a member's connector to flood a connector
@@ -85,7 +88,13 @@ final class ClusterFloodGenerator {
                                     ? sent * Math.min(rate, EXPORT_RATE) / rate
                                     : sent % FloodGenerator.DISTINCT_MESSAGES;
                     var datagram = signed.get(number, _ -> datagram(self, kind, (int) number));
-                    socket.send(ByteBuffer.wrap(datagram.toArray()), to);
+                    try {
+                        socket.send(ByteBuffer.wrap(datagram.toArray()), to);
+                    } catch (NoRouteToHostException noTunnel) {
+                        // The flood can crowd out the probes, and the tunnel is then replaced.
+                        System.err.println("the flooder has no tunnel; retrying in a second");
+                        LockSupport.parkNanos(TimeUnit.SECONDS.toNanos(1));
+                    }
                 },
                 rate);
     }

@@ -38,7 +38,7 @@ import java.util.stream.Stream;
  */
 record ClusterSetBenchmark(Path manifests, int changes, int failovers, ProgressPrinter progress)
         implements Benchmark {
-    private static final Duration TIMEOUT = Duration.ofMinutes(3);
+    private static final Duration TIMEOUT = Duration.ofMinutes(6);
     private static final Duration SETTLE_TIME = Duration.ofMinutes(1);
     private static final Duration CONNECT_INTERVAL = Duration.ofMillis(50);
     private static final Duration JITTER = Duration.ofMillis(500);
