@@ -198,7 +198,9 @@ final class ClusterSetReader {
         var records =
                 Stream.concat(
                         Stream.of(claim.toTrusted().record()),
-                        Optional.ofNullable(profile).map(each -> each.toTrusted().record()).stream());
+                        Optional.ofNullable(profile)
+                                .map(each -> each.toTrusted().record())
+                                .stream());
         claimedCidrs(admission).forEach(cidr -> owners.put(cidr, name));
         clusters.put(
                 name,

@@ -144,7 +144,7 @@ final class ClusterCommand extends CommandGroup {
                     host.name(),
                     Stage.LEFT,
                     "%s left the cluster set of host %s".formatted(self, host.name()),
-                    "if the host was unreachable, run there: selvedge cluster remove " + self,
+                    "if the host was unreachable, run on the host: selvedge cluster remove " + self,
                     "the pod CIDRs of the other clusters remain blocked; to unblock them, run: selvedge cluster release",
                     "to join again, run on the host: selvedge cluster invite " + self);
         }

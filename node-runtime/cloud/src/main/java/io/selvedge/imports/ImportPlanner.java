@@ -504,7 +504,7 @@ public final class ImportPlanner {
             var usable =
                     service.endpoints().stream()
                             .filter(each -> isServing(each) && isSharedWithCloud(each))
-.filter(this::isReportedReachable)
+                            .filter(this::isReportedReachable)
                             .toList();
             var targets = new TreeMap<IpAddress, SortedMap<ServiceSpec.Port, Integer>>();
             for (var family : used) {

@@ -81,12 +81,13 @@ public final class ServiceCommand implements Callable<Integer> {
 
     private static String text(JsonFieldReader answer) {
         var source = answer.text("podSource");
+        var version = answer.text("version");
         var text =
                 new StringBuilder(
-                        "%s, version %s, as seen from node %s, which %s\n"
+                        "%s%s, as seen from node %s, which %s\n"
                                 .formatted(
                                         answer.text("service"),
-                                        answer.text("version"),
+                                        version.isEmpty() ? "" : ", version " + version,
                                         answer.text("from"),
                                         source.isEmpty()
                                                 ? "cannot determine which pods it runs"

@@ -24,7 +24,7 @@ import picocli.CommandLine.ParseResult;
  * 'selvedge status'} becomes {@code 'selvedge status --lab demo'}.
  *
  * <p>A suggested command is recognized if it is in single quotes, or if it follows a colon and runs
- * to the end of the line.
+ * to the end of the line. A command that the text assigns to the host cluster is left unchanged.
  */
 final class TargetOptionAppender extends StringWriter {
     /** The options that select the fabric or node on which a command operates. */
@@ -32,7 +32,9 @@ final class TargetOptionAppender extends StringWriter {
             List.of("--lab", "--config", "--socket", "--api", "--enrollment");
 
     private static final Pattern COMMAND =
-            Pattern.compile("(?m)(?<=')selvedge [a-z][^'\n]*(?=')|(?<=: )selvedge [a-z][^'\n]*$");
+            Pattern.compile(
+                    "(?m)(?<=')selvedge [a-z][^'\n]*(?=')(?!'( printed)? on (the )?host)"
+                            + "|(?<=: )(?<!on the host: )selvedge [a-z][^'\n]*$");
 
     private final Writer out;
     private final Map<String, String> targetOptions;

@@ -246,12 +246,13 @@ final class ServiceDiagnostics {
         var remote = service.exporters().stream().filter(GlobalService.Exporter::isRemote).toList();
         for (var each : remote.subList(0, Math.min(remote.size(), NOTES_MAX))) {
             notes.add(
-                    "cluster %s (zone '%s', region '%s') exports %d endpoints and is %s"
+                    "cluster %s (zone '%s', region '%s') exports %d endpoint%s and is %s"
                             .formatted(
                                     each.cluster(),
                                     each.zone(),
                                     each.region(),
                                     each.spec().pods().size(),
+                                    each.spec().pods().size() == 1 ? "" : "s",
                                     table.locality().imports().reaches(each.cluster())
                                             ? "reachable"
                                             : "down"));

@@ -48,6 +48,17 @@ class TargetOptionAppenderTest {
     }
 
     @Test
+    void leavesCommandsForTheHostClusterUnchanged() {
+        for (var text :
+                List.of(
+                        "run 'selvedge print a' on the host",
+                        "run 'selvedge print a' on host beijing",
+                        "to join again, run on the host: selvedge print a")) {
+            assertPrinted(text, text);
+        }
+    }
+
+    @Test
     void addsFabricOptionToSuggestedCommands() {
         assertPrinted(
                 "see 'selvedge print it', or ask", "see 'selvedge print it --lab demo', or ask");
