@@ -31,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
  *
  * <ul>
  *   <li>The lab tutorial is run in order, and its exit codes and output are compared with the page.
- *   <li>The demo page must show the command that {@link DemoIT} runs.
+ *   <li>The demo page must show the commands that {@link DemoIT} runs.
  *   <li>The Kubernetes page must show the installation commands that {@link HelmIT} runs. Its other
  *       {@code selvedge} commands are only parsed, and its other {@code kubectl} and {@code skopeo}
  *       commands are not checked.
@@ -60,8 +60,9 @@ class GettingStartedIT {
     }
 
     @Test
-    void demoPageShowsTheCommandOfDemoIT() throws IOException {
-        assertThat(scripts("run-the-demo.md")).containsExactly("./selvedge demo\n");
+    void demoPageShowsTheCommandsOfDemoIT() throws IOException {
+        assertThat(scripts("run-the-demo.md"))
+                .containsExactly("./selvedge demo\n", "./selvedge demo --clusters\n");
     }
 
     @Test

@@ -223,7 +223,8 @@ class OperationsIT {
             var dashboard =
                     new ObjectMapper()
                             .readTree(LabPrometheus.MONITORING.resolve("dashboard.json").toFile());
-            for (var series : findAll("(selvedge_\\w+)", rules + dashboard)) {
+            // This lab has no remote clusters, so ClusterMetricsTest checks the series about them.
+            for (var series : findAll("(selvedge_(?!cluster_)\\w+)", rules + dashboard)) {
                 assertThat(prometheus.query("last_over_time(%s[5m])".formatted(series)))
                         .as(series)
                         .isNotEmpty();

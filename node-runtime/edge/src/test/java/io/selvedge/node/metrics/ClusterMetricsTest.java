@@ -17,16 +17,20 @@ import io.selvedge.paths.ClusterPath;
 import io.selvedge.plan.service.GlobalServiceFixture;
 import io.selvedge.replication.gossip.RejectionReason;
 import io.selvedge.testing.TestCluster;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
 /** Tests the metrics about remote clusters on a connector of the host. */
 class ClusterMetricsTest {
     @Test
-    void describesEachRemoteCluster() {
+    void describesEachRemoteCluster() throws IOException {
         var set = new GlobalServiceFixture();
         set.export(SHANGHAI, till(pod(SHANGHAI, EDGE)));
         var old = GlobalServiceFixture.BERLIN.admission();
@@ -86,6 +90,11 @@ class ClusterMetricsTest {
                 .containsExactly(1.0);
         assertThat(scraped.family(Metric.CLUSTER_REJECTED_TOTAL).samples())
                 .containsOnly(entry(suzhou + ",reason=\"bad-signature\"", 3.0));
+        var alerts = Files.readString(Path.of("../../deploy/chart/monitoring/alerts.yaml"));
+        assertThat(Pattern.compile("selvedge_cluster_\\w+").matcher(alerts).results())
+                .as("the series that the alert rules use")
+                .isNotEmpty()
+                .allSatisfy(series -> assertThat(text.toString()).contains(series.group() + "{"));
     }
 
     private static ClusterPath path(String name, ClusterRoutes.State state) {
