@@ -103,9 +103,11 @@ public final class MultiSeedSimulation {
      */
     public synchronized String summary() {
         var totals =
-                ("%d scenarios passed, starting at seed %d; %d events; %d DNS"
-                                + " answers checked, all correct")
-                        .formatted(passed.get(), first, events.get(), dnsAnswers.get());
+                "%d scenarios passed, starting at seed %d; %d events"
+                        .formatted(passed.get(), first, events.get());
+        if (dnsAnswers.get() > 0) {
+            totals += "; %d DNS answers checked, all correct".formatted(dnsAnswers.get());
+        }
         if (convergenceTimes.isEmpty()) {
             return totals;
         }
