@@ -55,6 +55,7 @@ nav:
       - concepts/overview.md
       - concepts/glossary.md
       - concepts/multi-cluster.md
+      - concepts/network-policy.md
       - repository/ARCHITECTURE.md
       - concepts/
       - Design decisions: [adr/README.md, adr/]

@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.model;
+
+import java.util.Collections;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * The desired state for network policies. Its pods exclude those that use the host network, have
+ * finished or are not scheduled.
+ *
+ * @param enabled whether nodes enforce the policies
+ * @param listsAllPods whether every pod and namespace is normally listed, as in Kubernetes. A
+ *     manifest directory lists only those that the user declared.
+ * @param policies the policies, by {@link NetworkPolicy#id}
+ * @param namespaces the labels of each namespace, by its name
+ * @param podsByNode the pods, by node name and then by {@link PodIdentity#id}
+ */
+public record PolicyIntent(
+        boolean enabled,
+        boolean listsAllPods,
+        SortedMap<String, NetworkPolicy> policies,
+        SortedMap<String, SortedMap<String, String>> namespaces,
+        SortedMap<String, SortedMap<String, PodIdentity>> podsByNode) {
+    /** Enforcement is enabled, and no objects are declared. */
+    public static final PolicyIntent EMPTY =
+            new PolicyIntent(true, false, new TreeMap<>(), new TreeMap<>(), new TreeMap<>());
+
+    public PolicyIntent {
+        policies = Collections.unmodifiableSortedMap(new TreeMap<>(policies));
+        namespaces = Collections.unmodifiableSortedMap(new TreeMap<>(namespaces));
+        podsByNode = Collections.unmodifiableSortedMap(new TreeMap<>(podsByNode));
+    }
+}

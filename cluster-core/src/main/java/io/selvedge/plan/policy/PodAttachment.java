@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.plan.policy;
+
+import io.selvedge.model.IpAddress;
+import java.util.List;
+
+/**
+ * The connection of a pod's sandbox to this node's bridge, as reported by the CNI plugin.
+ *
+ * @param hostInterface the host's end of the sandbox's veth pair. Each sandbox has a new one.
+ * @param namespace empty, like the name, if the container runtime did not identify the pod
+ * @param uid empty if the container runtime did not provide it
+ */
+public record PodAttachment(
+        String hostInterface,
+        String namespace,
+        String name,
+        String uid,
+        List<IpAddress> addresses) {
+    public PodAttachment {
+        addresses = List.copyOf(addresses);
+    }
+
+    /** Returns {@code namespace/name}. */
+    public String id() {
+        return namespace + "/" + name;
+    }
+}
