@@ -13,18 +13,35 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The desired state that the operator declared, independent of its source: fabric settings, nodes,
- * Communities and services. The maps are keyed by name, and services by {@code namespace/name}.
+ * Communities, services and network policies. The maps are keyed by name, and services by {@code
+ * namespace/name}.
  */
 public record Intent(
         FabricIntent fabric,
         SortedMap<String, NodeIntent> nodes,
         SortedMap<String, CommunityIntent> communities,
         SortedMap<String, ServiceIntent> services,
-        ClusterSetIntent clusterSet) {
+        ClusterSetIntent clusterSet,
+        PolicyIntent policies) {
     public Intent {
         nodes = Collections.unmodifiableSortedMap(new TreeMap<>(nodes));
         communities = Collections.unmodifiableSortedMap(new TreeMap<>(communities));
         services = Collections.unmodifiableSortedMap(new TreeMap<>(services));
+    }
+
+    /** Creates an intent without network policies. */
+    public Intent(
+            FabricIntent fabric,
+            SortedMap<String, NodeIntent> nodes,
+            SortedMap<String, CommunityIntent> communities,
+            SortedMap<String, ServiceIntent> services,
+            ClusterSetIntent clusterSet) {
+        this(fabric, nodes, communities, services, clusterSet, PolicyIntent.EMPTY);
+    }
+
+    /** Returns this intent with the given network policies. */
+    public Intent withPolicies(PolicyIntent other) {
+        return new Intent(fabric, nodes, communities, services, clusterSet, other);
     }
 
     /** Creates the intent of a fabric that declares nothing about other clusters. */
@@ -239,6 +256,6 @@ public record Intent(
     public Intent withSplitServices() {
         var parts = new TreeMap<>(services);
         services.forEach((id, service) -> parts.putAll(ServiceRecordSplitter.split(id, service)));
-        return new Intent(fabric, nodes, communities, parts, clusterSet);
+        return new Intent(fabric, nodes, communities, parts, clusterSet, policies);
     }
 }

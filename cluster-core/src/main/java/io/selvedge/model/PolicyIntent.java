@@ -27,6 +27,10 @@ public record PolicyIntent(
     public static final PolicyIntent EMPTY =
             new PolicyIntent(true, false, new TreeMap<>(), new TreeMap<>(), new TreeMap<>());
 
+    /** Enforcement is disabled, and no objects are declared. It adds nothing to a digest. */
+    public static final PolicyIntent DISABLED =
+            new PolicyIntent(false, false, new TreeMap<>(), new TreeMap<>(), new TreeMap<>());
+
     public PolicyIntent {
         policies = Collections.unmodifiableSortedMap(new TreeMap<>(policies));
         namespaces = Collections.unmodifiableSortedMap(new TreeMap<>(namespaces));

@@ -6,6 +6,7 @@ import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Intent.ServiceIntent;
 import io.selvedge.model.MemoizingCache;
+import io.selvedge.model.PolicyIntent;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.Subject;
 import java.util.ArrayList;
@@ -68,7 +69,8 @@ public final class IntentRouterCache {
     String digest(Intent intent, SortedMap<String, NodeKeys> keys) {
         var now =
                 new DigestInput(
-                        new Intent(intent.fabric(), intent.nodes(), intent.communities()),
+                        new Intent(intent.fabric(), intent.nodes(), intent.communities())
+                                .withPolicies(PolicyIntent.DISABLED),
                         keys,
                         new TreeSet<>(intent.services().keySet()));
         if (!now.equals(last)) {

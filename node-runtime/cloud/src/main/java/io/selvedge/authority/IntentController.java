@@ -477,7 +477,8 @@ final class IntentController implements AutoCloseable {
                 desired.nodes(),
                 desired.communities(),
                 services,
-                desired.clusterSet());
+                desired.clusterSet(),
+                desired.policies());
     }
 
     private Duration nextRunDelay() {

@@ -291,7 +291,8 @@ public final class ClusterSetAssembler {
                         planned.nodes(),
                         planned.communities(),
                         planned.services(),
-                        declared.withRecords(records)),
+                        declared.withRecords(records),
+                        planned.policies()),
                 List.copyOf(problems));
     }
 
@@ -541,7 +542,8 @@ public final class ClusterSetAssembler {
                 intent.nodes(),
                 communities,
                 intent.services(),
-                intent.clusterSet());
+                intent.clusterSet(),
+                intent.policies());
     }
 
     private static boolean isEdge(Intent intent, String name) {
