@@ -48,6 +48,7 @@ nav:
       - how-to/install-with-helm.md
       - how-to/connect-clusters.md
       - how-to/operate.md
+      - how-to/network-policies.md
       - how-to/troubleshooting.md
       - how-to/
       - Edge frameworks: [how-to/frameworks/]
