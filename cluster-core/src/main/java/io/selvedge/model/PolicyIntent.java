@@ -16,13 +16,16 @@ import java.util.TreeMap;
  * @param policies the policies, by {@link NetworkPolicy#id}
  * @param namespaces the labels of each namespace, by its name
  * @param podsByNode the pods, by node name and then by {@link PodIdentity#id}
+ * @param unknown whether the policies or the pods have never been read, as without permission to
+ *     list them. The published policy records must then remain as they are.
  */
 public record PolicyIntent(
         boolean enabled,
         boolean listsAllPods,
         SortedMap<String, NetworkPolicy> policies,
         SortedMap<String, SortedMap<String, String>> namespaces,
-        SortedMap<String, SortedMap<String, PodIdentity>> podsByNode) {
+        SortedMap<String, SortedMap<String, PodIdentity>> podsByNode,
+        boolean unknown) {
     /** Enforcement is enabled, and no objects are declared. */
     public static final PolicyIntent EMPTY =
             new PolicyIntent(true, false, new TreeMap<>(), new TreeMap<>(), new TreeMap<>());
@@ -30,6 +33,20 @@ public record PolicyIntent(
     /** Enforcement is disabled, and no objects are declared. It adds nothing to a digest. */
     public static final PolicyIntent DISABLED =
             new PolicyIntent(false, false, new TreeMap<>(), new TreeMap<>(), new TreeMap<>());
+
+    /** The desired state is not known, so nothing may be published or removed. */
+    public static final PolicyIntent UNKNOWN =
+            new PolicyIntent(true, true, new TreeMap<>(), new TreeMap<>(), new TreeMap<>(), true);
+
+    /** Creates a desired state that is known. */
+    public PolicyIntent(
+            boolean enabled,
+            boolean listsAllPods,
+            SortedMap<String, NetworkPolicy> policies,
+            SortedMap<String, SortedMap<String, String>> namespaces,
+            SortedMap<String, SortedMap<String, PodIdentity>> podsByNode) {
+        this(enabled, listsAllPods, policies, namespaces, podsByNode, false);
+    }
 
     public PolicyIntent {
         policies = Collections.unmodifiableSortedMap(new TreeMap<>(policies));
