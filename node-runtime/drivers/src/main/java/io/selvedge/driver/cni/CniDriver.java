@@ -29,7 +29,7 @@ public final class CniDriver implements Driver<Conflist> {
 
     /**
      * The placeholder resource key that {@link #observe} reports when the CNI configuration file or
-     * the IPAM script has unexpected content. It matches no planned resource, so reconciliation
+     * a plugin script has unexpected content. It matches no planned resource, so reconciliation
      * rewrites the files.
      */
     private static final String ALTERED_KEY = "conflist altered";
@@ -54,18 +54,17 @@ public final class CniDriver implements Driver<Conflist> {
 
     private final Path directory;
     private final Path file;
-    private final StickyIpam ipam;
+    private final CniScripts scripts;
 
     /**
      * Creates a driver for the given CNI configuration and IPAM directories.
      *
-     * @param binDir the CNI plugin directory, or null if pods need not retain their addresses
-     *     across reboots
+     * @param binDir the CNI plugin directory, or null to install no plugin scripts
      */
     public CniDriver(Path confDir, Path ipamDir, @Nullable Path binDir) {
         this.directory = confDir;
         this.file = confDir.resolve(FILE);
-        this.ipam = new StickyIpam(binDir, ipamDir);
+        this.scripts = new CniScripts(binDir, ipamDir);
     }
 
     @Override
@@ -77,9 +76,9 @@ public final class CniDriver implements Driver<Conflist> {
     public SortedSet<String> observe() throws IOException {
         var keys = new TreeSet<String>();
         if (Files.exists(file)) {
-            var read = ConflistJson.parse(readConflist(), ipam);
+            var read = ConflistJson.parse(readConflist(), scripts);
             keys.add(
-                    ipam.isInstalled() ? read.map(Conflist::key).orElse(ALTERED_KEY) : ALTERED_KEY);
+                    scripts.areInstalled() ? read.map(Conflist::key).orElse(ALTERED_KEY) : ALTERED_KEY);
         }
         return keys;
     }
@@ -90,7 +89,7 @@ public final class CniDriver implements Driver<Conflist> {
             return null;
         }
         var overridingConfig = overridingConfig();
-        var current = ConflistJson.parse(readConflist(), ipam);
+        var current = ConflistJson.parse(readConflist(), scripts);
         return overridingConfig != null || current.isEmpty()
                 ? overridingConfig
                 : stalePods(current.get());
@@ -121,7 +120,7 @@ public final class CniDriver implements Driver<Conflist> {
      * Running pods retain their addresses when the node's CIDRs change.
      */
     private @Nullable String stalePods(Conflist current) throws IOException {
-        var leases = ipam.ipamDir().resolve(current.name());
+        var leases = scripts.ipamDir().resolve(current.name());
         if (!Files.isDirectory(leases)) {
             return null;
         }
@@ -163,14 +162,14 @@ public final class CniDriver implements Driver<Conflist> {
                     "a node can have only one conflist, but the diff adds " + diff.add());
         }
         if (!diff.add().isEmpty()) {
-            var desired = ConflistJson.render(diff.add().getFirst().resource(), ipam);
-            ipam.install();
+            var desired = ConflistJson.render(diff.add().getFirst().resource(), scripts);
+            scripts.install();
             if (!Files.exists(file) || !readConflist().equals(desired)) {
                 AtomicFile.write(file, desired);
             }
         } else if (!Collections.disjoint(observe(), diff.remove())) {
             AtomicFile.delete(file);
-            ipam.remove();
+            scripts.remove();
         }
     }
 

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.jr.ob.JSON;
 import io.selvedge.model.Cidr;
 import io.selvedge.plan.Conflist;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -20,7 +21,7 @@ import java.util.stream.Collectors;
 final class ConflistJson {
     private ConflistJson() {}
 
-    static String render(Conflist conflist, StickyIpam ipamPlugin) throws IOException {
+    static String render(Conflist conflist, CniScripts scripts) throws IOException {
         // A pod gets one address from each range set, taken from the first range with a free
         // address.
         var families =
@@ -36,8 +37,8 @@ final class ConflistJson {
         // addresses in any case.
         boolean gateway = families.size() == conflist.podCidrs().size();
         var ipam = new LinkedHashMap<String, Object>();
-        ipam.put("type", ipamPlugin.type());
-        ipam.put("dataDir", ipamPlugin.ipamDir().toString());
+        ipam.put("type", scripts.areUsed() ? CniScripts.IPAM : CniScripts.HOST_LOCAL);
+        ipam.put("dataDir", scripts.ipamDir().toString());
         ipam.put("ranges", List.copyOf(families.values()));
         if (!gateway) {
             ipam.put(
@@ -60,12 +61,14 @@ final class ConflistJson {
         var list = new LinkedHashMap<String, Object>();
         list.put("cniVersion", "0.4.0");
         list.put("name", conflist.name());
-        list.put(
-                "plugins",
-                List.of(
-                        bridge,
-                        pluginWithCapability("portmap", "portMappings"),
-                        pluginWithCapability("bandwidth", "bandwidth")));
+        var plugins = new ArrayList<Map<String, Object>>();
+        plugins.add(bridge);
+        plugins.add(pluginWithCapability("portmap", "portMappings"));
+        plugins.add(pluginWithCapability("bandwidth", "bandwidth"));
+        if (scripts.areUsed()) {
+            plugins.add(Map.of("type", CniScripts.POLICY));
+        }
+        list.put("plugins", plugins);
         return JSON.std.with(JSON.Feature.PRETTY_PRINT_OUTPUT).asString(list) + "\n";
     }
 
@@ -73,7 +76,7 @@ final class ConflistJson {
      * Parses a conflist. Returns empty unless the text is exactly what {@link #render} would
      * produce.
      */
-    static Optional<Conflist> parse(String text, StickyIpam ipamPlugin) {
+    static Optional<Conflist> parse(String text, CniScripts scripts) {
         try {
             var list = JSON.std.mapFrom(text);
             if (list != null
@@ -92,7 +95,7 @@ final class ConflistJson {
                 }
                 var name = String.valueOf(list.get("name"));
                 var read = new Conflist(name, String.valueOf(bridge.get("bridge")), mtu, cidrs);
-                return Optional.of(read).filter(each -> rendersAs(each, ipamPlugin, text));
+                return Optional.of(read).filter(each -> rendersAs(each, scripts, text));
             }
         } catch (IOException | IllegalArgumentException | NoSuchElementException broken) {
             return Optional.empty();
@@ -114,9 +117,9 @@ final class ConflistJson {
         return range;
     }
 
-    private static boolean rendersAs(Conflist conflist, StickyIpam ipamPlugin, String text) {
+    private static boolean rendersAs(Conflist conflist, CniScripts scripts, String text) {
         try {
-            return render(conflist, ipamPlugin).equals(text);
+            return render(conflist, scripts).equals(text);
         } catch (IOException unprintable) {
             return false;
         }

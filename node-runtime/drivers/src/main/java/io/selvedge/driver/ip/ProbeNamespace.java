@@ -27,7 +27,7 @@ import java.util.stream.Collectors;
  */
 public record ProbeNamespace(CommandRunner commands, String name) {
     static final String ALIAS_PREFIX = "selvedge-probe:";
-    static final String VETH_NAME = "selvedge-probe";
+    public static final String VETH_NAME = "selvedge-probe";
 
     /** Returns a command runner that runs programs inside the probe pod's network namespace. */
     public CommandRunner inside() {

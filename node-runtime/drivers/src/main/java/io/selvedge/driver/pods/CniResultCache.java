@@ -4,6 +4,7 @@ package io.selvedge.driver.pods;
 
 import com.fasterxml.jackson.jr.ob.JSON;
 import io.selvedge.file.BoundedFileReader;
+import io.selvedge.model.IpAddress;
 import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.service.RunningPod;
 import java.io.IOException;
@@ -96,7 +97,8 @@ public record CniResultCache(Path directory) {
                 .allMatch(each -> devices.contains(String.valueOf(each.get("name"))));
     }
 
-    private static Optional<RunningPod> pod(Map<String, Object> cached, Map<?, ?> result) {
+    /** Returns the CNI arguments of a cache entry, by name. */
+    static Map<String, String> arguments(Map<String, Object> cached) {
         var arguments = new HashMap<String, String>();
         if (cached.get("cniArgs") instanceof List<?> pairs) {
             for (var each : pairs) {
@@ -105,10 +107,19 @@ public record CniResultCache(Path directory) {
                 }
             }
         }
-        var addresses =
-                objects(result.get("ips"))
-                        .flatMap(ip -> PodSandboxes.address(String.valueOf(ip.get("address"))))
-                        .toList();
+        return arguments;
+    }
+
+    /** Returns the pod's addresses in a CNI result. */
+    static List<IpAddress> addresses(Map<?, ?> result) {
+        return objects(result.get("ips"))
+                .flatMap(ip -> PodSandboxes.address(String.valueOf(ip.get("address"))))
+                .toList();
+    }
+
+    private static Optional<RunningPod> pod(Map<String, Object> cached, Map<?, ?> result) {
+        var arguments = arguments(cached);
+        var addresses = addresses(result);
         return Optional.ofNullable(arguments.get("K8S_POD_NAME"))
                 .map(name ->
                         new RunningPod(
@@ -119,7 +130,7 @@ public record CniResultCache(Path directory) {
                                 RunningPod.Readiness.UNKNOWN));
     }
 
-    private static Stream<Map<?, ?>> objects(@Nullable Object list) {
+    static Stream<Map<?, ?>> objects(@Nullable Object list) {
         return list instanceof List<?> all
                 ? all.stream().filter(Map.class::isInstance).map(each -> (Map<?, ?>) each)
                 : Stream.of();

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.install;
 
+import io.selvedge.driver.AttachmentSource;
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.Driver;
 import io.selvedge.driver.cni.CniDriver;
@@ -143,6 +144,7 @@ public final class HostInstaller {
         }
         delete(settings.cniIpamDir().resolve(HostNetworkSettings.NETWORK));
         delete(settings.cniIpamDir().resolve(HostNetworkSettings.NETWORK + ".former"));
+        delete(settings.cniIpamDir().resolve(AttachmentSource.DIRECTORY));
     }
 
     /** Deletes a file, or a directory with all its content. Symbolic links are not followed. */

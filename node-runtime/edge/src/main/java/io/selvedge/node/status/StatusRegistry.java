@@ -22,6 +22,7 @@ import io.selvedge.report.Outbox;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
@@ -177,6 +178,10 @@ public final class StatusRegistry {
     private volatile Throttled throttled = new Throttled(Set.of());
     private volatile DnsServerState dnsState = new DnsServerState.Off();
     private volatile long dnsGapSeconds;
+    private volatile PolicyState policyState = PolicyState.INITIAL;
+    private final PolicyLatencies policyLatencies = new PolicyLatencies();
+    private volatile Supplier<Map<String, Long>> policyDrops = Map::of;
+    private volatile @Nullable Instant offlineSince = Instant.now();
     private volatile List<UplinkState> uplinks = List.of();
     private volatile Replication replication = EMPTY;
     private volatile ServiceState serviceState =
@@ -222,6 +227,36 @@ public final class StatusRegistry {
 
     public void publish(ServiceState snapshot) {
         serviceState = snapshot;
+    }
+
+    public PolicyState policyState() {
+        return policyState;
+    }
+
+    public void publish(PolicyState snapshot) {
+        policyState = snapshot;
+    }
+
+    public PolicyLatencies policyLatencies() {
+        return policyLatencies;
+    }
+
+    /** Sets the source of {@link #policyDrops}. */
+    public void setPolicyDrops(Supplier<Map<String, Long>> packets) {
+        policyDrops = packets;
+    }
+
+    /** Returns the number of packets that network policies have dropped, by reason. May block. */
+    public Map<String, Long> policyDrops() {
+        return policyDrops.get();
+    }
+
+    /**
+     * Returns the time since which no cloud node has been reachable, or null if one is reachable or
+     * this node runs the authority. The time is never before the start of the node agent.
+     */
+    public @Nullable Instant offlineSince() {
+        return offlineSince;
     }
 
     /** Returns the state of the configured uplinks, in order of preference. */
@@ -333,6 +368,12 @@ public final class StatusRegistry {
 
     public void publish(Replication snapshot) {
         replication = snapshot;
+        if (snapshot.cloudReachable()
+                || (snapshot.grant() != null && snapshot.grant().hasAuthority())) {
+            offlineSince = null;
+        } else if (offlineSince == null) {
+            offlineSince = Instant.now();
+        }
     }
 
     /** Returns the current view and plan, or null before the fabric's settings are known. */

@@ -1,0 +1,93 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.driver.cni;
+
+import io.selvedge.disk.AtomicFile;
+import io.selvedge.driver.AttachmentSource;
+import io.selvedge.file.BoundedFileReader;
+import io.selvedge.plan.HostNetworkSettings;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Installs Selvedge's two CNI plugins, which are shell scripts. {@value #IPAM} wraps the host-local
+ * plugin in the same directory, and gives pods the same addresses after a reboot. {@value #POLICY}
+ * reports a pod to the node agent, and waits until the pod's network policies are applied.
+ *
+ * @param binDir the CNI plugin directory, or null if it is unknown
+ * @param ipamDir the directory in which host-local stores its leases
+ */
+record CniScripts(@Nullable Path binDir, Path ipamDir) {
+    static final String HOST_LOCAL = "host-local";
+    static final String IPAM = "selvedge-ipam";
+    static final String POLICY = "selvedge-policy";
+
+    private static final List<String> NAMES = List.of(IPAM, POLICY);
+    private static final int MAX_SCRIPT_BYTES = 64 * 1024;
+
+    /**
+     * Returns whether the conflist uses the scripts. The plugin directory must contain host-local,
+     * and must be writable unless it already contains the scripts.
+     */
+    boolean areUsed() throws IOException {
+        return binDir != null
+                && Files.isExecutable(binDir.resolve(HOST_LOCAL))
+                && (Files.isWritable(binDir)
+                        || (isCurrent(binDir, IPAM) && isCurrent(binDir, POLICY)));
+    }
+
+    /** Returns whether the scripts are installed with the expected content, or are not used. */
+    boolean areInstalled() throws IOException {
+        return binDir == null
+                || !areUsed()
+                || (isCurrent(binDir, IPAM) && isCurrent(binDir, POLICY));
+    }
+
+    private boolean isCurrent(Path directory, String name) throws IOException {
+        var file = directory.resolve(name);
+        return Files.isExecutable(file)
+                && BoundedFileReader.head(file, MAX_SCRIPT_BYTES).equals(script(name));
+    }
+
+    void install() throws IOException {
+        for (var name : NAMES) {
+            if (binDir != null && areUsed() && !isCurrent(binDir, name)) {
+                // Make the script executable before renaming it into place, because a pod can be
+                // created at any time.
+                var tempFile = binDir.resolve("." + name);
+                AtomicFile.write(tempFile, script(name));
+                Files.setPosixFilePermissions(
+                        tempFile, PosixFilePermissions.fromString("rwxr-xr-x"));
+                Files.move(tempFile, binDir.resolve(name), StandardCopyOption.ATOMIC_MOVE);
+            }
+        }
+    }
+
+    void remove() throws IOException {
+        for (var name : NAMES) {
+            if (binDir != null && Files.isWritable(binDir)) {
+                Files.deleteIfExists(binDir.resolve(name));
+            }
+        }
+    }
+
+    private String script(String name) throws IOException {
+        try (var in = Objects.requireNonNull(CniScripts.class.getResourceAsStream(name))) {
+            var text = new String(in.readAllBytes(), StandardCharsets.UTF_8);
+            return name.equals(IPAM)
+                    ? text.replace("MEMORY", quoted(HostNetworkSettings.NETWORK + ".former"))
+                    : text.replace("DIRECTORY", quoted(AttachmentSource.DIRECTORY));
+        }
+    }
+
+    private String quoted(String directory) {
+        return ipamDir.resolve(directory).toAbsolutePath().toString().replace("'", "'\\''");
+    }
+}
