@@ -1,0 +1,286 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.plan.policy;
+
+import io.selvedge.model.Cidr;
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.NodePods;
+import io.selvedge.model.PodAddresses;
+import io.selvedge.model.PodIdentity;
+import io.selvedge.model.Subject;
+import io.selvedge.plan.service.RunningPod;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.function.BiConsumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Determines which pod has which address.
+ *
+ * <ul>
+ *   <li>A local attachment takes precedence over every record.
+ *   <li>Another node can assign only addresses of its own pod CIDRs, and only to pods that the
+ *       authority lists on that node.
+ *   <li>A cloud pod cannot have an address in the CIDRs of a node whose pods Selvedge attaches. Any
+ *       other address in those CIDRs is an unknown pod, except the node's gateway and probe address.
+ *   <li>An address that several pods claim is an unknown pod, unless policies cannot distinguish
+ *       those pods.
+ * </ul>
+ *
+ * <p>An update processes only the records that changed. Not thread-safe.
+ */
+public final class PodResolver {
+    private final Map<IpAddress, List<PolicyPod>> nodeClaims = new HashMap<>();
+    private final Map<IpAddress, List<PolicyPod>> cloudClaims = new HashMap<>();
+    private final Map<IpAddress, PolicyPod> resolved = new HashMap<>();
+    private Map<Subject, NodeRecords> nodes = Map.of();
+    private Map<String, PodIdentity> cloudPods = Map.of();
+    private Map<IpAddress, LocalPod> localPods = Map.of();
+    private Networks networks = Networks.NONE;
+
+    /** A pod address on this node, with the bridge port that may use it. */
+    record LocalPod(String hostInterface, PolicyPod pod) {}
+
+    /**
+     * The networks of the nodes whose pods Selvedge attaches.
+     *
+     * @param cidrs their pod CIDRs, without overlaps
+     * @param nodeAddresses the addresses in those CIDRs that the nodes use themselves
+     */
+    record Networks(NavigableSet<Cidr> cidrs, Set<IpAddress> nodeAddresses) {
+        static final Networks NONE = new Networks(Collections.emptyNavigableSet(), Set.of());
+
+        boolean contains(IpAddress address) {
+            return address.asCidr().overlapIn(cidrs) != null;
+        }
+    }
+
+    private record NodeRecords(
+            SortedSet<Cidr> cidrs, @Nullable NodePods pods, @Nullable PodAddresses addresses) {}
+
+    /** Returns a resolver for the given state. */
+    public static PodResolver of(PolicyInputs inputs) {
+        var resolver = new PodResolver();
+        resolver.update(inputs);
+        return resolver;
+    }
+
+    /** Returns the pod that a node's list has for an attachment, or null if it has none. */
+    public static @Nullable PodIdentity listed(@Nullable NodePods pods, PodAttachment attachment) {
+        return listed(pods, attachment.id(), attachment.uid());
+    }
+
+    private static @Nullable PodIdentity listed(@Nullable NodePods pods, String id, String uid) {
+        var pod = pods == null ? null : pods.pods().get(id);
+        return pod != null && (uid.isEmpty() || pod.uid().isEmpty() || uid.equals(pod.uid()))
+                ? pod
+                : null;
+    }
+
+    /** Returns the end of a connection that has an address. */
+    public PolicyConnection.End end(IpAddress address) {
+        var pod = resolved.get(address);
+        boolean unknown =
+                pod == null
+                        && networks.contains(address)
+                        && !networks.nodeAddresses().contains(address);
+        return new PolicyConnection.End(unknown ? PolicyPod.UNKNOWN : pod, address);
+    }
+
+    /** Returns the addresses of the pod {@code namespace/name} in order, by a linear search. */
+    public List<IpAddress> addressesOf(String pod) {
+        return resolved.entrySet().stream()
+                .filter(entry -> entry.getValue().id().equals(pod))
+                .map(Map.Entry::getKey)
+                .sorted()
+                .toList();
+    }
+
+    /** Returns the pod that a record or an attachment places at an address, or null. */
+    @Nullable PolicyPod claimant(IpAddress address) {
+        return resolved.get(address);
+    }
+
+    Map<IpAddress, LocalPod> localPods() {
+        return localPods;
+    }
+
+    Networks networks() {
+        return networks;
+    }
+
+    /** Applies a new state, and returns the previous claimant of each address that changed. */
+    Map<IpAddress, @Nullable PolicyPod> update(PolicyInputs inputs) {
+        var touched = new HashSet<IpAddress>();
+        updateNodes(inputs, touched);
+
+        var snapshot = inputs.policies().snapshot();
+        var cloudNow = snapshot == null ? Map.<String, PodIdentity>of() : snapshot.cloudPods();
+        for (var id : MapChanges.changedKeys(cloudPods, cloudNow)) {
+            claimCloudPod(cloudPods.get(id), false, touched);
+            claimCloudPod(cloudNow.get(id), true, touched);
+        }
+        cloudPods = cloudNow;
+
+        var localNow = resolveLocalPods(inputs);
+        touched.addAll(MapChanges.changedKeys(localPods, localNow));
+        localPods = localNow;
+
+        var previous = new HashMap<IpAddress, @Nullable PolicyPod>();
+        for (var address : touched) {
+            var pod = resolve(address);
+            var before = pod == null ? resolved.remove(address) : resolved.put(address, pod);
+            if (!Objects.equals(before, pod)) {
+                previous.put(address, before);
+            }
+        }
+        return previous;
+    }
+
+    private void updateNodes(PolicyInputs inputs, Set<IpAddress> touched) {
+        var now = new HashMap<Subject, NodeRecords>();
+        inputs.nodes().forEach((node, grant) -> {
+            var pods = inputs.policies().nodePods().get(node);
+            if (node.equals(inputs.self())) {
+                now.put(node, new NodeRecords(grant.podCidrs(), null, null));
+            } else if (grant.edge() || pods != null) {
+                var addresses = inputs.policies().podAddresses().get(node);
+                now.put(node, new NodeRecords(grant.podCidrs(), pods, addresses));
+            }
+        });
+        boolean cidrsChanged = false;
+        for (var node : MapChanges.changedKeys(nodes, now)) {
+            var before = nodes.get(node);
+            var after = now.get(node);
+            cidrsChanged |= before == null || after == null || !before.cidrs().equals(after.cidrs());
+            claimNodePods(before, false, touched);
+            claimNodePods(after, true, touched);
+        }
+        nodes = now;
+        if (cidrsChanged) {
+            var cidrs = now.values().stream().flatMap(node -> node.cidrs().stream()).toList();
+            var nodeAddresses = new HashSet<IpAddress>();
+            for (var cidr : cidrs) {
+                nodeAddresses.add(cidr.gateway());
+                Stream.ofNullable(cidr.probeAddress()).forEach(nodeAddresses::add);
+            }
+            networks = new Networks(new TreeSet<>(Cidr.merged(cidrs)), nodeAddresses);
+            touched.addAll(cloudClaims.keySet());
+            touched.addAll(nodeClaims.keySet());
+        }
+    }
+
+    private void claimNodePods(@Nullable NodeRecords node, boolean add, Set<IpAddress> touched) {
+        if (node == null) {
+            return;
+        }
+        BiConsumer<PolicyPod, List<IpAddress>> claim =
+                (pod, addresses) -> {
+                    for (var address : addresses) {
+                        if (node.cidrs().stream().anyMatch(cidr -> cidr.contains(address))) {
+                            claim(nodeClaims, address, pod, add);
+                            touched.add(address);
+                        }
+                    }
+                };
+        var pods = node.pods();
+        var reported = node.addresses();
+        if (reported != null) {
+            for (var entry : reported.entries()) {
+                var pod = listed(pods, entry.pod(), entry.uid());
+                claim.accept(pod == null ? PolicyPod.UNKNOWN : PolicyPod.of(pod), entry.addresses());
+            }
+        } else if (pods != null) {
+            pods.pods().values().forEach(pod -> claim.accept(PolicyPod.of(pod), pod.addresses()));
+        }
+    }
+
+    private void claimCloudPod(@Nullable PodIdentity identity, boolean add, Set<IpAddress> touched) {
+        if (identity != null) {
+            var pod = PolicyPod.of(identity);
+            identity.addresses().forEach(address -> claim(cloudClaims, address, pod, add));
+            touched.addAll(identity.addresses());
+        }
+    }
+
+    private static void claim(
+            Map<IpAddress, List<PolicyPod>> claims, IpAddress address, PolicyPod pod, boolean add) {
+        var claimants = new ArrayList<>(claims.getOrDefault(address, List.of()));
+        if (add) {
+            claimants.add(pod);
+        } else {
+            claimants.remove(pod);
+        }
+        if (claimants.isEmpty()) {
+            claims.remove(address);
+        } else {
+            claims.put(address, List.copyOf(claimants));
+        }
+    }
+
+    private @Nullable PolicyPod resolve(IpAddress address) {
+        var local = localPods.get(address);
+        if (local != null) {
+            return local.pod();
+        }
+        var claimants = (networks.contains(address) ? nodeClaims : cloudClaims).get(address);
+        if (claimants == null || networks.nodeAddresses().contains(address)) {
+            return null;
+        }
+        var first = Collections.min(claimants, Comparator.comparing(PolicyPod::name));
+        for (var pod : claimants) {
+            if (!pod.namespace().equals(first.namespace())
+                    || !Objects.equals(pod.labels(), first.labels())
+                    || !Objects.equals(pod.ports(), first.ports())) {
+                return PolicyPod.UNKNOWN;
+            }
+        }
+        return first;
+    }
+
+    private static Map<IpAddress, LocalPod> resolveLocalPods(PolicyInputs inputs) {
+        var pods = inputs.policies().nodePods().get(inputs.self());
+        var local = new HashMap<IpAddress, LocalPod>();
+        for (var attachment : inputs.attachments()) {
+            var pod = identify(attachment, pods, inputs.runningPods());
+            for (var address : attachment.addresses()) {
+                local.put(address, new LocalPod(attachment.hostInterface(), pod));
+            }
+        }
+        return local;
+    }
+
+    private static PolicyPod identify(
+            PodAttachment attachment, @Nullable NodePods pods, List<RunningPod> runningPods) {
+        var listed = listed(pods, attachment);
+        if (listed != null) {
+            return PolicyPod.of(listed);
+        }
+        boolean anonymous = attachment.name().isEmpty();
+        for (var running : runningPods) {
+            // The address distinguishes the pod from an earlier pod with the same name.
+            if ((anonymous
+                            || (running.name().equals(attachment.name())
+                                    && running.namespace().equals(attachment.namespace())))
+                    && !Collections.disjoint(running.addresses(), attachment.addresses())) {
+                listed = anonymous ? listed(pods, running.id(), attachment.uid()) : null;
+                return listed != null
+                        ? PolicyPod.of(listed)
+                        : new PolicyPod(
+                                running.namespace(), running.name(), running.labels(), null);
+            }
+        }
+        return new PolicyPod(attachment.namespace(), attachment.name(), null, null);
+    }
+}

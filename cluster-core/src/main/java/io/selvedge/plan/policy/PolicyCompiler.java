@@ -1,0 +1,395 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.plan.policy;
+
+import io.selvedge.model.Cidr;
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.NetworkPolicy;
+import io.selvedge.model.NetworkPolicy.Tier;
+import io.selvedge.plan.policy.PolicyResource.AddressElement;
+import io.selvedge.plan.policy.PolicyResource.Chain;
+import io.selvedge.plan.policy.PolicyResource.CidrElement;
+import io.selvedge.plan.policy.PolicyResource.Hook;
+import io.selvedge.plan.policy.PolicyResource.OpenPort;
+import io.selvedge.plan.policy.PolicyResource.PodChain;
+import io.selvedge.plan.policy.PolicyResource.PortElement;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Compiles the network policies that select this node's pods into {@link PolicyResource}s, and
+ * computes the change for each new state. The result depends only on the latest inputs.
+ *
+ * <p>An update compares the inputs with the previous inputs and processes only the differences. The
+ * elements of sets are not stored, but derived from the pods when they are needed. Without a policy
+ * snapshot there are no resources, so no port is open. Not thread-safe.
+ */
+public final class PolicyCompiler {
+    private final PodResolver resolver = new PodResolver();
+    private final PolicyChains chains = new PolicyChains(new ChangeRecorder());
+
+    // The key of these maps is a namespace. The key "" means any or an unknown namespace.
+    private final Map<String, Map<IpAddress, PolicyPod>> pods = new HashMap<>();
+    private final Map<String, Map<String, PolicySet>> sets = new HashMap<>();
+    private final Map<String, Map<String, NetworkPolicy>> policiesByNamespace = new HashMap<>();
+
+    /** The open port and the chain assignments of each local address. */
+    private final Map<IpAddress, List<PolicyResource>> assignments = new HashMap<>();
+
+    /** The net change of the current update: +1 for an added resource, -1 for a removed one. */
+    private Map<PolicyResource, Integer> delta = new LinkedHashMap<>();
+
+    private Map<String, NetworkPolicy> policies = Map.of();
+    private PodMatcher matcher = new PodMatcher(Map.of(), false);
+    private PodResolver.Networks networks = PodResolver.Networks.NONE;
+    private Map<IpAddress, PodResolver.LocalPod> localPods = Map.of();
+    private Settings settings = new Settings(false, true, List.of());
+
+    /** The inputs that affect every local pod. */
+    private record Settings(boolean hasSnapshot, boolean canFilter, List<Cidr> probes) {}
+
+    /** Applies a new state, and returns the change from the previous state's resources. */
+    public PolicyChange update(PolicyInputs inputs) {
+        var snapshot = inputs.policies().snapshot();
+        var previousPods = resolver.update(inputs);
+        var stale = new TreeSet<IpAddress>();
+        updateNetworks();
+        updatePods(previousPods, stale);
+        if (snapshot != null) {
+            updateNamespaces(new PodMatcher(snapshot.namespaces(), snapshot.listsAllPods()), stale);
+        }
+        updatePolicies(snapshot == null ? Map.of() : snapshot.policies(), stale);
+        var settingsNow = new Settings(snapshot != null, inputs.canFilter(), probes(inputs));
+        if (!settingsNow.equals(settings)) {
+            settings = settingsNow;
+            stale.addAll(localPods.keySet());
+        }
+        var built = new HashMap<List<Object>, Map<Hook, String>>();
+        stale.forEach(address -> assign(address, built));
+        chains.deleteUnused();
+
+        var removed = new ArrayList<PolicyResource>();
+        var added = new ArrayList<PolicyResource>();
+        delta.forEach((resource, sign) -> (sign < 0 ? removed : added).add(resource));
+        delta = new LinkedHashMap<>();
+        return new PolicyChange(removed, added);
+    }
+
+    /** Returns all resources of the latest state. The list is computed on each call. */
+    public List<PolicyResource> resources() {
+        var all = new ArrayList<PolicyResource>(chains.all());
+        for (var group : sets.values()) {
+            group.forEach((name, set) -> allElements(name, set, all::add));
+        }
+        assignments.values().forEach(all::addAll);
+        return all;
+    }
+
+    /** Returns whether a policy restricts the local pod that has this address. */
+    public boolean isFiltered(IpAddress address) {
+        return assignments.getOrDefault(address, List.of()).stream()
+                .anyMatch(PodChain.class::isInstance);
+    }
+
+    /** Returns the resolver with the latest state, which the next update modifies. */
+    public PodResolver resolver() {
+        return resolver;
+    }
+
+    /** Returns this node's probe addresses. Those of other nodes are not exempt from policies. */
+    private List<Cidr> probes(PolicyInputs inputs) {
+        return Stream.ofNullable(inputs.nodes().get(inputs.self()))
+                .flatMap(node -> node.podCidrs().stream())
+                .flatMap(cidr -> Stream.ofNullable(cidr.probeAddress()))
+                .filter(address -> !localPods.containsKey(address))
+                .map(IpAddress::asCidr)
+                .toList();
+    }
+
+    private void updateNetworks() {
+        if (!Objects.equals(networks, resolver.networks())) {
+            recordNetworkSets(-1);
+            networks = resolver.networks();
+            recordNetworkSets(1);
+        }
+    }
+
+    private void recordNetworkSets(int sign) {
+        group(sets, "").forEach((name, set) -> {
+            if (set instanceof PolicySet.Fixed) {
+                allElements(name, set, element -> record(element, sign));
+            }
+        });
+    }
+
+    private void updatePods(Map<IpAddress, @Nullable PolicyPod> previous, Set<IpAddress> stale) {
+        stale.addAll(MapChanges.changedKeys(localPods, resolver.localPods()));
+        var changed = new TreeSet<>(previous.keySet());
+        changed.addAll(stale);
+        for (var address : changed) {
+            var pod =
+                    previous.containsKey(address)
+                            ? previous.get(address)
+                            : resolver.claimant(address);
+            if (pod != null) {
+                recordPod(address, pod, -1);
+                remove(pods, pod.namespace(), address);
+            }
+        }
+        localPods = resolver.localPods();
+        for (var address : changed) {
+            var pod = resolver.claimant(address);
+            if (pod != null) {
+                put(pods, pod.namespace(), address, pod);
+                recordPod(address, pod, 1);
+            }
+        }
+    }
+
+    private void updateNamespaces(PodMatcher now, Set<IpAddress> stale) {
+        var before = matcher;
+        var changed =
+                before.listsAllNamespaces() == now.listsAllNamespaces()
+                        ? MapChanges.changedKeys(before.namespaces(), now.namespaces())
+                        : List.copyOf(pods.keySet());
+        for (var namespace : changed) {
+            var members = group(pods, namespace);
+            localPods.keySet().stream().filter(members::containsKey).forEach(stale::add);
+            forEachCandidate(sets, namespace, (name, set) -> {
+                if (set instanceof PolicySet.Selected(var selector, _)
+                        && before.matchNamespace(selector.namespaces(), namespace)
+                                != now.matchNamespace(selector.namespaces(), namespace)) {
+                    members.forEach((address, pod) -> {
+                        elements(name, set, before, address, pod, each -> record(each, -1));
+                        elements(name, set, now, address, pod, each -> record(each, 1));
+                    });
+                }
+            });
+        }
+        matcher = now;
+    }
+
+    private void updatePolicies(Map<String, NetworkPolicy> now, Set<IpAddress> stale) {
+        for (var id : MapChanges.changedKeys(policies, now)) {
+            var before = policies.get(id);
+            var after = now.get(id);
+            if (before != null) {
+                remove(policiesByNamespace, PodMatcher.onlyNamespace(before.subject()), id);
+            }
+            if (after != null) {
+                put(policiesByNamespace, PodMatcher.onlyNamespace(after.subject()), id, after);
+                if (after.tier() == Tier.NAMESPACE) {
+                    chains.rebuild(after);
+                }
+            }
+            if (before == null || after == null || !differOnlyInRules(before, after)) {
+                localPods.forEach((address, local) -> {
+                    if (maySelect(before, local.pod()) || maySelect(after, local.pod())) {
+                        stale.add(address);
+                    }
+                });
+            }
+        }
+        policies = now;
+    }
+
+    /** Returns whether a change to a NetworkPolicy affects only the policy's own chains. */
+    private static boolean differOnlyInRules(NetworkPolicy before, NetworkPolicy after) {
+        return before.tier() == Tier.NAMESPACE
+                && after.tier() == Tier.NAMESPACE
+                && before.subject().equals(after.subject())
+                && before.rules().keySet().equals(after.rules().keySet())
+                && before.rules().entrySet().stream()
+                        .allMatch(entry ->
+                                entry.getValue().isEmpty()
+                                        == List.of().equals(after.rules().get(entry.getKey())));
+    }
+
+    private boolean maySelect(@Nullable NetworkPolicy policy, PolicyPod pod) {
+        return policy != null && matcher.match(policy.subject(), pod) != Certainty.NO;
+    }
+
+    /**
+     * Recomputes the open port and the chains of an address.
+     *
+     * @param built the chains that this update already built, by the policies that select a pod
+     */
+    private void assign(IpAddress address, Map<List<Object>, Map<Hook, String>> built) {
+        var resources = new ArrayList<PolicyResource>();
+        var local = localPods.get(address);
+        if (local != null && settings.hasSnapshot()) {
+            var selections = selections(local.pod());
+            var key = new ArrayList<Object>();
+            for (var each : selections) {
+                Collections.addAll(
+                        key, each.policy().namespace(), each.policy().name(), each.certain());
+            }
+            built.computeIfAbsent(key, _ -> build(selections))
+                    .forEach((hook, chain) -> resources.add(new PodChain(address, hook, chain)));
+            if (settings.canFilter() || resources.isEmpty()) {
+                resources.add(new OpenPort(local.hostInterface(), address));
+            }
+        }
+        var before =
+                resources.isEmpty()
+                        ? assignments.remove(address)
+                        : assignments.put(address, List.copyOf(resources));
+        recordAssignments(resources, 1);
+        recordAssignments(before == null ? List.of() : before, -1);
+    }
+
+    private List<PolicyChains.Selection> selections(PolicyPod pod) {
+        var selections = new ArrayList<PolicyChains.Selection>();
+        forEachCandidate(policiesByNamespace, pod.namespace(), (_, policy) -> {
+            var match = matcher.match(policy.subject(), pod);
+            if (match != Certainty.NO) {
+                selections.add(new PolicyChains.Selection(policy, match == Certainty.YES));
+            }
+        });
+        selections.sort(Comparator.comparing(PolicyChains.Selection::policy, NetworkPolicy.ORDER));
+        return selections;
+    }
+
+    private Map<Hook, String> build(List<PolicyChains.Selection> selections) {
+        var byHook = new EnumMap<Hook, String>(Hook.class);
+        for (var hook : Hook.values()) {
+            var chain = chains.build(selections, hook, settings.probes());
+            if (chain != null) {
+                byHook.put(hook, chain);
+            }
+        }
+        return byHook;
+    }
+
+    private void recordAssignments(List<PolicyResource> resources, int sign) {
+        for (var resource : resources) {
+            record(resource, sign);
+            if (resource instanceof PodChain assignment) {
+                chains.reference(assignment.chain(), sign);
+            }
+        }
+    }
+
+    private void recordPod(IpAddress address, PolicyPod pod, int sign) {
+        Consumer<PolicyResource> out = element -> record(element, sign);
+        forEachCandidate(
+                sets,
+                pod.namespace(),
+                (name, set) -> elements(name, set, matcher, address, pod, out));
+    }
+
+    private void record(PolicyResource resource, int sign) {
+        if (delta.merge(resource, sign, Integer::sum) == 0) {
+            delta.remove(resource);
+        }
+    }
+
+    private void allElements(String name, PolicySet set, Consumer<PolicyResource> out) {
+        if (set == PolicySet.Fixed.POD_CIDRS) {
+            networks.cidrs().forEach(cidr -> out.accept(new CidrElement(name, cidr)));
+            return;
+        }
+        if (set == PolicySet.Fixed.CLAIMED) {
+            networks.nodeAddresses().forEach(each -> out.accept(new AddressElement(name, each)));
+        }
+        pods.forEach((namespace, members) -> {
+            if (!(set instanceof PolicySet.Selected(var selector, _))
+                    || matcher.matchNamespace(selector.namespaces(), namespace) != Certainty.NO) {
+                members.forEach((address, pod) -> elements(name, set, matcher, address, pod, out));
+            }
+        });
+    }
+
+    /** Passes the elements that one pod address contributes to a set. */
+    private void elements(
+            String name,
+            PolicySet set,
+            PodMatcher labels,
+            IpAddress address,
+            PolicyPod pod,
+            Consumer<PolicyResource> out) {
+        var ports = pod.ports();
+        if (set instanceof PolicySet.NamedPorts(var named, var localOnly)) {
+            if (ports != null && (!localOnly || localPods.containsKey(address))) {
+                for (int i = 0; i < ports.size(); i++) {
+                    var port = ports.get(i);
+                    if (port.name().equals(named.name())
+                            && (named.protocol() == null || named.protocol() == port.protocol())
+                            && ports.indexOf(port) == i) {
+                        out.accept(new PortElement(name, address, port.protocol(), port.port()));
+                    }
+                }
+            }
+            return;
+        }
+        boolean member;
+        if (set instanceof PolicySet.Selected(var selector, var required)) {
+            member = labels.match(selector, pod).compareTo(required) >= 0;
+        } else if (set == PolicySet.Fixed.CLAIMED) {
+            member = networks.contains(address) && !networks.nodeAddresses().contains(address);
+        } else {
+            member = set == PolicySet.Fixed.UNKNOWN_PORTS && ports == null;
+        }
+        if (member) {
+            out.accept(new AddressElement(name, address));
+        }
+    }
+
+    /** Passes the sets or policies whose selector can match a pod of the namespace. */
+    private static <V> void forEachCandidate(
+            Map<String, Map<String, V>> index, String namespace, BiConsumer<String, V> action) {
+        if (namespace.isEmpty()) {
+            index.values().forEach(group -> group.forEach(action));
+        } else {
+            group(index, "").forEach(action);
+            group(index, namespace).forEach(action);
+        }
+    }
+
+    private static <K, V> Map<K, V> group(Map<String, Map<K, V>> index, String namespace) {
+        return index.getOrDefault(namespace, Map.of());
+    }
+
+    private static <K, V> void put(Map<String, Map<K, V>> index, String namespace, K key, V value) {
+        index.computeIfAbsent(namespace, _ -> new HashMap<>()).put(key, value);
+    }
+
+    private static <K, V> void remove(Map<String, Map<K, V>> index, String namespace, K key) {
+        var group = Objects.requireNonNull(index.get(namespace));
+        group.remove(key);
+        if (group.isEmpty()) {
+            index.remove(namespace);
+        }
+    }
+
+    /** Adds created and deleted chains and sets to the current change. */
+    private final class ChangeRecorder implements PolicyChains.Listener {
+        @Override
+        public void chainChanged(Chain chain, int sign) {
+            record(chain, sign);
+        }
+
+        @Override
+        public void setChanged(String name, PolicySet set, int sign) {
+            if (sign > 0) {
+                put(sets, set.namespace(), name, set);
+            } else {
+                remove(sets, set.namespace(), name);
+            }
+            allElements(name, set, element -> record(element, sign));
+        }
+    }
+}

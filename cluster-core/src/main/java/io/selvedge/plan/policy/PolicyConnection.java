@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.plan.policy;
+
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.PodIdentity;
+import io.selvedge.model.TransportProtocol;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A connection as network policies see it, after destination NAT.
+ *
+ * @param protocol null for a protocol that policies cannot select, such as ICMP
+ * @param port the server's port; ignored if the protocol is null
+ */
+public record PolicyConnection(
+        End client, End server, @Nullable TransportProtocol protocol, int port, Relation relation) {
+    /** Creates a connection between ends that have no special relation. */
+    public PolicyConnection(
+            End client, End server, @Nullable TransportProtocol protocol, int port) {
+        this(client, server, protocol, port, Relation.NONE);
+    }
+
+    /**
+     * The client or the server of a connection.
+     *
+     * @param pod null if the end is not a pod of this cluster, or uses the host network
+     * @param address null for a pod that has no address yet. Such a pod matches only a CIDR that
+     *     covers a whole address family without exceptions.
+     */
+    public record End(@Nullable PolicyPod pod, @Nullable IpAddress address) {
+        /** Returns the end for a pod, with the pod's first address if it has one. */
+        public static End of(PodIdentity pod) {
+            return new End(
+                    PolicyPod.of(pod),
+                    pod.addresses().isEmpty() ? null : pod.addresses().getFirst());
+        }
+    }
+
+    /** A relation between the two ends that exempts a connection from some or all policies. */
+    public enum Relation {
+        NONE,
+        /** The pod connects to itself, directly or through a Service. */
+        SAME_POD,
+        /** The client is the node of the server pod, or that node's health probe. */
+        FROM_OWN_NODE,
+        /** The server is the node of the client pod. */
+        TO_OWN_NODE
+    }
+}

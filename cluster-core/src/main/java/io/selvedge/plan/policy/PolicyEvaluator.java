@@ -1,0 +1,208 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.plan.policy;
+
+import io.selvedge.model.NetworkPolicy;
+import io.selvedge.model.NetworkPolicy.Action;
+import io.selvedge.model.NetworkPolicy.Direction;
+import io.selvedge.model.NetworkPolicy.Peer;
+import io.selvedge.model.NetworkPolicy.Port;
+import io.selvedge.model.NetworkPolicy.Rule;
+import io.selvedge.model.NetworkPolicy.Tier;
+import io.selvedge.model.PodIdentity;
+import io.selvedge.model.PolicyIntent;
+import io.selvedge.replication.policy.TrustedPolicies.Snapshot;
+import java.util.Collection;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Evaluates network policies for one connection by reading them rule by rule. It explains verdicts
+ * to users, and is the reference against which {@link PolicyCompiler} is tested.
+ *
+ * <p>If labels or ports are unknown, a connection is allowed only if it would be allowed whatever
+ * they are. Immutable.
+ */
+public final class PolicyEvaluator {
+    private final List<NetworkPolicy> policies;
+    private final PodMatcher matcher;
+
+    private PolicyEvaluator(Collection<NetworkPolicy> policies, PodMatcher matcher) {
+        this.policies = policies.stream().sorted(NetworkPolicy.ORDER).toList();
+        this.matcher = matcher;
+    }
+
+    /** Returns an evaluator for the desired state. It allows everything if enforcement is off. */
+    public static PolicyEvaluator of(PolicyIntent intent) {
+        return new PolicyEvaluator(
+                intent.enabled() ? intent.policies().values() : List.of(),
+                new PodMatcher(intent.namespaces(), intent.listsAllPods()));
+    }
+
+    /** Returns an evaluator for the policies that a node knows. */
+    public static PolicyEvaluator of(Snapshot snapshot) {
+        return new PolicyEvaluator(
+                snapshot.policies().values(),
+                new PodMatcher(snapshot.namespaces(), snapshot.listsAllPods()));
+    }
+
+    /** Returns whether both the client's egress and the server's ingress allow a connection. */
+    public boolean allows(PolicyConnection connection) {
+        return evaluate(connection, Direction.EGRESS).allowed()
+                && evaluate(connection, Direction.INGRESS).allowed();
+    }
+
+    /** Returns the verdict for the client's egress or for the server's ingress. */
+    public PolicyDecision evaluate(PolicyConnection connection, Direction direction) {
+        var relation = connection.relation();
+        if (relation == PolicyConnection.Relation.SAME_POD
+                || relation == PolicyConnection.Relation.FROM_OWN_NODE) {
+            return new PolicyDecision.Exempt(relation);
+        }
+        var pod = (direction == Direction.EGRESS ? connection.client() : connection.server()).pod();
+        if (pod == null) {
+            return new PolicyDecision.NoPolicy();
+        }
+        var decision = orderedTier(Tier.ADMIN, pod, connection, direction);
+        if (decision == null) {
+            decision = namespaceTier(pod, connection, direction);
+        }
+        if (decision == null) {
+            decision = orderedTier(Tier.BASELINE, pod, connection, direction);
+        }
+        return decision == null ? new PolicyDecision.NoPolicy() : decision;
+    }
+
+    /** Returns the policies that select, or may select, a pod in one direction, in their order. */
+    public List<NetworkPolicy> selecting(PolicyPod pod, Direction direction) {
+        return policies.stream()
+                .filter(policy -> policy.rules().containsKey(direction))
+                .filter(policy -> matcher.match(policy.subject(), pod) != Certainty.NO)
+                .toList();
+    }
+
+    private List<NetworkPolicy> selecting(Tier tier, PolicyPod pod, Direction direction) {
+        return selecting(pod, direction).stream().filter(policy -> policy.tier() == tier).toList();
+    }
+
+    /** Returns the verdict of the Admin or Baseline tier, or null if the next tier decides. */
+    private @Nullable PolicyDecision orderedTier(
+            Tier tier, PolicyPod pod, PolicyConnection connection, Direction direction) {
+        boolean mayHavePassed = false;
+        for (var policy : selecting(tier, pod, direction)) {
+            var selected = matcher.match(policy.subject(), pod);
+            var rules = policy.rules().getOrDefault(direction, List.of());
+            for (int index = 0; index < rules.size(); index++) {
+                var rule = rules.get(index);
+                if (deniesAll(rule)) {
+                    return new PolicyDecision.ByRule(false, policy, index, rule, true);
+                }
+                var match = selected.and(match(rule, connection, direction));
+                if (rule.action() == Action.DENY && match != Certainty.NO) {
+                    boolean assumed = match == Certainty.MAYBE || mayHavePassed;
+                    return new PolicyDecision.ByRule(false, policy, index, rule, assumed);
+                }
+                if (match == Certainty.YES) {
+                    // After a Pass rule that may have matched, the next tier must agree as well.
+                    return rule.action() == Action.PASS || mayHavePassed
+                            ? null
+                            : new PolicyDecision.ByRule(true, policy, index, rule, false);
+                }
+                mayHavePassed |= rule.action() == Action.PASS && match == Certainty.MAYBE;
+            }
+        }
+        return null;
+    }
+
+    /** Returns the verdict of the NetworkPolicies, or null if they do not isolate the pod. */
+    private @Nullable PolicyDecision namespaceTier(
+            PolicyPod pod, PolicyConnection connection, Direction direction) {
+        var isolating = selecting(Tier.NAMESPACE, pod, direction);
+        var isolated = Certainty.NO;
+        for (var policy : isolating) {
+            isolated = isolated.or(matcher.match(policy.subject(), pod));
+        }
+        if (connection.relation() == PolicyConnection.Relation.TO_OWN_NODE) {
+            return isolated == Certainty.YES
+                    ? new PolicyDecision.Exempt(connection.relation())
+                    : null;
+        }
+        boolean assumed = isolated == Certainty.MAYBE;
+        for (var policy : isolating) {
+            var rules = policy.rules().getOrDefault(direction, List.of());
+            for (int index = 0; index < rules.size(); index++) {
+                var rule = rules.get(index);
+                var match =
+                        matcher.match(policy.subject(), pod)
+                                .and(match(rule, connection, direction));
+                if (match == Certainty.YES) {
+                    return new PolicyDecision.ByRule(true, policy, index, rule, false);
+                }
+                assumed |= match == Certainty.MAYBE;
+            }
+        }
+        return isolating.isEmpty() ? null : new PolicyDecision.Isolated(isolating, assumed);
+    }
+
+    /** Returns whether a rule fails closed because it denies or passes an unsupported peer. */
+    static boolean deniesAll(Rule rule) {
+        return rule.action() != Action.ACCEPT
+                && rule.peers().stream().anyMatch(Peer.Unsupported.class::isInstance);
+    }
+
+    private Certainty match(Rule rule, PolicyConnection connection, Direction direction) {
+        var other = direction == Direction.EGRESS ? connection.server() : connection.client();
+        var peers = Certainty.of(rule.peers().isEmpty());
+        for (var peer : rule.peers()) {
+            peers = peers.or(matchPeer(peer, other));
+        }
+        var ports = Certainty.of(rule.ports().isEmpty());
+        for (var port : rule.ports()) {
+            ports = ports.or(matchPort(port, connection));
+        }
+        return peers.and(ports);
+    }
+
+    private Certainty matchPeer(Peer peer, PolicyConnection.End end) {
+        var pod = end.pod();
+        var address = end.address();
+        return switch (peer) {
+            case Peer.Pods(var selector) ->
+                    pod == null ? Certainty.NO : matcher.match(selector, pod);
+            case Peer.Network(var cidr, var except) ->
+                    Certainty.of(
+                            address == null
+                                    ? cidr.length() == 0 && except.isEmpty()
+                                    : cidr.contains(address)
+                                            && except.stream()
+                                                    .noneMatch(each -> each.contains(address)));
+            case Peer.Unsupported _ -> Certainty.NO;
+        };
+    }
+
+    private static Certainty matchPort(Port port, PolicyConnection connection) {
+        var protocol = connection.protocol();
+        int number = connection.port();
+        return switch (port) {
+            case Port.Range range ->
+                    Certainty.of(
+                            range.protocol() == protocol
+                                    && range.first() <= number
+                                    && number <= range.last());
+            case Port.Named named -> {
+                var server = connection.server().pod();
+                if (server == null
+                        || protocol == null
+                        || (named.protocol() != null && named.protocol() != protocol)) {
+                    yield Certainty.NO;
+                }
+                var declared = server.ports();
+                yield declared == null
+                        ? Certainty.MAYBE
+                        : Certainty.of(
+                                declared.contains(
+                                        new PodIdentity.NamedPort(named.name(), protocol, number)));
+            }
+        };
+    }
+}

@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.plan.policy;
+
+import io.selvedge.model.Cidr;
+import io.selvedge.model.Role;
+import io.selvedge.model.Subject;
+import io.selvedge.plan.service.RunningPod;
+import io.selvedge.replication.policy.TrustedPolicies;
+import io.selvedge.replication.trust.View;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedSet;
+
+/**
+ * The state from which a node resolves pod addresses and compiles its network policies. The
+ * collections must not be modified afterwards.
+ *
+ * @param nodes the nodes of this cluster that have a trusted grant
+ * @param attachments the local pods whose ports are to be open. If two have the same address, the
+ *     later one in the list gets it.
+ * @param runningPods the local pods according to the container runtime
+ * @param canFilter whether the kernel filters traffic between the pods of the bridge. If it does
+ *     not, the ports of pods that a policy selects stay closed.
+ */
+public record PolicyInputs(
+        Subject self,
+        Map<Subject, NodeCidrs> nodes,
+        TrustedPolicies policies,
+        List<PodAttachment> attachments,
+        List<RunningPod> runningPods,
+        boolean canFilter) {
+    public PolicyInputs {
+        attachments = List.copyOf(attachments);
+        runningPods = List.copyOf(runningPods);
+    }
+
+    /** The pod CIDRs in a node's grant, and whether the node is an edge. */
+    public record NodeCidrs(boolean edge, SortedSet<Cidr> podCidrs) {}
+
+    /** Returns the inputs for a node whose kernel can filter, with the grants of a view. */
+    public static PolicyInputs of(
+            Subject self,
+            View view,
+            TrustedPolicies policies,
+            List<PodAttachment> attachments,
+            List<RunningPod> runningPods) {
+        return new PolicyInputs(self, nodes(self, view), policies, attachments, runningPods, true);
+    }
+
+    /** Returns the nodes of a view that belong to the same cluster as {@code self}. */
+    public static Map<Subject, NodeCidrs> nodes(Subject self, View view) {
+        var nodes = new HashMap<Subject, NodeCidrs>();
+        view.grants().forEach((node, trusted) -> {
+            var grant = trusted.payload();
+            if (node.cluster().equals(self.cluster())) {
+                nodes.put(node, new NodeCidrs(grant.roles().contains(Role.EDGE), grant.podCidrs()));
+            }
+        });
+        return nodes;
+    }
+
+    public PolicyInputs withCanFilter(boolean value) {
+        return new PolicyInputs(self, nodes, policies, attachments, runningPods, value);
+    }
+}
