@@ -33,7 +33,11 @@ public sealed interface Payload
                 ClusterAdmission,
                 ClusterProfile,
                 ExportedService,
-                ClusterRoutes {
+                ClusterRoutes,
+                PolicyIndex,
+                PolicyBucket,
+                NodePods,
+                PodAddresses {
     RecordType type();
 
     /**

@@ -8,10 +8,25 @@ import java.util.List;
  * The addresses that a node has assigned to its pods, as published by that node. They replace the
  * addresses in {@link NodePods}, so peers follow a restarted pod without the authority. A receiver
  * accepts an address only if it is in the node's pod CIDRs and the pod is scheduled to the node.
+ *
+ * @param part the number of this record, if the entries are split over several records
+ * @param parts the number of records that existed when this record was written
  */
-public record PodAddresses(List<Entry> entries) {
+public record PodAddresses(List<Entry> entries, int part, int parts) implements Payload {
+    public static final int MAX_PARTS = 16;
+
     public PodAddresses {
         entries = List.copyOf(entries);
+    }
+
+    /** Creates the list of all addresses of a node. */
+    public PodAddresses(List<Entry> entries) {
+        this(entries, 0, 1);
+    }
+
+    @Override
+    public RecordType type() {
+        return RecordType.POD_ADDRESSES;
     }
 
     /**

@@ -25,6 +25,15 @@ public record RecordType(int number) implements Comparable<RecordType> {
     public static final RecordType CLUSTER_PROFILE = new RecordType(16);
     public static final RecordType EXPORTED_SERVICE = new RecordType(17);
     public static final RecordType CLUSTER_ROUTES = new RecordType(18);
+    public static final RecordType POLICY_INDEX = new RecordType(19);
+    public static final RecordType POLICY_BUCKET = new RecordType(20);
+    public static final RecordType NODE_PODS = new RecordType(21);
+    public static final RecordType POD_ADDRESSES = new RecordType(22);
+
+    /** Returns whether the type serves network policies. Such records are not in the view. */
+    public boolean isPolicy() {
+        return number >= POLICY_INDEX.number && number <= POD_ADDRESSES.number;
+    }
 
     @Override
     public int compareTo(RecordType other) {
@@ -52,6 +61,10 @@ public record RecordType(int number) implements Comparable<RecordType> {
             case 16 -> "ClusterProfile";
             case 17 -> "ExportedService";
             case 18 -> "ClusterRoutes";
+            case 19 -> "PolicyIndex";
+            case 20 -> "PolicyBucket";
+            case 21 -> "NodePods";
+            case 22 -> "PodAddresses";
             default -> "type-" + number;
         };
     }

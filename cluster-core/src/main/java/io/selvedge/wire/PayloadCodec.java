@@ -20,8 +20,12 @@ import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.LocalPods;
 import io.selvedge.model.NatMapping;
+import io.selvedge.model.NodePods;
 import io.selvedge.model.Payload;
 import io.selvedge.model.PeerLatencies;
+import io.selvedge.model.PodAddresses;
+import io.selvedge.model.PolicyBucket;
+import io.selvedge.model.PolicyIndex;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.Role;
@@ -43,7 +47,11 @@ import io.selvedge.wire.proto.LinksProto;
 import io.selvedge.wire.proto.LocalPodsProto;
 import io.selvedge.wire.proto.MappingProto;
 import io.selvedge.wire.proto.NodeGrantProto;
+import io.selvedge.wire.proto.NodePodsProto;
 import io.selvedge.wire.proto.ObservationProto;
+import io.selvedge.wire.proto.PodAddressesProto;
+import io.selvedge.wire.proto.PolicyBucketProto;
+import io.selvedge.wire.proto.PolicyIndexProto;
 import io.selvedge.wire.proto.RevocationProto;
 import io.selvedge.wire.proto.RosterProto;
 import io.selvedge.wire.proto.ServiceSpecProto;
@@ -83,6 +91,10 @@ final class PayloadCodec {
                     case ClusterProfile profile -> ClusterSetCodec.profile(profile);
                     case ExportedService export -> ClusterSetCodec.export(export);
                     case ClusterRoutes routes -> ClusterSetCodec.routes(routes);
+                    case PolicyIndex index -> PolicyCodec.index(index);
+                    case PolicyBucket bucket -> PolicyCodec.bucket(bucket);
+                    case NodePods pods -> PolicyCodec.nodePods(pods);
+                    case PodAddresses addresses -> PolicyCodec.addresses(addresses);
                 };
         return Bytes.of(proto.toByteArray());
     }
@@ -108,6 +120,10 @@ final class PayloadCodec {
             case 16 -> ClusterSetCodec.profile(ClusterProfileProto.parseFrom(bytes));
             case 17 -> ClusterSetCodec.export(ExportedServiceProto.parseFrom(bytes));
             case 18 -> ClusterSetCodec.routes(ClusterRoutesProto.parseFrom(bytes));
+            case 19 -> PolicyCodec.index(PolicyIndexProto.parseFrom(bytes));
+            case 20 -> PolicyCodec.bucket(PolicyBucketProto.parseFrom(bytes));
+            case 21 -> PolicyCodec.nodePods(NodePodsProto.parseFrom(bytes));
+            case 22 -> PolicyCodec.addresses(PodAddressesProto.parseFrom(bytes));
             default -> null;
         };
     }

@@ -19,6 +19,7 @@ import io.selvedge.plan.RemotePrefixPlanRewriter;
 import io.selvedge.plan.TcpFallbackPlanRewriter;
 import io.selvedge.plan.UplinkChoice;
 import io.selvedge.plan.service.FlapDamping;
+import io.selvedge.replication.policy.TrustedPolicies;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.service.TrustedExports;
 import io.selvedge.replication.service.TrustedServices;
@@ -69,6 +70,7 @@ public final class NodeCore {
     private final Map<RecordType, Payload> localRecords = new TreeMap<>();
     private @Nullable View view;
     private @Nullable TrustedServices services;
+    private @Nullable TrustedPolicies policies;
     private TrustedExports exports = TrustedExports.NONE;
     private Map<Subject, FlapDamping.ProbeResult> probed = Map.of();
     private NodeInput.@Nullable PathsObserved lastPaths;
@@ -121,6 +123,10 @@ public final class NodeCore {
             case NodeInput.ServicesUpdated(var now) -> {
                 services = now;
                 updateServices();
+            }
+            case NodeInput.PoliciesUpdated(var now) -> {
+                policies = now;
+                updatePolicies();
             }
             case NodeInput.ExportsUpdated(var now) -> {
                 exports = now;
@@ -205,6 +211,7 @@ public final class NodeCore {
         report(reporter.onEpoch(newView.epoch()));
         plan(newView);
         effects.add(new NodeEffect.UpdateView(newView));
+        updatePolicies();
         updateServices();
         join();
     }
@@ -218,6 +225,12 @@ public final class NodeCore {
         var plan = scheduler.applied();
         if (services != null && view != null && plan != null) {
             effects.add(new NodeEffect.UpdateServices(services, view, plan, probed, exports));
+        }
+    }
+
+    private void updatePolicies() {
+        if (policies != null && view != null) {
+            effects.add(new NodeEffect.UpdatePolicies(policies, view, scheduler.applied()));
         }
     }
 
@@ -269,6 +282,7 @@ public final class NodeCore {
 
     private void activate(Plan plan) {
         effects.add(new NodeEffect.UpdatePaths(plan));
+        updatePolicies();
         updateServices();
         if (plan.ownAddress() != null) {
             boundAddress = plan.ownAddress();
@@ -329,6 +343,7 @@ public final class NodeCore {
     }
 
     private void resendState() {
+        updatePolicies();
         if (scheduler.applied() != null) {
             effects.add(new NodeEffect.UpdatePaths(scheduler.applied()));
         }

@@ -10,6 +10,7 @@ import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.Subject;
 import io.selvedge.plan.Plan;
 import io.selvedge.plan.service.FlapDamping;
+import io.selvedge.replication.policy.TrustedPolicies;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.service.TrustedExports;
 import io.selvedge.replication.service.TrustedServices;
@@ -84,6 +85,15 @@ public sealed interface NodeEffect {
             Plan plan,
             Map<Subject, FlapDamping.ProbeResult> peers,
             TrustedExports exports)
+            implements NodeEffect {}
+
+    /**
+     * Gives the policy controller its inputs. It is first emitted when the stored policies have
+     * been loaded and the fabric settings are known, and again when any of the inputs changes.
+     *
+     * @param plan the plan that is applied to the host, or null if no plan has been applied yet
+     */
+    record UpdatePolicies(TrustedPolicies policies, View view, @Nullable Plan plan)
             implements NodeEffect {}
 
     /** Publishes a record about the local node through gossip. */

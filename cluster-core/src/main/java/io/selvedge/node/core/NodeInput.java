@@ -13,6 +13,7 @@ import io.selvedge.plan.HostNetwork;
 import io.selvedge.plan.Plan;
 import io.selvedge.plan.UplinkChoice;
 import io.selvedge.plan.service.FlapDamping;
+import io.selvedge.replication.policy.TrustedPolicies;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.service.TrustedExports;
 import io.selvedge.replication.service.TrustedServices;
@@ -31,6 +32,9 @@ public sealed interface NodeInput {
 
     /** The set of services in the node's records has changed. */
     record ServicesUpdated(TrustedServices services) implements NodeInput {}
+
+    /** The network policies or the pods in the node's records have been loaded or have changed. */
+    record PoliciesUpdated(TrustedPolicies policies) implements NodeInput {}
 
     /**
      * The exported Services in the node's records have changed. At startup this event precedes the

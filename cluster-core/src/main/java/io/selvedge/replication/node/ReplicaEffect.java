@@ -7,6 +7,7 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.gossip.RejectionReason;
+import io.selvedge.replication.policy.TrustedPolicies;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.service.TrustedExports;
 import io.selvedge.replication.service.TrustedServices;
@@ -49,6 +50,9 @@ public sealed interface ReplicaEffect {
 
     /** Provides the new set of trusted services. */
     record ServicesUpdated(TrustedServices services) implements ReplicaEffect {}
+
+    /** Provides the new network policies and pods. The first input always produces this effect. */
+    record PoliciesUpdated(TrustedPolicies policies) implements ReplicaEffect {}
 
     /** Provides the new set of Services that the clusters of the cluster set export. */
     record ExportsUpdated(TrustedExports exports) implements ReplicaEffect {}

@@ -229,6 +229,7 @@ final class NodeGuardian extends AbstractBehavior<NodeGuardian.Message> {
                 paths.tell(new PathsActor.PlanApplied(plan));
                 health.tell(new HealthActor.PlanApplied(plan));
             }
+            case NodeEffect.UpdatePolicies _ -> {}
             case NodeEffect.UpdateServices update ->
                     services().tell(new ServicesActor.Update(update));
             case NodeEffect.PublishLocalRecord(var payload) ->

@@ -168,6 +168,7 @@ public final class SimProcess {
             case NodeEffect.SetObservedEndpoints(var peers) ->
                     input(new ReplicaInput.EndpointsObserved(peers));
             case NodeEffect.Publish(var records) -> input(new ReplicaInput.Published(records));
+            case NodeEffect.UpdatePolicies _ -> {}
             case NodeEffect.UpdateServices update -> services.onUpdate(update);
             case NodeEffect.PublishLocalRecord(var payload) ->
                     input(new ReplicaInput.LocalRecordChanged(payload));

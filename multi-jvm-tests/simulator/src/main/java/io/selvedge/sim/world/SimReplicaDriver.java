@@ -184,6 +184,8 @@ final class SimReplicaDriver {
                 world.observer().onViewUpdated(node, view);
                 core.accept(new NodeInput.ViewUpdated(view));
             }
+            case ReplicaEffect.PoliciesUpdated(var policies) ->
+                    core.accept(new NodeInput.PoliciesUpdated(policies));
             case ReplicaEffect.ServicesUpdated(var services) ->
                     core.accept(new NodeInput.ServicesUpdated(services));
             case ReplicaEffect.ExportsUpdated(var exports) -> {

@@ -495,6 +495,8 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
                 case ReplicaEffect.BindControlAddress(var address) -> bindControlAddress(address);
                 case ReplicaEffect.Announce(var announcement) -> lan.announce(announcement);
                 case ReplicaEffect.ViewUpdated(var view) -> onViewChanged(view);
+                case ReplicaEffect.PoliciesUpdated(var policies) ->
+                        core.accept(new NodeInput.PoliciesUpdated(policies));
                 case ReplicaEffect.ServicesUpdated(var services) ->
                         core.accept(new NodeInput.ServicesUpdated(services));
                 case ReplicaEffect.ExportsUpdated(var exports) ->
