@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.driver.memory;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.selvedge.model.IpAddress;
+import io.selvedge.plan.policy.PolicyChange;
+import io.selvedge.plan.policy.PolicyResource;
+import io.selvedge.plan.policy.PolicyResource.AddressElement;
+import io.selvedge.plan.policy.PolicyResource.Chain;
+import io.selvedge.plan.policy.PolicyResource.ChainRule;
+import io.selvedge.plan.policy.PolicyResource.Hook;
+import io.selvedge.plan.policy.PolicyResource.OpenPort;
+import io.selvedge.plan.policy.PolicyResource.PodChain;
+import io.selvedge.plan.policy.PolicyResource.Verdict;
+import java.io.IOException;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** Tests that the in-memory table rejects the changes that the kernel would reject. */
+class MemoryPolicyTableTest {
+    private static final IpAddress POD = IpAddress.parse("10.244.1.2");
+    private static final Chain DROP = chain("drop", new Verdict.Drop());
+
+    @Test
+    void inconsistentChangeIsRejectedAndChangesNothing() throws IOException {
+        var table = new MemoryPolicyTable();
+        var initial = List.<PolicyResource>of(DROP, new PodChain(POD, Hook.INGRESS, "drop"));
+        table.sync("cni0", initial);
+
+        for (var change :
+                List.of(
+                        new PolicyChange(List.of(DROP), List.of()),
+                        new PolicyChange(List.of(new OpenPort("veth0", POD)), List.of()),
+                        adding(DROP),
+                        adding(chain("drop", new Verdict.Accept())),
+                        adding(chain("other", new Verdict.Jump("missing"))),
+                        adding(chain("loop", new Verdict.Goto("loop"))),
+                        adding(new AddressElement("unused", POD)))) {
+            assertThatThrownBy(() -> table.change(change), "%s", change)
+                    .isInstanceOf(IOException.class);
+            assertThat(table.resources()).containsExactlyInAnyOrderElementsOf(initial);
+        }
+    }
+
+    private static PolicyChange adding(PolicyResource resource) {
+        return new PolicyChange(List.of(), List.of(resource));
+    }
+
+    private static Chain chain(String name, Verdict verdict) {
+        return new Chain(name, List.of(new ChainRule(List.of(), verdict)));
+    }
+}
