@@ -66,6 +66,11 @@ dns:
   # if those queries must reach CoreDNS.
   redirectKubeDNS: true
 
+networkPolicy:
+  # Whether nodes enforce NetworkPolicy and ClusterNetworkPolicy objects on the pods that Selvedge
+  # attaches. Changes apply without a restart.
+  enabled: true
+
 image:
   # The registry with the images that './selvedge images' builds. Use "localhost" for images loaded
   # with 'ctr images import'.

@@ -144,6 +144,13 @@ spec:
               connectorWorkers:
                 type: boolean
                 description: Whether each connector distributes its tunnels over eight additional IKE daemons, on UDP ports 4511 to 4518. Enable this for more than a few hundred edges.
+              networkPolicy:
+                type: object
+                description: The enforcement of NetworkPolicy and ClusterNetworkPolicy objects.
+                properties:
+                  enabled:
+                    type: boolean
+                    description: Whether nodes enforce the policies on the pods that Selvedge attaches. The default is true.
               zone:
                 type: string
                 maxLength: 63

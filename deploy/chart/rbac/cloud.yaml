@@ -15,10 +15,10 @@ metadata:
   name: selvedge-cloud
 rules:
 - apiGroups: [""]
-  resources: [nodes, services]
+  resources: [nodes, services, namespaces, pods]
   verbs: [list, watch]
 - apiGroups: [networking.k8s.io]
-  resources: [servicecidrs]
+  resources: [servicecidrs, networkpolicies]
   verbs: [list, watch]
 - apiGroups: [discovery.k8s.io]
   resources: [endpointslices]
@@ -35,10 +35,7 @@ rules:
 - apiGroups: [dns.fabedge.io]
   resources: [globalservices]
   verbs: [list, watch]
-# These kinds are not supported yet, and are read only to warn about them.
-- apiGroups: [networking.k8s.io]
-  resources: [networkpolicies]
-  verbs: [list, watch]
+# The first two kinds are not supported, and are read only to warn about them.
 - apiGroups: [policy.networking.k8s.io]
   resources: [adminnetworkpolicies, baselineadminnetworkpolicies, clusternetworkpolicies]
   verbs: [list, watch]

@@ -36,6 +36,9 @@ spec:
   dns: {{ toJson . }}
   {{- end }}
   {{- end }}
+  {{- if eq (toString (.Values.networkPolicy | default dict).enabled) "false" }}
+  networkPolicy: { enabled: false }
+  {{- end }}
   workloads:
     image: {{ include "selvedge.edgeImage" . | quote }}
     strongswanImage: {{ include "selvedge.strongswanImage" . | quote }}

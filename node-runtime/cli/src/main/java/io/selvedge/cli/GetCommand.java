@@ -46,7 +46,8 @@ final class GetCommand implements Callable<Integer> {
             paramLabel = "KIND",
             description =
                     "Kind of object to list: node, community, fabric, service,"
-                            + " endpointslice or cluster.")
+                            + " endpointslice, cluster, networkpolicy,"
+                            + " clusternetworkpolicy, namespace or pod.")
     private @Nullable String kind;
 
     @Parameters(

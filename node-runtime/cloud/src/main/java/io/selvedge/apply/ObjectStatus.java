@@ -122,7 +122,14 @@ public record ObjectStatus(
 
     private static ObjectStatus fromLastGood(DeclaredObject last, String file) {
         return new ObjectStatus(
-                kind(last.title()), name(last.title()), file, 0, Acceptance.LAST_GOOD, last);
+                kind(last.title()),
+                name(last.title()),
+                file,
+                0,
+                last instanceof DeclaredObject.OfPolicy policy && policy.isSubstitute()
+                        ? Acceptance.REJECTED
+                        : Acceptance.LAST_GOOD,
+                last);
     }
 
     private static ObjectStatus fromDeclaration(

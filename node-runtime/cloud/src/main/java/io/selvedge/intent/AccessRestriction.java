@@ -47,6 +47,9 @@ public sealed interface AccessRestriction {
      */
     record FileComplete() implements AccessRestriction {}
 
+    /** A policy is invalid. Its substitute applies if the policy has no valid earlier version. */
+    record InvalidPolicy(DeclaredObject.OfPolicy substitute) implements AccessRestriction {}
+
     /** Returns the restriction that a declaration implies, or null if its kind grants no access. */
     static @Nullable AccessRestriction of(DeclaredObject declaration) {
         return switch (declaration) {

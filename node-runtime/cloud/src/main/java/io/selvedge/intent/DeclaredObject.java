@@ -9,6 +9,8 @@ import io.selvedge.model.FabricDns;
 import io.selvedge.model.Intent.NodeIntent;
 import io.selvedge.model.Intent.PodPool;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.NetworkPolicy;
+import io.selvedge.model.PodIdentity;
 import io.selvedge.model.Role;
 import io.selvedge.model.ServiceSpec;
 import java.util.Arrays;
@@ -18,6 +20,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -169,7 +172,8 @@ public sealed interface DeclaredObject {
             ConnectorPorts ports,
             FabricDns dns,
             String zone,
-            String region)
+            String region,
+            boolean enforcesPolicies)
             implements DeclaredObject {
         @Override
         public String title() {
@@ -195,6 +199,7 @@ public sealed interface DeclaredObject {
                     dns,
                     zone,
                     region,
+                    enforcesPolicies,
                     fabricCidr == null ? null : fabricCidr.value(),
                     connectors.stream().map(Connector::content).collect(Collectors.toSet()));
         }
@@ -341,6 +346,63 @@ public sealed interface DeclaredObject {
         @Override
         public Object content() {
             return List.of(node, cidr.value());
+        }
+    }
+
+    /**
+     * The declaration of a NetworkPolicy or a ClusterNetworkPolicy.
+     *
+     * @param isSubstitute whether this policy replaces an invalid policy that has no valid version
+     */
+    record OfPolicy(NetworkPolicy policy, SourceLocation location, boolean isSubstitute)
+            implements DeclaredObject {
+        public IntentKind kind() {
+            return policy.namespace().isEmpty() ? IntentKind.CLUSTER_POLICY : IntentKind.POLICY;
+        }
+
+        @Override
+        public String title() {
+            return kind().kindName() + " " + policy.id();
+        }
+
+        @Override
+        public Object content() {
+            return List.of(policy, isSubstitute);
+        }
+    }
+
+    /** The declaration of a Namespace. Its labels include the label with its name. */
+    record OfNamespace(String name, SourceLocation location, SortedMap<String, String> labels)
+            implements DeclaredObject {
+        public OfNamespace {
+            labels = Collections.unmodifiableSortedMap(new TreeMap<>(labels));
+        }
+
+        @Override
+        public String title() {
+            return "Namespace " + name;
+        }
+
+        @Override
+        public Object content() {
+            return labels;
+        }
+    }
+
+    /**
+     * The declaration of a Pod.
+     *
+     * @param node empty if the pod is not scheduled, has finished or uses the host network
+     */
+    record OfPod(PodIdentity pod, SourceLocation location, String node) implements DeclaredObject {
+        @Override
+        public String title() {
+            return "Pod " + pod.id();
+        }
+
+        @Override
+        public Object content() {
+            return List.of(pod, node);
         }
     }
 

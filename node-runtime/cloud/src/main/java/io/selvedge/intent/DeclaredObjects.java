@@ -40,6 +40,28 @@ public sealed interface DeclaredObjects {
                     && rejections.stream().noneMatch(each -> hiding.contains(each.key()));
         }
 
+        /** Returns whether the source has no permission to list a kind. */
+        boolean isDenied(IntentKind kind) {
+            var key = DeclaredObject.key(kind.kindName(), "");
+            return rejections.stream().anyMatch(each -> each.key().equals(key));
+        }
+
+        /**
+         * Returns either the objects for {@linkplain IntentKind#isForPolicies network policies} or
+         * all other objects. Both parts have the errors of whole files.
+         */
+        Snapshot part(boolean forPolicies) {
+            return new Snapshot(
+                    declarations.stream()
+                            .filter(each -> IntentKind.isPolicyKey(each.key()) == forPolicies)
+                            .toList(),
+                    rejections.stream()
+                            .filter(each ->
+                                    each.key().isEmpty()
+                                            || IntentKind.isPolicyKey(each.key()) == forPolicies)
+                            .toList());
+        }
+
         /** Returns one rejection for each object whose change needs confirmation by a user. */
         public List<Rejection> unconfirmed() {
             return rejections.stream()

@@ -6,6 +6,7 @@ import io.selvedge.intent.DeclaredObject.OfCommunity;
 import io.selvedge.intent.DeclaredObject.OfFabric;
 import io.selvedge.intent.DeclaredObject.OfLab;
 import io.selvedge.intent.DeclaredObject.OfNode;
+import io.selvedge.intent.DeclaredObject.OfPolicy;
 import io.selvedge.intent.LastGoodObjects.AcceptedObject;
 import java.util.HashSet;
 import java.util.List;
@@ -38,11 +39,16 @@ final class EffectiveManifestObjects {
 
     EffectiveManifestObjects(
             String source, DeclaredObjects.Snapshot declared, LastGoodObjects last) {
-        this.last = last;
-        addAll(declared);
+        this(declared, last);
         if (!effective.containsKey(FABRIC)) {
             restoreFabric(source);
         }
+    }
+
+    /** Tracks a part of the objects that does not include the Fabric. */
+    EffectiveManifestObjects(DeclaredObjects.Snapshot declared, LastGoodObjects last) {
+        this.last = last;
+        addAll(declared);
     }
 
     private void addAll(DeclaredObjects.Snapshot declared) {
@@ -220,6 +226,22 @@ final class EffectiveManifestObjects {
             }
         }
         return deletedNodes;
+    }
+
+    /**
+     * Adds the substitute of each invalid policy that has no valid version. Substitutes are stored
+     * like valid versions, so that they survive a restart.
+     */
+    void substituteInvalidPolicies(DeclaredObjects.Snapshot declared) {
+        for (var rejection : declared.rejections()) {
+            var now = get(rejection.key());
+            if (rejection.restriction() instanceof AccessRestriction.InvalidPolicy(var substitute)
+                    && (now == null || (now instanceof OfPolicy policy && policy.isSubstitute()))) {
+                effective.put(
+                        rejection.key(),
+                        new AcceptedObject(substitute.location().file(), substitute));
+            }
+        }
     }
 
     private void restrict(String key, @Nullable AccessRestriction restriction) {

@@ -57,11 +57,14 @@ public final class IntentAssembler {
     private final Cache cache;
 
     /**
-     * Caches assembled services, so that repeated assemblies skip unchanged services. Not
+     * Caches assembled services, so that repeated assemblies skip unchanged services, and the last
+     * result without network policies, so that a pod change skips all other objects. Not
      * thread-safe.
      */
     public static final class Cache {
         private final MemoizingCache<ServiceAssembler.Inputs, ServiceIntent> services =
+                new MemoizingCache<>();
+        private final MemoizingCache<List<Object>, IntentResult> withoutPolicies =
                 new MemoizingCache<>();
     }
 
@@ -85,6 +88,18 @@ public final class IntentAssembler {
 
     /** Assembles an intent using a cache of services. The cache does not affect the result. */
     public static IntentResult assemble(
+            String source, DeclaredObjects.Snapshot read, LastGoodObjects last, Cache cache) {
+        var declared = read.part(false);
+        var before = last.part(false);
+        var others =
+                cache.withoutPolicies.get(
+                        source,
+                        List.of(declared, before),
+                        () -> assembleWithoutPolicies(source, declared, before, cache));
+        return PolicyAssembler.addTo(others, read, last);
+    }
+
+    private static IntentResult assembleWithoutPolicies(
             String source, DeclaredObjects.Snapshot read, LastGoodObjects last, Cache cache) {
         var objects = new EffectiveManifestObjects(source, read, last);
         var assembler = new IntentAssembler(objects, last, cache);

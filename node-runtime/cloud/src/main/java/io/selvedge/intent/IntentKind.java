@@ -39,10 +39,15 @@ public enum IntentKind implements ApiKind {
             DeletionRate.HIGH),
     CLUSTER_POLICY(
             IntentKind.POLICY_API,
-            "v1alpha2",
+            "v1beta1",
             "ClusterNetworkPolicy",
             "clusternetworkpolicies",
-            DeletionRate.HIGH);
+            DeletionRate.HIGH),
+    NAMESPACE("", "v1", "Namespace", "namespaces", DeletionRate.HIGH),
+    POD("", "v1", "Pod", "pods", DeletionRate.HIGH);
+
+    /** The earlier API version of ClusterNetworkPolicy, which has the same fields. */
+    public static final String ALPHA_CLUSTER_POLICY = IntentKind.POLICY_API + "/v1alpha2";
 
     /**
      * The label on the objects that Selvedge writes for a global service. Its value is the name of
@@ -52,6 +57,12 @@ public enum IntentKind implements ApiKind {
 
     private static final String POLICY_API = "policy.networking.k8s.io";
     private static final String CALICO = "crd.projectcalico.org";
+
+    private static final List<String> POLICY_KEY_PREFIXES =
+            Stream.of(values())
+                    .filter(IntentKind::isForPolicies)
+                    .map(kind -> DeclaredObject.key(kind.kindName, ""))
+                    .toList();
 
     private final String group;
     private final String version;
@@ -88,12 +99,34 @@ public enum IntentKind implements ApiKind {
 
     /** Returns the kinds that define the nodes, Communities and address ranges of a fabric. */
     public static List<IntentKind> topologyKinds() {
-        return withoutServices().stream().filter(IntentKind::isSupported).toList();
+        return withoutServices().stream()
+                .filter(kind -> kind.isSupported() && !kind.isForPolicies())
+                .toList();
     }
 
     /** Returns false for a kind whose objects have no effect and are only reported. */
     public boolean isSupported() {
-        return this != GLOBAL_SERVICE && this != POLICY && !group.equals(POLICY_API);
+        return this != GLOBAL_SERVICE && this != ADMIN_POLICY && this != BASELINE_POLICY;
+    }
+
+    /** Returns whether this kind is NetworkPolicy or ClusterNetworkPolicy. */
+    public boolean isPolicy() {
+        return this == POLICY || this == CLUSTER_POLICY;
+    }
+
+    /** Returns whether this kind is read only to enforce network policies. */
+    public boolean isForPolicies() {
+        return isPolicy() || this == NAMESPACE || this == POD;
+    }
+
+    /** Returns whether a {@link DeclaredObject#key} is of a kind that {@link #isForPolicies}. */
+    public static boolean isPolicyKey(String key) {
+        for (var prefix : POLICY_KEY_PREFIXES) {
+            if (key.startsWith(prefix)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** Returns whether objects of this kind are created and deleted constantly. */
@@ -104,7 +137,7 @@ public enum IntentKind implements ApiKind {
     /** Returns whether objects of this kind belong to a namespace. */
     @Override
     public boolean isNamespaced() {
-        return this == SERVICE || this == ENDPOINTS || this == POLICY || this == GLOBAL_SERVICE;
+        return this == SERVICE || this == ENDPOINTS || this == POLICY || this == POD || this == GLOBAL_SERVICE;
     }
 
     /**
@@ -119,7 +152,7 @@ public enum IntentKind implements ApiKind {
 
     /** Returns whether the kind is optional: a cluster may lack it and install it later. */
     public boolean isOptional() {
-        return group.equals(CALICO) || this == SERVICE_CIDR || this == CLUSTER || !isSupported();
+        return group.equals(CALICO) || this == SERVICE_CIDR || this == CLUSTER || this == CLUSTER_POLICY || !isSupported();
     }
 
     /**

@@ -39,6 +39,16 @@ public record LastGoodObjects(
         return new LastGoodObjects(objects, addresses);
     }
 
+    /**
+     * Returns either the objects for {@linkplain IntentKind#isForPolicies network policies} or all
+     * other objects.
+     */
+    public LastGoodObjects part(boolean forPolicies) {
+        var part = new TreeMap<>(objects);
+        part.keySet().removeIf(key -> IntentKind.isPolicyKey(key) != forPolicies);
+        return new LastGoodObjects(part, hosts);
+    }
+
     /** Returns the names of the Nodes whose Ready condition is Unknown. */
     public Set<String> unknownNodes() {
         var names = new HashSet<String>();

@@ -6,9 +6,12 @@ import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.fabric8.kubernetes.client.Watcher;
 import io.fabric8.kubernetes.client.WatcherException;
+import io.selvedge.intent.ApiKind;
+import io.selvedge.intent.DeclaredObject;
 import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.IntentKind;
 import io.selvedge.intent.manifest.ManifestReader;
+import io.selvedge.intent.manifest.PodManifest;
 import io.selvedge.kube.client.KubeApiClient;
 import io.selvedge.kube.client.KubeApiConnectionConfig;
 import io.selvedge.kube.model.AgentAnnotationTranslator;
@@ -47,6 +50,7 @@ final class ApiSession implements AutoCloseable {
     private final ObjectListener listener;
     private final BlockingQueue<SessionEvent> events = new LinkedBlockingQueue<>();
     private final EnumSet<IntentKind> missing = EnumSet.noneOf(IntentKind.class);
+    private volatile ApiKind clusterPolicies = IntentKind.CLUSTER_POLICY;
     private long latestVersion;
     private @Nullable Thread heartbeatThread;
     private volatile @Nullable RuntimeException heartbeatFailure;
@@ -60,6 +64,29 @@ final class ApiSession implements AutoCloseable {
 
         /** The API server responded to a heartbeat with its latest resource version. */
         record Heartbeat(long version) implements SessionEvent {}
+    }
+
+    /** ClusterNetworkPolicies in a cluster whose CRD serves only the earlier API version. */
+    private record AlphaClusterPolicies() implements ApiKind {
+        @Override
+        public String apiVersion() {
+            return IntentKind.ALPHA_CLUSTER_POLICY;
+        }
+
+        @Override
+        public String kindName() {
+            return IntentKind.CLUSTER_POLICY.kindName();
+        }
+
+        @Override
+        public String plural() {
+            return IntentKind.CLUSTER_POLICY.plural();
+        }
+
+        @Override
+        public boolean isNamespaced() {
+            return false;
+        }
     }
 
     ApiSession(KubeApiConnectionConfig access, ObjectListener listener) throws IOException {
@@ -86,7 +113,13 @@ final class ApiSession implements AutoCloseable {
         var objects = new ArrayList<CachedObject>();
         try {
             latestVersion =
-                    client.list(kind, PAGE_SIZE, object -> objects.add(toCached(kind, object)));
+                    inServedVersion(
+                            kind,
+                            api ->
+                                    client.list(
+                                            api,
+                                            PAGE_SIZE,
+                                            object -> objects.add(toCached(kind, object))));
         } catch (KubernetesClientException failed) {
             // No failure to list an unsupported kind may block the intent.
             boolean isDenied =
@@ -105,6 +138,44 @@ final class ApiSession implements AutoCloseable {
         return new WatchUpdate.FullList(latestVersion, objects);
     }
 
+    /** Sends a request, and repeats it with the earlier API version if the kind has two. */
+    private long inServedVersion(IntentKind kind, ToLongFunction<ApiKind> request) {
+        try {
+            return request.applyAsLong(kind);
+        } catch (KubernetesClientException failed) {
+            if (kind != IntentKind.CLUSTER_POLICY || !isNotFound(failed)) {
+                throw failed;
+            }
+            clusterPolicies = new AlphaClusterPolicies();
+            return request.applyAsLong(clusterPolicies);
+        }
+    }
+
+    private ApiKind served(IntentKind kind) {
+        return kind == IntentKind.CLUSTER_POLICY ? clusterPolicies : kind;
+    }
+
+    /**
+     * Reports the deletions after a past resource version. If the server no longer has that part of
+     * its history, nothing is reported.
+     */
+    void replayDeletions(IntentKind kind, long version) {
+        try {
+            client.watch(
+                    served(kind),
+                    version,
+                    (action, object) -> {
+                        if (action == Watcher.Action.DELETED) {
+                            var update = new WatchUpdate.DeletedEarlier(name(kind, object));
+                            events.add(new SessionEvent.Updated(kind, update));
+                        }
+                    },
+                    _ -> {});
+        } catch (KubernetesClientException _) {
+            // The deletions remain unobserved, and are reported as needing confirmation.
+        }
+    }
+
     /**
      * Starts the watches and the heartbeat.
      *
@@ -118,7 +189,7 @@ final class ApiSession implements AutoCloseable {
             }
             try {
                 client.watch(
-                        kind,
+                        served(kind),
                         startVersion.applyAsLong(kind),
                         (action, object) -> onEvent(kind, action, object),
                         cause -> events.add(new SessionEvent.WatchEnded(cause)));
@@ -165,7 +236,7 @@ final class ApiSession implements AutoCloseable {
 
     private boolean isServed(IntentKind kind) {
         try {
-            client.currentVersion(kind);
+            inServedVersion(kind, client::currentVersion);
             return true;
         } catch (KubernetesClientException failed) {
             if (isNotFound(failed) || isForbidden(failed) || !kind.isSupported()) {
@@ -204,7 +275,9 @@ final class ApiSession implements AutoCloseable {
         var metadata = new TreeMap<String, Object>();
         metadata.put("name", object.getMetadata().getName());
         metadata.put("labels", orEmpty(object.getMetadata().getLabels()));
-        metadata.put("annotations", annotations);
+        if (!kind.isForPolicies()) {
+            metadata.put("annotations", annotations);
+        }
         if (kind.isNamespaced()) {
             metadata.put("namespace", object.getMetadata().getNamespace());
         }
@@ -216,6 +289,11 @@ final class ApiSession implements AutoCloseable {
                 && kind == IntentKind.NODE) {
             manifest.put("status", usedNodeStatus(status));
         }
+        if (kind == IntentKind.POD) {
+            // A pod's UID distinguishes it from an earlier pod with the same name.
+            metadata.put("uid", Objects.requireNonNullElse(object.getMetadata().getUid(), ""));
+            manifest.putAll(PodManifest.usedFields(object.getAdditionalProperties()));
+        }
         manifest.put("apiVersion", kind.apiVersion());
         manifest.put("kind", kind.kindName());
         manifest.put("metadata", metadata);
@@ -225,7 +303,9 @@ final class ApiSession implements AutoCloseable {
                 name,
                 version(object),
                 declared,
-                annotations.getOrDefault(IntentCache.CONFIRM_ANNOTATION, ""));
+                kind == IntentKind.FABRIC
+                        ? annotations.getOrDefault(IntentCache.CONFIRM_ANNOTATION, "")
+                        : "");
     }
 
     private static DeclaredObjects.Snapshot read(
@@ -239,6 +319,10 @@ final class ApiSession implements AutoCloseable {
             return new DeclaredObjects.Snapshot(List.of(), List.of());
         }
         var declared = ManifestReader.read(location, manifest);
+        if (declared.declarations().stream()
+                .anyMatch(each -> each instanceof DeclaredObject.OfPod pod && pod.node().isEmpty())) {
+            return new DeclaredObjects.Snapshot(List.of(), List.of());
+        }
         if (kind == IntentKind.FABRIC
                 && object.get("spec", "workloads", "arguments") instanceof Map<?, ?> arguments) {
             return DeclaredObjects.Snapshot.concat(

@@ -4,6 +4,7 @@ package io.selvedge.intent.kubernetes;
 
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.file.BoundedFileReader;
+import io.selvedge.intent.IntentKind;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,6 +19,11 @@ import org.slf4j.LoggerFactory;
 public record ClusterVersionFile(Path path) {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterVersionFile.class);
     private static final int LENGTH_MAX = 32;
+
+    /** Returns the file for the version up to which all changes of one kind were accepted. */
+    ClusterVersionFile of(IntentKind kind) {
+        return new ClusterVersionFile(path.resolveSibling(path.getFileName() + "." + kind.plural()));
+    }
 
     /** Returns the stored resource version, or 0 if it is unknown. */
     long read() {

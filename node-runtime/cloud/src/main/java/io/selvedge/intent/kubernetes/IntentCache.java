@@ -30,7 +30,8 @@ import java.util.function.Supplier;
  *
  * <p>Deletions take effect immediately, with two exceptions that a user must confirm by annotating
  * a Fabric with a confirmation code. If a list may be wrong, the objects retain their last good
- * state. If many Nodes are deleted at once, they lose their access but retain their keys, because
+ * state, and a network policy that is merely absent from a list is never trusted to be deleted. If
+ * many Nodes are deleted at once, they lose their access but retain their keys, because
  * the revocation of a key cannot be undone. Not thread-safe.
  */
 final class IntentCache {
@@ -69,7 +70,48 @@ final class IntentCache {
                             objects,
                             previousVersion,
                             kind == IntentKind.NODE ? limit.get() : BulkDeletionLimit.none()));
+            if (kind.isPolicy()) {
+                of(kind).requireObservedDeletion();
+            }
         }
+    }
+
+    /** See {@link ObjectCache#acceptedUpTo}. */
+    void acceptedUpTo(IntentKind kind, long version) {
+        of(kind).acceptedUpTo(version);
+    }
+
+    /** Returns the version up to which all changes of a kind are accepted, or 0 if unknown. */
+    long acceptedVersion(IntentKind kind) {
+        return of(kind).objects().values().stream().allMatch(each -> each.anomaly() == null)
+                ? version(kind)
+                : 0;
+    }
+
+    /** See {@link ObjectCache#replayVersion}. */
+    long replayVersion(IntentKind kind) {
+        return of(kind).replayVersion();
+    }
+
+    /** Returns false if the Fabric certainly disables network policies. */
+    boolean needsPods() {
+        var fabrics = of(IntentKind.FABRIC).objects().values();
+        return fabrics.isEmpty() || !fabrics.stream().allMatch(IntentCache::disablesPolicies);
+    }
+
+    private static boolean disablesPolicies(ObjectCache.Entry entry) {
+        return entry.anomaly() == null
+                && entry.declared() != null
+                && entry.declared().declarations().stream()
+                        .anyMatch(each ->
+                                each instanceof DeclaredObject.OfFabric fabric
+                                        && !fabric.enforcesPolicies());
+    }
+
+    /** Stops waiting for a list of a kind that is not needed. Its cached objects remain. */
+    void skip(IntentKind kind) {
+        listed.add(kind);
+        denied.remove(kind);
     }
 
     /** Returns the resource version up to which all objects of a kind are known. */
@@ -94,7 +136,7 @@ final class IntentCache {
                 objects.forEach(this::readConfirmation);
             }
             case WatchUpdate.Changed(var object) -> readConfirmation(object);
-            case WatchUpdate.Deleted _, WatchUpdate.Bookmark _ -> {}
+            case WatchUpdate.Deleted _, WatchUpdate.DeletedEarlier _, WatchUpdate.Bookmark _ -> {}
         }
         applyConfirmation();
     }
@@ -218,6 +260,11 @@ final class IntentCache {
                             "the API server has lost changes, as after a restore"
                                     + " from backup, so the last known state of these objects"
                                     + " remains in effect: "
+                                    + list;
+                    case VANISHED ->
+                            "the API server no longer lists these policies, but their deletion was"
+                                    + " not observed and the server may have been restored from"
+                                    + " backup, so they remain in effect: "
                                     + list;
                     case REAPPEARED ->
                             "unexpected objects appeared on the API server, as"

@@ -16,6 +16,9 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Collection;
+import java.util.EnumMap;
+import java.util.EnumSet;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
@@ -48,11 +51,18 @@ public final class KubernetesIntentSource implements IntentSource {
      */
     private static final Duration REPORT_ERRORS_AFTER = Duration.ofSeconds(6);
 
+    /** The kinds that are not watched while the Fabric disables network policies. */
+    private static final Set<IntentKind> POD_KINDS = Set.of(IntentKind.NAMESPACE, IntentKind.POD);
+
     private final KubeApiConnectionConfig access;
     private final Set<IntentKind> kinds;
     private final ObjectListener objects;
     private final ClusterVersionFile versionFile;
     private final IntentCache cache;
+
+    /** The stored accepted versions of the kinds whose rollback could lift isolation. */
+    private final Map<IntentKind, Long> storedVersions = new EnumMap<>(IntentKind.class);
+
     private @Nullable Thread thread;
     private volatile boolean closing;
     private Backoff backoff = Backoff.between(Duration.ofMillis(250), Duration.ofSeconds(5));
@@ -88,6 +98,15 @@ public final class KubernetesIntentSource implements IntentSource {
                         before,
                         versionFile.read(),
                         () -> new BulkDeletionLimit(maxRemovalFraction, Duration.ofMinutes(1)));
+        // The versions describe the stored objects, so they are useless if those were lost.
+        boolean hasStored = before.stream().anyMatch(each -> IntentKind.isPolicyKey(each.key()));
+        for (var kind : kinds) {
+            if (kind.isPolicy() || kind == IntentKind.NAMESPACE) {
+                long version = hasStored ? versionFile.of(kind).read() : 0;
+                storedVersions.put(kind, version);
+                cache.acceptedUpTo(kind, version);
+            }
+        }
     }
 
     @Override
@@ -135,10 +154,17 @@ public final class KubernetesIntentSource implements IntentSource {
         } while (!closing && backOff());
     }
 
-    /** Lists and watches all kinds until the session fails or the source is closed. */
+    /** Lists and watches all kinds until the session fails, the source is closed, or network
+     * policies are enabled or disabled. */
     private void follow(ApiSession session, Consumer<DeclaredObjects> listener)
             throws InterruptedException {
+        var watched = EnumSet.noneOf(IntentKind.class);
         for (var kind : kinds) {
+            if (POD_KINDS.contains(kind) && !cache.needsPods()) {
+                cache.skip(kind);
+                continue;
+            }
+            watched.add(kind);
             var update = session.list(kind);
             cache.apply(kind, update, now());
             if (update instanceof WatchUpdate.FullList all) {
@@ -150,8 +176,15 @@ public final class KubernetesIntentSource implements IntentSource {
         if (cache.isFullyAccepted()) {
             versionFile.write(latestVersion);
         }
-        session.watch(kinds, cache::version, HEARTBEAT_INTERVAL);
-        while (!closing) {
+        storeAcceptedVersions();
+        session.watch(watched, cache::version, HEARTBEAT_INTERVAL);
+        for (var kind : watched) {
+            if (cache.replayVersion(kind) > 0) {
+                session.replayDeletions(kind, cache.replayVersion(kind));
+            }
+        }
+        boolean watchesPods = cache.needsPods();
+        while (!closing && watchesPods == cache.needsPods()) {
             var deadline = lastContact.plus(SESSION_TIMEOUT);
             var next = cache.due().isBefore(deadline) ? cache.due() : deadline;
             var left = Duration.between(now(), next);
@@ -168,9 +201,24 @@ public final class KubernetesIntentSource implements IntentSource {
                 // Also publish the events that precede the end of a watch, because the next list
                 // may fail. Deleting a CRD, for example, deletes its objects and ends their watch.
                 cache.settle(now());
-                publish(cache.declared(), listener);
+                // Enforcement must not start before the next session has listed the pods.
+                if (watchesPods || !cache.needsPods()) {
+                    publish(cache.declared(), listener);
+                    storeAcceptedVersions();
+                }
             }
         }
+    }
+
+    private void storeAcceptedVersions() {
+        storedVersions.replaceAll((kind, stored) -> {
+            long version = cache.acceptedVersion(kind);
+            if (closing || version == 0 || version == stored) {
+                return stored;
+            }
+            versionFile.of(kind).write(version);
+            return version;
+        });
     }
 
     private void handle(SessionEvent event) {

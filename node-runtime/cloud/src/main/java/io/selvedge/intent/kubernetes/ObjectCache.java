@@ -49,6 +49,9 @@ final class ObjectCache {
     private Instant due = Instant.MAX;
     private long version;
     private long anomalyVersion;
+    private boolean requiresObservedDeletion;
+    private long acceptedVersion;
+    private long replayVersion;
 
     /** The reason why a change to an object is not accepted until a user confirms it. */
     enum Anomaly {
@@ -62,7 +65,12 @@ final class ObjectCache {
          * The API server was restored from a backup, and now has an object that had been deleted or
          * was never seen before.
          */
-        REAPPEARED
+        REAPPEARED,
+        /**
+         * A list lacks a policy whose deletion was not observed. A restore from backup leaves no
+         * other trace once the server's resource version has caught up.
+         */
+        VANISHED
     }
 
     /**
@@ -96,6 +104,27 @@ final class ObjectCache {
         before.forEach((name, declaration) -> objects.put(name, Entry.before(declaration)));
         this.previousVersion = previousVersion;
         this.limit = limit;
+    }
+
+    /** Accepts a deletion without confirmation only if a watch event reports it. */
+    void requireObservedDeletion() {
+        requiresObservedDeletion = true;
+    }
+
+    /**
+     * Sets the resource version up to which the previous run of this process accepted every change
+     * of this kind. An unknown object or content that is not newer comes from a backup.
+     */
+    void acceptedUpTo(long version) {
+        acceptedVersion = version;
+    }
+
+    /**
+     * Returns the resource version after which the policies that the last list lacked were deleted,
+     * if they were deleted at all. Returns 0 if the list lacked none, or the version is unknown.
+     */
+    long replayVersion() {
+        return replayVersion;
     }
 
     /** Returns all cached objects, by name. */
@@ -133,6 +162,9 @@ final class ObjectCache {
                 }
                 advance(at);
             }
+            case WatchUpdate.DeletedEarlier(var name) ->
+                    objects.computeIfPresent(
+                            name, (_, entry) -> entry.anomaly() == Anomaly.VANISHED ? null : entry);
             case WatchUpdate.Bookmark(var at) -> advance(at);
             case WatchUpdate.Denied _ -> {}
         }
@@ -176,10 +208,14 @@ final class ObjectCache {
             pendingDeletions.clear();
         }
         long last = version == 0 ? previousVersion : version;
+        long accepted = version == 0 ? acceptedVersion : version;
+        replayVersion = 0;
         boolean rolledBack =
                 all.version() < last
                         || (last > 0 && all.version() - last > MAX_VERSION_JUMP)
-                        || all.objects().stream().anyMatch(this::isOlder);
+                        || all.version() < accepted
+                        || all.objects().stream().anyMatch(this::isOlder)
+                        || all.objects().stream().anyMatch(this::isFromBackup);
         var deleted = new TreeSet<>(objects.keySet());
         for (var object : all.objects()) {
             deleted.remove(object.name());
@@ -192,9 +228,26 @@ final class ObjectCache {
             anomaly(deleted, Anomaly.ROLLED_BACK);
         } else if (all.objects().isEmpty() && !mayBeEmpty) {
             anomaly(deleted, Anomaly.EMPTIED);
+        } else if (!deleted.isEmpty() && requiresObservedDeletion) {
+            anomaly(deleted, Anomaly.VANISHED);
+            replayVersion = accepted;
         } else if (!deleted.isEmpty()) {
             remove(deleted, now);
         }
+    }
+
+    /**
+     * Returns whether the first list has a valid object that the previous run of this process would
+     * have stored, but did not.
+     */
+    private boolean isFromBackup(CachedObject object) {
+        if (version > 0
+                || object.version() > acceptedVersion
+                || object.declared().declarations().isEmpty()) {
+            return false;
+        }
+        var before = objects.get(object.name());
+        return before == null || !contents(object.declared()).equals(contents(before.declared()));
     }
 
     /**
@@ -231,7 +284,9 @@ final class ObjectCache {
     private @Nullable Anomaly anomalyOf(CachedObject object) {
         var before = objects.get(object.name());
         if (before == null) {
-            return Anomaly.REAPPEARED;
+            var declared = object.declared();
+            boolean hasEffect = !declared.declarations().isEmpty() || !declared.rejections().isEmpty();
+            return hasEffect ? Anomaly.REAPPEARED : null;
         }
         boolean contentChanged =
                 before.version() == 0

@@ -22,6 +22,9 @@ sealed interface WatchUpdate {
     /** An object was deleted at the given resource version. */
     record Deleted(String name, long version) implements WatchUpdate {}
 
+    /** The server's history shows that an object was deleted while no watch was running. */
+    record DeletedEarlier(String name) implements WatchUpdate {}
+
     /** A watch bookmark: there are no further changes up to the given resource version. */
     record Bookmark(long version) implements WatchUpdate {}
 }

@@ -157,6 +157,7 @@ final class CustomResourceParser {
                                         "nodeCIDRs",
                                         "remoteCIDRs",
                                         "dns",
+                                        "networkPolicy",
                                         "zone",
                                         "region",
                                         "workloads",
@@ -214,7 +215,12 @@ final class CustomResourceParser {
                 ports,
                 FabricDnsManifest.parse(spec.find("dns")),
                 topology(spec.find("zone")),
-                topology(spec.find("region")));
+                topology(spec.find("region")),
+                enforcesPolicies(spec.find("networkPolicy")));
+    }
+
+    private static boolean enforcesPolicies(@Nullable YamlField field) throws ManifestException {
+        return field == null || field.allowOnly(Set.of("enabled")).flag("enabled", true);
     }
 
     private static String topology(@Nullable YamlField field) throws ManifestException {

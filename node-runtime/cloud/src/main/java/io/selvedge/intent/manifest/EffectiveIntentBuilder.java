@@ -8,6 +8,7 @@ import io.selvedge.intent.IntentAssembler;
 import io.selvedge.intent.IntentResult;
 import io.selvedge.intent.LastGoodObjects;
 import io.selvedge.intent.LastGoodObjects.AcceptedObject;
+import io.selvedge.model.PolicyIntent;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -36,6 +37,9 @@ public final class EffectiveIntentBuilder {
     private final ManifestTextCache texts = new ManifestTextCache();
     private final IntentAssembler.Cache memory = new IntentAssembler.Cache();
     private LastGoodObjects lastGood;
+
+    /** Whether this builder has written {@link #lastGood}, and no write has failed since. */
+    private boolean isWritten;
 
     /**
      * Creates the effective intent from the stored state.
@@ -74,10 +78,23 @@ public final class EffectiveIntentBuilder {
 
     /**
      * Returns the intent built from the stored last good objects, for callers that cannot read the
-     * source.
+     * source. Its network policies are unknown unless they and their pods were stored.
      */
     public IntentResult stored(String source) {
-        return preview(source, new DeclaredObjects.Snapshot(accepted(), List.of()));
+        var result = preview(source, new DeclaredObjects.Snapshot(accepted(), List.of()));
+        if (result instanceof IntentResult.Loaded(var intent, var errors, var good)) {
+            var policies = intent.policies();
+            boolean isIncomplete =
+                    policies.listsAllPods()
+                            && (policies.podsByNode().isEmpty()
+                                    || policies.namespaces().isEmpty()
+                                    || policies.policies().isEmpty());
+            if (policies.enabled() && (isIncomplete || !file.hasPolicies())) {
+                return new IntentResult.Loaded(
+                        intent.withPolicies(PolicyIntent.UNKNOWN), errors, good);
+            }
+        }
+        return result;
     }
 
     /**
@@ -91,8 +108,11 @@ public final class EffectiveIntentBuilder {
             throws IOException {
         var result = preview(source, declared);
         if (result instanceof IntentResult.Loaded(_, _, var good)) {
-            if (!good.equals(lastGood)) {
-                file.write(good, texts);
+            if (!isWritten || !good.equals(lastGood)) {
+                var stored = isWritten ? lastGood : null;
+                isWritten = false;
+                file.write(stored, good, texts);
+                isWritten = true;
             }
             // Assign even if equal: the new value shares objects with the declarations, so the old
             // one can be garbage-collected.

@@ -95,8 +95,27 @@ public final class ManifestReader {
         return switch (object.kind()) {
             case "Community" -> CustomResourceParser.listedMembers(object.fields());
             case "Node" -> NodeManifestParser.accessLabels(object.fields());
+            case "NetworkPolicy", "ClusterNetworkPolicy" -> invalidPolicy(object);
             default -> null;
         };
+    }
+
+    private static @Nullable AccessRestriction invalidPolicy(ManifestObject object) {
+        var kind = object.kind().equals("NetworkPolicy") ? IntentKind.POLICY : IntentKind.CLUSTER_POLICY;
+        var substitute = PolicyManifestParser.substitute(object.fields(), kind.isNamespaced());
+        return substitute == null || isOfOtherGroup(object, kind)
+                ? null
+                : new AccessRestriction.InvalidPolicy(substitute);
+    }
+
+    /** Returns whether another API, such as Calico's, uses the name of the kind for this object. */
+    private static boolean isOfOtherGroup(ManifestObject object, IntentKind kind) {
+        var group = kind.apiVersion().substring(0, kind.apiVersion().indexOf('/'));
+        try {
+            return !object.type().apiVersion().text().startsWith(group);
+        } catch (ManifestException _) {
+            return false;
+        }
     }
 
     /**
@@ -120,6 +139,13 @@ public final class ManifestReader {
             case "fabedge.io/v1alpha1 Cluster" -> CustomResourceParser.cluster(fields);
             case "selvedge.io/v1alpha1 Fabric" -> CustomResourceParser.fabric(fields, onIgnored);
             case "networking.k8s.io/v1 ServiceCIDR" -> ServiceManifestParser.cidrs(fields);
+            case "networking.k8s.io/v1 NetworkPolicy" ->
+                    PolicyManifestParser.read(fields, true, onIgnored);
+            case "policy.networking.k8s.io/v1beta1 ClusterNetworkPolicy",
+                    IntentKind.ALPHA_CLUSTER_POLICY + " ClusterNetworkPolicy" ->
+                    PolicyManifestParser.read(fields, false, onIgnored);
+            case "v1 Namespace" -> PodManifest.namespace(fields);
+            case "v1 Pod" -> PodManifest.pod(fields);
             case "selvedge.io/v1alpha1 Lab" -> CustomResourceParser.lab(fields);
             case "crd.projectcalico.org/v1 IPAMBlock" -> CalicoManifestParser.block(fields);
             case "crd.projectcalico.org/v1 IPPool" -> CalicoManifestParser.pool(fields);
@@ -139,7 +165,7 @@ public final class ManifestReader {
                         ("%s is not enforced by Selvedge, so it does not restrict pods on edges"
                                         + " or on other nodes where Selvedge is the CNI")
                                 .formatted(kind.kindName()),
-                        "use Communities to restrict traffic between nodes");
+                        "replace it with a ClusterNetworkPolicy");
     }
 
     private static ManifestException unknown(YamlField apiVersion, YamlField kind)
@@ -155,8 +181,9 @@ public final class ManifestReader {
                     "kind '%s' of %s is not supported by Selvedge"
                             .formatted(kind.text(), apiVersion.text()),
                     suggestions.isEmpty()
-                            ? "use Fabric, Node, Community, Service, EndpointSlice or"
-                                    + " Cluster, or move the document out of this directory"
+                            ? "use Fabric, Node, Community, Service, EndpointSlice, Cluster,"
+                                    + " NetworkPolicy, ClusterNetworkPolicy, Namespace or Pod,"
+                                    + " or move the document out of this directory"
                             : DidYouMean.question(suggestions));
         }
         return apiVersion.fault(

@@ -7,6 +7,8 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeSet;
 import java.util.regex.Pattern;
 
 /**
@@ -21,6 +23,7 @@ public final class ManifestValueParser {
             Pattern.compile("[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?");
     private static final Pattern DOTTED =
             Pattern.compile("(0|[1-9]\\d{0,2})(\\.(0|[1-9]\\d{0,2})){3}");
+    private static final Pattern LENIENT_CIDR = Pattern.compile("([^/]{2,64})/0*(\\d{1,3})");
 
     private ManifestValueParser() {}
 
@@ -113,6 +116,43 @@ public final class ManifestValueParser {
                             ? "use the network address of the prefix"
                             : message.substring(semicolon + 2));
         }
+    }
+
+    /**
+     * Parses a CIDR as Kubernetes reads it in a NetworkPolicy: host bits are ignored, numbers with
+     * leading zeros are decimal, and an IPv4-mapped range is an IPv4 range.
+     */
+    static Cidr lenientCidr(YamlField field) throws ManifestException {
+        var parts = LENIENT_CIDR.matcher(field.text());
+        if (!parts.matches()) {
+            throw field.fault(
+                    "'" + field.text() + "' is not a CIDR", "use a form such as 10.244.1.0/24");
+        }
+        var literal = parts.group(1).replaceAll("(?<![0-9a-fA-F])0+(?=[0-9])", "");
+        var base = address(new ValueWithLocation<>(literal, field.location()));
+        int length = Integer.parseInt(parts.group(2));
+        int bits = literal.contains(":") ? 128 : 32;
+        if (length > bits) {
+            throw field.fault(
+                    "'" + field.text() + "' has a prefix length greater than " + bits,
+                    "use a prefix length from 0 to " + bits);
+        }
+        int mappedBits = bits - base.bits();
+        return length >= mappedBits
+                ? Cidr.of(base, length - mappedBits)
+                : Cidr.of(IpAddress.parse("::fffe:0:0"), length);
+    }
+
+    /** Returns the constant whose spelling is the text of the field. */
+    static <T> T choice(YamlField field, Map<T, String> spellings) throws ManifestException {
+        for (var each : spellings.entrySet()) {
+            if (each.getValue().equals(field.text())) {
+                return each.getKey();
+            }
+        }
+        throw field.fault(
+                "'" + field.text() + "' is not a supported value",
+                "use one of " + String.join(", ", new TreeSet<>(spellings.values())));
     }
 
     public static IpAddress address(ValueWithLocation<String> literal) throws ManifestException {

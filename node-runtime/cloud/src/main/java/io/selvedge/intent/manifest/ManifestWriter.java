@@ -10,7 +10,10 @@ import io.selvedge.intent.DeclaredObject.OfCommunity;
 import io.selvedge.intent.DeclaredObject.OfEndpoints;
 import io.selvedge.intent.DeclaredObject.OfFabric;
 import io.selvedge.intent.DeclaredObject.OfLab;
+import io.selvedge.intent.DeclaredObject.OfNamespace;
 import io.selvedge.intent.DeclaredObject.OfNode;
+import io.selvedge.intent.DeclaredObject.OfPod;
+import io.selvedge.intent.DeclaredObject.OfPolicy;
 import io.selvedge.intent.DeclaredObject.OfPool;
 import io.selvedge.intent.DeclaredObject.OfService;
 import io.selvedge.intent.DeclaredObject.OfServiceCidr;
@@ -84,6 +87,9 @@ public final class ManifestWriter {
             }
             case OfServiceCidr(var name, _, var cidrs) ->
                     object(IntentKind.SERVICE_CIDR, name, Map.of("cidrs", texts(cidrs)));
+            case OfPolicy policy -> PolicyManifestWriter.write(policy);
+            case OfNamespace namespace -> PodManifest.write(namespace);
+            case OfPod pod -> PodManifest.write(pod);
             case OfLab(var name, _) ->
                     object("selvedge.io/v1alpha1", "Lab", Map.of("name", name), Map.of());
         };
@@ -215,6 +221,9 @@ public final class ManifestWriter {
         if (fabric.ports().workers()) {
             spec.put("connectorWorkers", true);
         }
+        if (!fabric.enforcesPolicies()) {
+            spec.put("networkPolicy", Map.of("enabled", false));
+        }
         if (!fabric.dns().equals(FabricDns.DEFAULT)) {
             spec.put("dns", FabricDnsManifest.write(fabric.dns()));
         }
@@ -258,6 +267,18 @@ public final class ManifestWriter {
             String apiVersion, String kind, Map<String, ?> metadata, Map<String, ?> spec) {
         return new TreeMap<>(
                 Map.of("apiVersion", apiVersion, "kind", kind, "metadata", metadata, "spec", spec));
+    }
+
+    /** Returns a sorted mapping of alternating names and values, without empty texts and lists. */
+    static Map<String, Object> fields(Object... namesAndValues) {
+        var fields = new TreeMap<String, Object>();
+        for (int i = 0; i < namesAndValues.length; i += 2) {
+            var value = namesAndValues[i + 1];
+            if (!value.equals("") && !value.equals(List.of())) {
+                fields.put((String) namesAndValues[i], value);
+            }
+        }
+        return fields;
     }
 
     private static List<String> texts(Collection<? extends ValueWithLocation<?>> located) {

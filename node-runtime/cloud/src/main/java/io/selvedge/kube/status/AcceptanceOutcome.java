@@ -21,6 +21,10 @@ enum AcceptanceOutcome {
             "The label that denies cloud access is in effect. Otherwise, the last valid version"
                     + " remains in effect."),
     LAST_GOOD("Rejected", "The last valid version remains in effect."),
+    SUBSTITUTED(
+            "Rejected",
+            "The policy allows nothing, and denies all traffic of its pods in the directions that it"
+                    + " restricts."),
     NOT_APPLIED("Rejected", "This version is not in effect."),
     NO_EFFECT("Rejected", "The object has no effect.");
 
@@ -74,8 +78,13 @@ enum AcceptanceOutcome {
 
     private static AcceptanceOutcome ofRejected(
             String key, @Nullable AccessRestriction restriction, LastGoodObjects good) {
-        if (!good.objects().containsKey(key)) {
+        var effective = good.objects().get(key);
+        if (effective == null) {
             return NO_EFFECT;
+        }
+        if (effective.declaration() instanceof DeclaredObject.OfPolicy policy
+                && policy.isSubstitute()) {
+            return SUBSTITUTED;
         }
         return switch (restriction) {
             case AccessRestriction.Members _ -> PARTLY_ACCEPTED;

@@ -13,6 +13,7 @@ import io.selvedge.intent.IntentKind;
 import io.selvedge.intent.IntentResult;
 import io.selvedge.intent.ManifestError;
 import io.selvedge.model.Intent;
+import io.selvedge.model.PolicyIntent;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -26,8 +27,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The desired state read from a Kubernetes cluster, together with the errors found in it. Services
- * and EndpointSlices are excluded, because they change constantly and no status is written for
- * them.
+ * and EndpointSlices, and the objects for network policies, are excluded, because they change
+ * constantly and no status is written for them.
  *
  * @param declarations the objects that were parsed successfully
  * @param rejections the objects, or parts of objects, that failed to parse
@@ -64,6 +65,7 @@ record ClusterIntent(
         var declarations =
                 declared.declarations().stream()
                         .filter(each -> !(each instanceof OfService || each instanceof OfEndpoints))
+                        .filter(each -> !IntentKind.isPolicyKey(each.key()))
                         .collect(Collectors.toUnmodifiableSet());
         var rejections = Set.copyOf(declared.rejections());
         return switch (result) {
@@ -80,7 +82,11 @@ record ClusterIntent(
                                 intent.nodes(),
                                 intent.communities(),
                                 new TreeMap<>(),
-                                intent.clusterSet()));
+                                intent.clusterSet())
+                                .withPolicies(
+                                        intent.policies().enabled()
+                                                ? PolicyIntent.EMPTY
+                                                : PolicyIntent.DISABLED));
             }
             case IntentResult.Rejected(var errors) ->
                     new ClusterIntent(declarations, rejections, errors, Map.of(), null);

@@ -137,6 +137,9 @@ public final class KubeStatusWriter implements ObjectListener, AutoCloseable {
     @Override
     public void onUpdate(
             IntentKind kind, GenericKubernetesResource object, DeclaredObjects.Snapshot declared) {
+        if (kind == IntentKind.POD) {
+            return; // Pods get no Events, so that thousands of them need not be tracked here.
+        }
         var now = ObservedKubeObject.of(kind, object, declared);
         var before = objectsOf(kind).put(now.location(), now);
         if (AcceptedConditions.KINDS_WITH_STATUS.contains(kind) && !now.equals(before)) {

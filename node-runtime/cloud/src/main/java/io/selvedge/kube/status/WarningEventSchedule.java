@@ -34,7 +34,7 @@ final class WarningEventSchedule {
     private record RecordedWarning(String uid, StatusCondition condition, Instant time) {}
 
     /**
-     * Returns the next batch of Events. Objects of supported kinds come first, so that hundreds of
+     * Returns the next batch of Events. Policies come after other objects, so that hundreds of
      * policies do not delay the Event of a Service. An Event that failed to be recorded comes last.
      *
      * @param objects the existing objects, by location
@@ -62,7 +62,9 @@ final class WarningEventSchedule {
         return due.stream()
                 .sorted(
                         Comparator.comparing(this::lastFailedAttempt)
-                                .thenComparing(event -> !event.object().kind().isSupported()))
+                                .thenComparing(event -> 
+                                        event.object().kind().isPolicy()
+                                                || !event.object().kind().isSupported()))
                 .limit(BATCH_SIZE)
                 .toList();
     }

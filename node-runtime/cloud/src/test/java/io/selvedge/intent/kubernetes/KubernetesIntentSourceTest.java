@@ -171,7 +171,7 @@ class KubernetesIntentSourceTest {
     @ValueSource(ints = {403, 404, 500})
     void unsupportedKindThatCannotBeListedDoesNotBlockTheIntent(int code) throws IOException {
         errorStatus = code;
-        denied = "/networkpolicies";
+        denied = "/adminnetworkpolicies";
         try (var source = source()) {
             source.start(updates::add);
             await().atMost(Duration.ofSeconds(20)).until(() -> !updates.isEmpty());

@@ -213,7 +213,7 @@ class EffectiveIntentBuilderTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"# commented out\n", "{ apiVersion: v1, kind: Pod }"})
+    @ValueSource(strings = {"# commented out\n", "{ apiVersion: v1, kind: Secret }"})
     void deletesCommunityThatAReadableFileWithErrorsOmits(String text) throws IOException {
         write("line.yaml", "");
         assertThat(members()).hasSize(2);
@@ -321,7 +321,7 @@ class EffectiveIntentBuilderTest {
     @Test
     void summarizesHundredsOfPoliciesInOneLine() throws IOException {
         var policy =
-                "--- { apiVersion: networking.k8s.io/v1, kind: NetworkPolicy, metadata: { name: p%d } }\n";
+                "--- { apiVersion: policy.networking.k8s.io/v1alpha1, kind: AdminNetworkPolicy, metadata: { name: p%d } }\n";
         write(
                 "a.yaml",
                 IntStream.range(0, 300).mapToObj(policy::formatted).collect(Collectors.joining()));

@@ -332,7 +332,7 @@ class ManifestReaderTest {
                         "metadata.labels[\"node-role.kubernetes.io/egde\"]",
                         "did you mean node-role.kubernetes.io/edge?"),
                 bad(NODE, "kind: Node", "kind: List", 1, "items", "items: []"),
-                bad(NODE, "kind: Node", "kind: Pod", 2, "kind", "use Fabric, Node, Community"),
+                bad(NODE, "kind: Node", "kind: Secret", 2, "kind", "use Fabric, Node, Community"),
                 bad(NODE, "kind: Node", "kind: Noed", 2, "kind", "did you mean Node?"),
                 bad(NODE, "apiVersion: v1", "apiVersion: v2", 1, "apiVersion", "use v1"),
                 bad(NODE, "apiVersion: v1", "x: v1", 1, "apiVersion", "add it"),

@@ -41,6 +41,7 @@ class CrdFieldsTest {
               connectorTCPPort: 443
               connectorWorkers: true
               cloudCNI: flannel
+              networkPolicy: { enabled: false }
               zone: pudong
               region: east
               nodeCIDRs: { cloud: [10.0.0.0/24], edges: [192.168.0.0/16] }

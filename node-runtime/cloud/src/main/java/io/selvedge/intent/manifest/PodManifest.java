@@ -1,0 +1,175 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.intent.manifest;
+
+import io.selvedge.intent.DeclaredObject.OfNamespace;
+import io.selvedge.intent.DeclaredObject.OfPod;
+import io.selvedge.intent.ValueWithLocation;
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.PodIdentity;
+import io.selvedge.model.PodIdentity.NamedPort;
+import io.selvedge.model.PodSelector;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Parses and writes the fields of Pods and Namespaces that network policies evaluate. All other
+ * fields are ignored.
+ */
+public final class PodManifest {
+    private static final List<String> CONTAINER_LISTS = List.of("containers", "initContainers");
+    private static final Set<String> FINISHED_PHASES = Set.of("Succeeded", "Failed");
+
+    private PodManifest() {}
+
+    static OfNamespace namespace(YamlField document) throws ManifestException {
+        var metadata = document.get("metadata", "metadata: { name: shop }");
+        var field = metadata.get("name", "name: shop");
+        var name = ManifestValueParser.dnsLabel(field, "namespace");
+        var labels = LabelManifest.labels(metadata, "labels");
+        labels.put(PodSelector.NAMESPACE_NAME_LABEL, name);
+        return new OfNamespace(name, field.location(), labels);
+    }
+
+    static OfPod pod(YamlField document) throws ManifestException {
+        var metadata = document.get("metadata", "metadata: { name: till }");
+        var name = metadata.get("name", "name: till");
+        var spec = document.get("spec", "spec: { nodeName: edge1 }");
+        var status = document.find("status");
+        var node = spec.find("nodeName");
+        boolean isIgnored =
+                spec.flag("hostNetwork", false)
+                        || (status != null && FINISHED_PHASES.contains(status.text("phase")));
+        return new OfPod(
+                new PodIdentity(
+                        ManifestObject.namespace(metadata).intern(),
+                        ManifestValueParser.name(name),
+                        ManifestValueParser.labelValue(
+                                new ValueWithLocation<>(metadata.text("uid"), metadata.location())),
+                        LabelManifest.labels(metadata, "labels"),
+                        ports(spec),
+                        status == null ? List.of() : addresses(status)),
+                name.location(),
+                isIgnored || node == null || node.text().isEmpty()
+                        ? ""
+                        : ManifestValueParser.name(node).intern());
+    }
+
+    /** Returns the named ports of the containers and of the sidecars. */
+    private static List<NamedPort> ports(YamlField spec) throws ManifestException {
+        var containers = new ArrayList<>(spec.items("containers"));
+        for (var container : spec.items("initContainers")) {
+            if (container.text("restartPolicy").equals("Always")) {
+                containers.add(container);
+            }
+        }
+        var ports = new ArrayList<NamedPort>();
+        for (var container : containers) {
+            for (var port : container.items("ports")) {
+                if (!port.text("name").isEmpty()) {
+                    ports.add(
+                            new NamedPort(
+                                    PolicyManifestParser.portName(port.get("name", "name: http")),
+                                    PolicyManifestParser.protocol(port),
+                                    PolicyManifestParser.portNumber(
+                                            port.get("containerPort", "containerPort: 80"))));
+                }
+            }
+        }
+        return ports.stream().distinct().toList();
+    }
+
+    private static List<IpAddress> addresses(YamlField status) throws ManifestException {
+        var fields = new ArrayList<YamlField>();
+        for (var item : status.items("podIPs")) {
+            fields.add(item.get("ip", "ip: 10.244.1.2"));
+        }
+        if (fields.isEmpty() && !status.text("podIP").isEmpty()) {
+            fields.add(status.get("podIP", "podIP: 10.244.1.2"));
+        }
+        var addresses = new ArrayList<IpAddress>();
+        for (var field : fields) {
+            addresses.add(
+                    ManifestValueParser.address(
+                            new ValueWithLocation<>(field.text(), field.location())));
+        }
+        if (addresses.stream().map(IpAddress::isV6).distinct().count() < addresses.size()) {
+            throw fields.getLast()
+                    .fault(
+                            "is a second address of the same IP family",
+                            "list at most one IPv4 address and one IPv6 address");
+        }
+        return addresses;
+    }
+
+    /**
+     * Returns the {@code spec} and {@code status} of a Pod from the API server without the fields
+     * that the parser ignores, which are most of the object.
+     */
+    public static Map<String, Object> usedFields(Map<String, Object> pod) {
+        var spec = only(pod.get("spec"), "nodeName", "hostNetwork", "containers", "initContainers");
+        for (var list : CONTAINER_LISTS) {
+            if (spec.get(list) instanceof List<?> containers) {
+                spec.put(
+                        list,
+                        containers.stream()
+                                .map(each -> only(each, "ports", "restartPolicy"))
+                                .toList());
+            }
+        }
+        return Map.of("spec", spec, "status", only(pod.get("status"), "phase", "podIP", "podIPs"));
+    }
+
+    private static Map<String, Object> only(@Nullable Object mapping, String... names) {
+        var used = new TreeMap<String, Object>();
+        for (var name : names) {
+            if (mapping instanceof Map<?, ?> fields && fields.get(name) instanceof Object value) {
+                used.put(name, value);
+            }
+        }
+        return used;
+    }
+
+    static Map<String, Object> write(OfNamespace namespace) {
+        return ManifestWriter.object(
+                "v1",
+                "Namespace",
+                ManifestWriter.fields("name", namespace.name(), "labels", namespace.labels()),
+                Map.of());
+    }
+
+    static Map<String, Object> write(OfPod declared) {
+        var pod = declared.pod();
+        var ports = new ArrayList<Object>();
+        for (var port : pod.ports()) {
+            ports.add(
+                    ManifestWriter.fields(
+                            "name", port.name(),
+                            "protocol", port.protocol().name(),
+                            "containerPort", port.port()));
+        }
+        var object =
+                ManifestWriter.object(
+                        "v1",
+                        "Pod",
+                        ManifestWriter.fields(
+                                "namespace", pod.namespace(),
+                                "name", pod.name(),
+                                "uid", pod.uid(),
+                                "labels", pod.labels()),
+                        ManifestWriter.fields(
+                                "nodeName",
+                                declared.node(),
+                                "containers",
+                                ports.isEmpty() ? List.of() : List.of(Map.of("ports", ports))));
+        if (!pod.addresses().isEmpty()) {
+            var addresses = pod.addresses().stream().map(each -> Map.of("ip", each.toString()));
+            object.put("status", Map.of("podIPs", addresses.toList()));
+        }
+        return object;
+    }
+}
