@@ -6,6 +6,7 @@ import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.actors.fabric.FabricEvent;
 import io.selvedge.actors.node.NodeEvent;
+import io.selvedge.actors.policy.PolicyEntityEvent;
 import io.selvedge.actors.resource.ResourceEvent;
 import io.selvedge.actors.tunnel.TunnelEvent;
 import io.selvedge.model.HealthChange;
@@ -81,6 +82,7 @@ record AuditEventMapper(
             case NodeEvent of -> NodeEventMapper.read(entity, of);
             case TunnelEvent of -> TunnelEventMapper.read(entity, of);
             case ResourceEvent of -> ResourceEventMapper.read(entity, of);
+            case PolicyEntityEvent of -> PolicyEventMapper.read(of);
             default -> summarize(event.toString());
         };
     }

@@ -15,6 +15,7 @@ import akka.projection.jdbc.javadsl.JdbcProjection;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.selvedge.actors.entity.EntityKind;
+import io.selvedge.actors.entity.PolicyEntityIds;
 import io.selvedge.actors.persistence.Journal;
 import io.selvedge.actors.persistence.PersistenceIds;
 import io.selvedge.actors.persistence.ProjectionSlice;
@@ -59,12 +60,22 @@ public final class AuditProjections implements ClusterComponent {
     record Source(EntityKind kind, ProjectionSlice slice) {
         static final List<Source> ALL =
                 Stream.of(EntityKind.values())
+                        .filter(kind -> kind != EntityKind.POLICY)
                         .map(PersistenceIds::taggedAs)
                         .distinct()
                         .flatMap(kind ->
                                 ProjectionSlice.all().stream()
                                         .map(slice -> new Source(kind, slice)))
                         .toList();
+
+        /**
+         * The history of network policies. It runs in a separate process, because the length of
+         * {@link #ALL} must be the same in all releases that run in one Akka cluster.
+         */
+        static final Source POLICIES =
+                new Source(
+                        EntityKind.POLICY,
+                        ProjectionSlice.of(PersistenceIds.of(PolicyEntityIds.HISTORY)));
 
         String tag() {
             return slice.tag(PersistenceIds.kind(kind));
@@ -112,12 +123,17 @@ public final class AuditProjections implements ClusterComponent {
     }
 
     private void start(ActorSystem<?> system) {
+        start(system, NAME, Source.ALL);
+        start(system, NAME + "-policies", List.of(Source.POLICIES));
+    }
+
+    private void start(ActorSystem<?> system, String name, List<Source> sources) {
         ShardedDaemonProcess.get(system)
                 .init(
                         ProjectionBehavior.Command.class,
-                        NAME,
-                        Source.ALL.size(),
-                        number -> projection(system, Source.ALL.get(number)),
+                        name,
+                        sources.size(),
+                        number -> projection(system, sources.get(number)),
                         ShardedDaemonProcessSettings.create(system),
                         Optional.of(ProjectionBehavior.stopMessage()));
     }

@@ -5,6 +5,7 @@ package io.selvedge.actors.audit;
 import io.selvedge.actors.audit.FabricStatusBuilder.DatedFact;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
+import io.selvedge.actors.entity.PolicyEntityIds;
 import io.selvedge.actors.persistence.Sql;
 import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.ReportCause;
@@ -46,9 +47,17 @@ public final class JdbcAuditTrail implements AuditTrail {
         try (var connection = database.getConnection()) {
             return switch (new JdbcEntityNameLookup(connection)
                     .resolve(query.kind(), query.name())) {
-                case EntityNameResolver.Resolution.Unresolved(var why) -> why;
+                case EntityNameResolver.Resolution.Unresolved(var why) ->
+                        why instanceof HistoryResult.Unknown && isPolicy(connection, query)
+                                ? new HistoryResult.Entries(
+                                        entries(
+                                                connection,
+                                                PolicyEntityIds.HISTORY,
+                                                PolicyEventMapper.summaryPattern(query.name()),
+                                                query))
+                                : why;
                 case EntityNameResolver.Resolution.Entity(var id) ->
-                        new HistoryResult.Entries(entries(connection, id, query));
+                        new HistoryResult.Entries(entries(connection, id, "%", query));
             };
         } catch (SQLException failed) {
             throw new AuditUnavailable(failed);
@@ -164,11 +173,25 @@ public final class JdbcAuditTrail implements AuditTrail {
                 ends == RelationalIntervalTree.NEVER ? null : Instant.ofEpochMilli(ends));
     }
 
-    private static List<HistoryEntry> entries(Connection connection, EntityId id, Query query)
+    /**
+     * Returns whether the query names a network policy. The names of policies are not in the table
+     * of names, where they would make the name of a Service ambiguous.
+     */
+    private static boolean isPolicy(Connection connection, Query query) throws SQLException {
+        var id = PolicyEntityIds.HISTORY;
+        var sql = "SELECT 1 FROM history WHERE kind = ? AND entity = ? AND says LIKE ? LIMIT 1";
+        var pattern = PolicyEventMapper.summaryPattern(query.name());
+        return (query.kind() == null || query.kind() == id.kind())
+                && !Sql.query(connection, sql, _ -> true, id.kind().name(), id.id(), pattern)
+                        .isEmpty();
+    }
+
+    private static List<HistoryEntry> entries(
+            Connection connection, EntityId id, String summaryPattern, Query query)
             throws SQLException {
         var sql =
                 "SELECT * FROM history WHERE kind = ? AND entity = ? AND sequence_number > ?"
-                        + " AND happened >= ? AND happened < ?"
+                        + " AND happened >= ? AND happened < ? AND says LIKE ?"
                         + (query.notes()
                                 ? ""
                                 : " AND event NOT IN (%s)".formatted(BOOKKEEPING_EVENTS))
@@ -187,6 +210,7 @@ public final class JdbcAuditTrail implements AuditTrail {
                         query.after(),
                         millis(query.since(), 0),
                         millis(query.until(), Long.MAX_VALUE),
+                        summaryPattern,
                         query.limit()));
     }
 

@@ -9,6 +9,8 @@ import io.selvedge.actors.entity.EntityDefinition;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.fabric.FabricEntity;
 import io.selvedge.actors.node.NodeEntity;
+import io.selvedge.actors.policy.PolicyCommand;
+import io.selvedge.actors.policy.PolicyEntity;
 import io.selvedge.actors.resource.CommunityEntity;
 import io.selvedge.actors.resource.MembershipEntity;
 import io.selvedge.actors.resource.ResourceCommand;
@@ -50,6 +52,9 @@ public record EntityFactory(String cluster, Signer signer) {
             case MEMBERSHIP ->
                     new EntityDefinition<>(
                             new MembershipEntity(cluster, id.id(), signer), ResourceCommand.class);
+            case POLICY ->
+                    new EntityDefinition<>(
+                            new PolicyEntity(cluster, id, signer), PolicyCommand.class);
             case SERVICE ->
                     new EntityDefinition<>(
                             new ServiceEntity(cluster, id.id(), signer), ResourceCommand.class);

@@ -15,6 +15,7 @@ import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.actors.entity.MessageChunks;
 import io.selvedge.actors.fabric.FabricMemberIndex;
 import io.selvedge.actors.fabric.FabricPrefixCandidates;
+import io.selvedge.actors.policy.PolicyCommand;
 import io.selvedge.actors.publication.RecordOwnership;
 import io.selvedge.actors.resource.ResourceCommand;
 import io.selvedge.model.Bytes;
@@ -255,6 +256,7 @@ public final class IntentRouter {
             case CLUSTER -> new FabricCommand.Found(records);
             case NODE -> new NodeCommand.Found(records);
             case COMMUNITY, SERVICE, MEMBERSHIP -> new ResourceCommand.Found(kind, records);
+            case POLICY -> new PolicyCommand.Found(records);
             case TUNNEL ->
                     throw new IllegalArgumentException("a Tunnel entity does not publish records");
         };

@@ -30,6 +30,7 @@ import io.selvedge.actors.entity.EntityDefinition;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.entity.MessageChunks;
+import io.selvedge.actors.entity.PolicyEntityIds;
 import io.selvedge.actors.persistence.PersistenceIds;
 import io.selvedge.replication.record.SignedRecord;
 import java.time.Duration;
@@ -149,13 +150,14 @@ public final class EntityBehavior<C extends EntityCommand, E, S>
 
     @Override
     public Set<String> tagsFor(E event) {
-        return Set.of(PersistenceIds.tag(id));
+        return PersistenceIds.tags(id);
     }
 
     @Override
     public RetentionCriteria retentionCriteria() {
         int every = id.kind() == EntityKind.CLUSTER ? FABRIC_SNAPSHOT_EVERY : SNAPSHOT_EVERY;
-        return RetentionCriteria.snapshotEvery(every, RETAINED_SNAPSHOTS);
+        var retention = RetentionCriteria.snapshotEvery(every, RETAINED_SNAPSHOTS);
+        return PolicyEntityIds.isUnaudited(id) ? retention.withDeleteEventsOnSnapshot() : retention;
     }
 
     /**

@@ -11,6 +11,7 @@ import io.selvedge.actors.entity.CommandEnvelope;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.entity.MessageChunks;
+import io.selvedge.actors.entity.PolicyEntityIds;
 import io.selvedge.actors.entity.PublishedRecords;
 import io.selvedge.actors.fabric.FabricMemberIndex;
 import io.selvedge.actors.fabric.KeyOwnerIndex;
@@ -21,6 +22,7 @@ import io.selvedge.model.Intent;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.record.SignedRecord;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -53,12 +55,14 @@ public final class IntentReconciler {
     private final RandomGenerator random;
     private final AckedCommandCache acked = new AckedCommandCache();
     private final IntentRouterCache cache = new IntentRouterCache();
+    private final PolicyReconciler policies;
     private FabricMemberIndex known = FabricMemberIndex.EMPTY;
 
     public IntentReconciler(EntityClient entities, String cluster, RandomGenerator random) {
         this.entities = entities;
         this.cluster = new EntityId(EntityKind.CLUSTER, cluster);
         this.random = random;
+        this.policies = new PolicyReconciler(entities);
     }
 
     /**
@@ -114,7 +118,7 @@ public final class IntentReconciler {
                             new TreeSet<>(),
                             _ -> {});
             if (eventCount > 0) {
-                acked.clear();
+                forceResend();
             }
         }
     }
@@ -125,6 +129,7 @@ public final class IntentReconciler {
      * overwrite newer desired state, which resending restores.
      */
     public void forceResend() {
+        policies.forgetWritten();
         acked.clear();
     }
 
@@ -147,7 +152,29 @@ public final class IntentReconciler {
         return problems;
     }
 
-    /** Returns the current published records of all entities. */
+    /**
+     * Publishes the records for the network policies of a desired state. Call this method after
+     * {@link #reconcile}, so that the nodes have their grants.
+     *
+     * @param outdated whether another cloud node may know a newer desired state, because this
+     *     node's source is unreadable. Only missing records are then published.
+     */
+    public PolicyReconciler.Result reconcilePolicies(
+            DesiredState desired, boolean outdated, Instant now)
+            throws NoReplyException, InterruptedException {
+        return policies.reconcile(desired, directory(), outdated, now);
+    }
+
+    /** Returns the current records that {@link #reconcilePolicies} has published. */
+    public List<SignedRecord> publishedPolicies() throws NoReplyException, InterruptedException {
+        var entityIds = new TreeSet<>(List.of(PolicyEntityIds.SNAPSHOT));
+        for (var member : directory().members().values()) {
+            entityIds.add(PolicyEntityIds.podsOf(new Subject(cluster.id(), member.uid())));
+        }
+        return published(entityIds);
+    }
+
+    /** Returns the current published records of all entities, except for network policies. */
     public List<SignedRecord> published() throws NoReplyException, InterruptedException {
         var entityIds = new TreeSet<>(List.of(cluster));
         var directory = directory();
@@ -301,7 +328,7 @@ public final class IntentReconciler {
                                 : entities.send(own.outgoing().getFirst()).thenApply(own::and));
     }
 
-    private static <T> T await(CompletionStage<T> reply)
+    static <T> T await(CompletionStage<T> reply)
             throws NoReplyException, InterruptedException {
         try {
             CompletableFuture<T> future = reply.toCompletableFuture();

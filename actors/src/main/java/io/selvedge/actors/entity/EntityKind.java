@@ -15,5 +15,8 @@ public enum EntityKind {
     COMMUNITY,
 
     /** An admission to a cluster set, or this cluster's own membership or profile. */
-    MEMBERSHIP
+    MEMBERSHIP,
+
+    /** The policy snapshot, the pods of a group of nodes, or the history of network policies. */
+    POLICY
 }

@@ -5,6 +5,8 @@ package io.selvedge.actors.persistence;
 import akka.persistence.typed.PersistenceId;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
+import io.selvedge.actors.entity.PolicyEntityIds;
+import java.util.Set;
 
 /**
  * Converts between entity ids and Akka persistence ids, such as {@code Node|beijing/uid-1}. A
@@ -26,6 +28,7 @@ public final class PersistenceIds {
             case SERVICE -> "Service";
             case COMMUNITY -> "Community";
             case MEMBERSHIP -> "Membership";
+            case POLICY -> "Policy";
         };
     }
 
@@ -59,6 +62,11 @@ public final class PersistenceIds {
      */
     public static String tag(EntityId entity) {
         return ProjectionSlice.of(of(entity)).tag(kind(taggedAs(entity.kind())));
+    }
+
+    /** Returns the {@link #tag} of an entity's events, or nothing if they are not audited. */
+    public static Set<String> tags(EntityId entity) {
+        return PolicyEntityIds.isUnaudited(entity) ? Set.of() : Set.of(tag(entity));
     }
 
     /**

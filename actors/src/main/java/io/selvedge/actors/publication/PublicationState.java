@@ -94,6 +94,11 @@ public record PublicationState(
                 records.plus(key(record), record));
     }
 
+    /** Returns the state without the records that have the given keys. */
+    public PublicationState without(Collection<String> keys) {
+        return new PublicationState(epoch, sequence, found, records.minusAll(keys));
+    }
+
     public @Nullable SignedRecord record(RecordType type, Subject subject) {
         return records.get(key(type, subject));
     }
@@ -156,11 +161,11 @@ public record PublicationState(
         return records.values();
     }
 
-    private static String key(SignedRecord record) {
+    public static String key(SignedRecord record) {
         return key(record.header().type(), record.header().subject());
     }
 
-    private static String key(RecordType type, Subject subject) {
+    public static String key(RecordType type, Subject subject) {
         return type + " " + subject;
     }
 }

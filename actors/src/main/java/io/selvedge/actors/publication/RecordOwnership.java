@@ -4,6 +4,7 @@ package io.selvedge.actors.publication;
 
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
+import io.selvedge.actors.entity.PolicyEntityIds;
 import io.selvedge.model.ClusterAdmission;
 import io.selvedge.model.ClusterProfile;
 import io.selvedge.model.Payload;
@@ -27,7 +28,8 @@ import org.jspecify.annotations.Nullable;
  * <p>A node or Community writes every record in its own scope, including the list of live records.
  * A service writes the records about that service. A node also writes the revocations of its own
  * keys in the fabric scope. Each admission, the membership and the profile have an entity of their
- * own. The Fabric entity writes all other records in the fabric scope.
+ * own. The Fabric entity writes all other records in the fabric scope. The records of network
+ * policies have their own entities in every scope.
  */
 public final class RecordOwnership {
     private final String cluster;
@@ -88,6 +90,11 @@ public final class RecordOwnership {
         var membership = membershipOf(slot.type(), slot.subject());
         if (membership != null) {
             return new EntityId(EntityKind.MEMBERSHIP, membership);
+        }
+        if (slot.type().isPolicy()) {
+            return slot.scope() instanceof Scope.OfNode(var node)
+                    ? PolicyEntityIds.podsOf(node)
+                    : PolicyEntityIds.SNAPSHOT;
         }
         return switch (slot.scope()) {
             case Scope.OfNode(var node) -> new EntityId(EntityKind.NODE, node.toString());

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.selvedge.actors.command.FabricCommand;
 import io.selvedge.actors.command.NodeCommand;
 import io.selvedge.actors.command.TunnelCommand;
+import io.selvedge.actors.policy.PolicyCommand;
 import io.selvedge.actors.resource.ResourceCommand;
 
 /**
@@ -32,6 +33,10 @@ import io.selvedge.actors.resource.ResourceCommand;
     @JsonSubTypes.Type(name = "tunnel.hear", value = TunnelCommand.DeliverReports.class),
     @JsonSubTypes.Type(name = "named.declare", value = ResourceCommand.Declare.class),
     @JsonSubTypes.Type(name = "named.remove", value = ResourceCommand.Remove.class),
-    @JsonSubTypes.Type(name = "named.found", value = ResourceCommand.Found.class)
+    @JsonSubTypes.Type(name = "named.found", value = ResourceCommand.Found.class),
+    @JsonSubTypes.Type(name = "policy.stage", value = PolicyCommand.Stage.class),
+    @JsonSubTypes.Type(name = "policy.commit", value = PolicyCommand.Commit.class),
+    @JsonSubTypes.Type(name = "policy.audit", value = PolicyCommand.Audit.class),
+    @JsonSubTypes.Type(name = "policy.found", value = PolicyCommand.Found.class)
 })
 interface EntityCommandJsonMixin {}

@@ -62,7 +62,7 @@ public final class EventRowCodec {
                 writer,
                 at.toEpochMilli(),
                 "",
-                new TreeSet<>(List.of(PersistenceIds.tag(entity))),
+                new TreeSet<>(PersistenceIds.tags(entity)),
                 content(journaled.event()),
                 null);
     }

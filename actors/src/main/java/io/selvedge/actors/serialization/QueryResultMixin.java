@@ -7,12 +7,14 @@ import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.selvedge.actors.entity.PublishedRecords;
 import io.selvedge.actors.fabric.FabricMemberIndex;
 import io.selvedge.actors.fabric.KeyOwnerIndex;
+import io.selvedge.actors.policy.PolicyDigests;
 
 /** Defines the JSON type names of the query results that cloud nodes exchange. */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "result")
 @JsonSubTypes({
     @JsonSubTypes.Type(name = "standing", value = PublishedRecords.class),
     @JsonSubTypes.Type(name = "directory", value = FabricMemberIndex.class),
-    @JsonSubTypes.Type(name = "key-holders", value = KeyOwnerIndex.class)
+    @JsonSubTypes.Type(name = "key-holders", value = KeyOwnerIndex.class),
+    @JsonSubTypes.Type(name = "policy-digests", value = PolicyDigests.class)
 })
 interface QueryResultMixin {}

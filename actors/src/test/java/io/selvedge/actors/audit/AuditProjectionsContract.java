@@ -11,13 +11,17 @@ import io.selvedge.actors.audit.AuditTrail.HistoryResult;
 import io.selvedge.actors.audit.AuditTrail.Query;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
+import io.selvedge.actors.entity.PolicyEntityIds;
 import io.selvedge.actors.node.NodeEvent;
 import io.selvedge.actors.persistence.Journal;
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.actors.persistence.TestJournals;
+import io.selvedge.actors.policy.PolicyEntity;
+import io.selvedge.actors.policy.PolicyEntityEvent;
 import io.selvedge.actors.serialization.EventExamples;
 import io.selvedge.actors.serialization.JournalJacksonModule;
 import io.selvedge.actors.tunnel.TunnelEvent;
+import io.selvedge.model.Bytes;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
@@ -120,6 +124,27 @@ abstract class AuditProjectionsContract {
         startProjections();
         await().atMost(TIMEOUT).until(() -> count("history") == events.size());
         assertThat(sequenceNumbers("beijing/n1")).hasSize(events.size());
+    }
+
+    @Test
+    void findsThePolicyHistoryAsAWholeAndByPolicyName() throws Exception {
+        var digest = Bytes.ofLongs(1);
+        write(
+                PolicyEntityIds.HISTORY,
+                List.of(
+                        new PolicyEntityEvent.PolicyAdded("NetworkPolicy shop/web", digest),
+                        new PolicyEntityEvent.PolicyAdded("ClusterNetworkPolicy web", digest),
+                        new PolicyEntityEvent.PolicyDeleted(PolicyEntity.ENFORCEMENT),
+                        new PolicyEntityEvent.PolicyChanged("NetworkPolicy shop/web", digest)));
+        kit.spawn(
+                new AuditProjections(journal)
+                        .projection(kit.system(), AuditProjections.Source.POLICIES));
+        await().atMost(TIMEOUT).until(() -> count("history") == 4);
+
+        assertThat(sequenceNumbers("network-policies")).containsExactly(1L, 2L, 3L, 4L);
+        assertThat(sequenceNumbers("shop/web")).containsExactly(1L, 4L);
+        assertThat(sequenceNumbers("web")).containsExactly(2L);
+        assertThat(sequenceNumbers("w_b")).isEmpty();
     }
 
     private void write(EntityId entity, List<Object> events) {

@@ -6,6 +6,9 @@ import io.selvedge.actors.authority.InMemoryAuthority.Faults;
 import io.selvedge.actors.authority.ReferenceAuthority.DesiredState;
 import io.selvedge.actors.command.NodeCommand;
 import io.selvedge.actors.entity.CommandEnvelope;
+import io.selvedge.actors.entity.PolicyEntityIds;
+import io.selvedge.actors.policy.PolicyCommand;
+import io.selvedge.actors.policy.UnsignedRecord;
 import io.selvedge.actors.publication.RecordOwnership;
 import io.selvedge.actors.resource.ResourceCommand;
 import io.selvedge.model.Bytes;
@@ -18,6 +21,7 @@ import io.selvedge.model.Intent;
 import io.selvedge.model.Intent.ServiceIntent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
+import io.selvedge.model.PolicyIndex;
 import io.selvedge.model.Report;
 import io.selvedge.model.Report.Stage;
 import io.selvedge.model.Report.Way;
@@ -70,6 +74,19 @@ public final class SampleJournals {
                 new CommandEnvelope(
                         "beijing/uid-1", new NodeCommand.Take(relayed(1, 2), RECEIVED)));
         harness.authority.settle();
+        var index =
+                List.of(
+                        UnsignedRecord.of(
+                                PolicyIndex.SCOPE,
+                                PolicyIndex.subject("beijing"),
+                                new PolicyIndex(true, false, 1, new TreeMap<>())));
+        for (var command :
+                List.of(
+                        new PolicyCommand.Commit(1, 0, List.of(), index, List.of()),
+                        new PolicyCommand.Stage(1, index))) {
+            harness.authority.send(new CommandEnvelope(PolicyEntityIds.SNAPSHOT, command));
+            harness.authority.settle();
+        }
         return harness.authority;
     }
 

@@ -36,6 +36,7 @@ import picocli.CommandLine.Spec;
         footer = {
             "  selvedge history edge1",
             "  selvedge history edge1 edge2 --since 2h --follow",
+            "  selvedge history network-policies",
             "  selvedge history default/shop -n 20 -o json"
         })
 final class HistoryCommand implements Callable<Integer> {
@@ -49,7 +50,8 @@ final class HistoryCommand implements Callable<Integer> {
             paramLabel = "NAME",
             description =
                     "Name of a node, Community or remote cluster, or NAMESPACE/SERVICE. For a"
-                            + " tunnel, give the names of both nodes.")
+                            + " tunnel, give the names of both nodes. For network policies, give"
+                            + " the name of a policy, or network-policies for all.")
     private List<String> names = List.of();
 
     @Option(
@@ -57,7 +59,7 @@ final class HistoryCommand implements Callable<Integer> {
             paramLabel = "KIND",
             description =
                     "Kind of object, if the name is ambiguous: node, tunnel,"
-                            + " service, community, cluster or membership.")
+                            + " service, community, cluster, membership or policy.")
     private @Nullable String kind;
 
     @Option(

@@ -272,7 +272,7 @@ public final class AuditApi {
                 .orElseThrow(() ->
                         new IllegalArgumentException(
                                 ("unknown kind '%s': use node, tunnel, service,"
-                                                + " community, cluster or membership")
+                                                + " community, cluster, membership or policy")
                                         .formatted(text)));
     }
 }

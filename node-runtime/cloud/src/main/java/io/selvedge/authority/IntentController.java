@@ -28,6 +28,7 @@ import io.selvedge.intent.manifest.EffectiveIntentBuilder;
 import io.selvedge.intent.manifest.HostResolver;
 import io.selvedge.kube.status.ClusterSetStatus;
 import io.selvedge.kube.status.KubeStatusWriter;
+import io.selvedge.model.Backoff;
 import io.selvedge.model.ClusterSetIntent;
 import io.selvedge.model.Intent;
 import io.selvedge.model.RecordType;
@@ -39,6 +40,7 @@ import io.selvedge.replication.record.SignedRecord;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -96,6 +98,14 @@ final class IntentController implements AutoCloseable {
     private volatile DerivedServiceAllocator.Request derivedRequest =
             DerivedServiceAllocator.Request.UNKNOWN;
     private long outagesDue = Long.MAX_VALUE;
+    private long policiesDue = Long.MAX_VALUE;
+    private long policiesSuspendedUntil;
+    private Backoff policyBackoff = Backoff.between(RETRY_DELAY, Duration.ofSeconds(30));
+    private Set<String> policyProblems = Set.of();
+
+    /** Whether the source has delivered objects whose policy records are not all published. */
+    private boolean policiesUnpublished;
+
     private Set<String> unknownNodes = Set.of();
     private final String sourceName;
     private final EffectiveIntentBuilder effectiveIntent;
@@ -397,16 +407,20 @@ final class IntentController implements AutoCloseable {
         reportProgress(problems, unfulfilled, clusterSetProblems);
         lossCheck.run();
         var planned = withClusterSet(registered.withoutRevoked(withOutages(desired)));
-        unfulfilled =
-                reconciler.reconcile(
-                        new IntentReconciler.DesiredState(
-                                planned,
-                                registered.byNode(),
-                                registered.revoked(),
-                                reservedCidrs.withRoutes(UsedHostPrefixes.read())));
+        var state =
+                new IntentReconciler.DesiredState(
+                        planned,
+                        registered.byNode(),
+                        registered.revoked(),
+                        reservedCidrs.withRoutes(UsedHostPrefixes.read()));
+        unfulfilled = reconciler.reconcile(state);
+        boolean policiesDelivered = reconcilePolicies(state);
+        unfulfilled.addAll(policyProblems);
         nodeProblems = objects.nodeProblems(desired, registered.byNode().keySet());
-        deliveredHash = acceptedHash;
-        deliveredId = pendingId;
+        if (policiesDelivered) {
+            deliveredHash = acceptedHash;
+            deliveredId = pendingId;
+        }
         if (status != null) {
             status.updateRejections(unfulfilled);
             status.updateNodeWarnings(nodeProblems);
@@ -414,6 +428,45 @@ final class IntentController implements AutoCloseable {
         addNodeProblems();
         problems.addAll(derivedServices.problems());
         reportProgress(problems, unfulfilled, clusterSetProblems);
+    }
+
+    /**
+     * Publishes the records of network policies, and returns whether the policies are published. A
+     * failure does not fail the reconciliation, because the entities for policies do not respond
+     * while the oldest cloud node runs a release without them.
+     */
+    private boolean reconcilePolicies(IntentReconciler.DesiredState state)
+            throws InterruptedException {
+        if (uptimeMillis() < policiesSuspendedUntil) {
+            policiesDue = policiesSuspendedUntil;
+            return false;
+        }
+        try {
+            boolean outdated =
+                    !policiesUnpublished && declared instanceof DeclaredObjects.Unreadable;
+            var result = reconciler.reconcilePolicies(state, outdated, Instant.now());
+            var retryAfter = result.retryAfter();
+            if (retryAfter == null) {
+                policiesUnpublished = false;
+            } else {
+                policiesDue = uptimeMillis() + retryAfter.toMillis();
+            }
+            policyBackoff = policyBackoff.reset();
+            policyProblems = result.problems();
+            return result.delivered();
+        } catch (IntentReconciler.NoReplyException failure) {
+            LOG.info("failed to publish the network policies, retrying: {}", failure.getMessage());
+            policyProblems =
+                    Set.of(
+                            "network policies are not published because the authority does not"
+                                    + " respond; check its journal, and that all cloud nodes run"
+                                    + " this release");
+            lossCheck.invalidate();
+            policiesSuspendedUntil = uptimeMillis() + policyBackoff.pause().toMillis();
+            policiesDue = policiesSuspendedUntil;
+            policyBackoff = policyBackoff.doubled();
+            return false;
+        }
     }
 
     /**
@@ -482,7 +535,8 @@ final class IntentController implements AutoCloseable {
     }
 
     private Duration nextRunDelay() {
-        long millis = outagesDue - uptimeMillis();
+        long millis = Math.min(outagesDue, policiesDue) - uptimeMillis();
+        policiesDue = Long.MAX_VALUE;
         outagesDue = Long.MAX_VALUE;
         return Duration.ofMillis(Math.clamp(millis, 0, RESYNC_INTERVAL.toMillis()));
     }
@@ -541,6 +595,7 @@ final class IntentController implements AutoCloseable {
         var reading = immutableFields.check(effectiveIntent.update(sourceName, checked));
         if (reading instanceof IntentResult.Loaded) {
             acceptedSnapshot = whole;
+            policiesUnpublished = true;
         }
         unprocessed.compareAndSet(whole, null);
         if (status != null) {

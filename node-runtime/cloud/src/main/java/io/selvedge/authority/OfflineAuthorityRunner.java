@@ -22,13 +22,17 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Payload.TrustBundle;
+import io.selvedge.model.PolicyIntent;
+import io.selvedge.model.RecordType;
 import io.selvedge.model.Role;
+import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.SignedRecords;
 import java.io.IOException;
 import java.security.SecureRandom;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -43,6 +47,12 @@ import java.util.TreeSet;
 public final class OfflineAuthorityRunner {
     /** The name under which offline enrollment registers as a user of the journal. */
     private static final String JOURNAL_USER = "enrolment";
+
+    /**
+     * The maximum size of the policy records in an enrollment. Above it, a node receives only the
+     * index, from which it learns that it must wait for the policies.
+     */
+    private static final int MAX_POLICY_BYTES = 256 * 1024;
 
     private OfflineAuthorityRunner() {}
 
@@ -75,6 +85,21 @@ public final class OfflineAuthorityRunner {
     public static Result run(
             AuthorityDirectories directories, JournalSettings journal, SortedSet<Cidr> localRoutes)
             throws IOException {
+        return run(directories, journal, localRoutes, true);
+    }
+
+    /**
+     * Reconciles the journal like the other overload.
+     *
+     * @param hasPolicies false if the manifests are an excerpt without the fabric's network
+     *     policies, which must not be published as an empty set of policies
+     */
+    public static Result run(
+            AuthorityDirectories directories,
+            JournalSettings journal,
+            SortedSet<Cidr> localRoutes,
+            boolean hasPolicies)
+            throws IOException {
         var registrations = new RegistrationStore(directories.registrations()).read();
         return switch (new ManifestDirectory(directories.intent()).read()) {
             case IntentResult.Rejected(var errors) -> new Result.Rejected(errors);
@@ -85,7 +110,10 @@ public final class OfflineAuthorityRunner {
                                 directories,
                                 journal,
                                 new DesiredState(
-                                        registrations.withoutRevoked(intent),
+                                        registrations.withoutRevoked(
+                                                hasPolicies
+                                                        ? intent
+                                                        : intent.withPolicies(PolicyIntent.UNKNOWN)),
                                         registrations.byNode(),
                                         new ReservedCidrs(good).withRoutes(localRoutes)),
                                 registrations.problems());
@@ -110,7 +138,10 @@ public final class OfflineAuthorityRunner {
             var reconciler = new IntentReconciler(entities, cluster, new SecureRandom());
             var all = new ArrayList<>(problems);
             all.addAll(reconciler.reconcile(desired));
-            return new Result.Enrolled(reconciler.published(), all);
+            all.addAll(reconciler.reconcilePolicies(desired, false, Instant.now()).problems());
+            var published = new ArrayList<>(reconciler.published());
+            published.addAll(reconciler.publishedPolicies());
+            return new Result.Enrolled(published, all);
         } catch (JournalException | IntentReconciler.NoReplyException failure) {
             throw new IOException(failure.getMessage(), failure);
         } catch (InterruptedException stopped) {
@@ -121,14 +152,43 @@ public final class OfflineAuthorityRunner {
 
     /**
      * Selects the records that a node needs for its first start: the trust bundle, the fabric
-     * settings, its own grant, and the grants of connectors and cloud nodes.
+     * settings, its own grant, the grants of connectors and cloud nodes, and the records with which
+     * it enforces network policies before it has reached another node.
      */
     public static List<SignedRecord> recordsFor(String node, Collection<SignedRecord> published) {
         var connectors = new TreeSet<Subject>();
         for (var settings : SignedRecords.payloads(published, FabricSettings.class)) {
             connectors.addAll(settings.connectors().keySet());
         }
-        return published.stream().filter(record -> isNeededBy(record, node, connectors)).toList();
+        var records =
+                new ArrayList<>(
+                        published.stream()
+                                .filter(record -> isNeededBy(record, node, connectors))
+                                .toList());
+        var ownScopes =
+                SignedRecords.decoded(records).stream()
+                        .filter(record ->
+                                record.payload() instanceof NodeGrant grant
+                                        && grant.name().equals(node))
+                        .map(record -> record.header().scope())
+                        .toList();
+        var policies =
+                SignedRecords.newest(
+                        published.stream()
+                                .filter(record -> isPolicyRecordFor(record, ownScopes))
+                                .toList());
+        boolean fit = policies.stream().mapToLong(SignedRecord::size).sum() <= MAX_POLICY_BYTES;
+        policies.stream()
+                .filter(record -> fit || record.slot().type().equals(RecordType.POLICY_INDEX))
+                .forEach(records::add);
+        return List.copyOf(records);
+    }
+
+    private static boolean isPolicyRecordFor(SignedRecord record, List<Scope> ownScopes) {
+        var type = record.slot().type();
+        return type.equals(RecordType.POLICY_INDEX)
+                || type.equals(RecordType.POLICY_BUCKET)
+                || (type.equals(RecordType.NODE_PODS) && ownScopes.contains(record.scope()));
     }
 
     private static boolean isNeededBy(

@@ -22,9 +22,16 @@ import java.util.function.Predicate;
  * no cloud node is running the authority.
  *
  * @param localRoutes the prefixes already in use, which the fabric CIDR must not overlap
+ * @param hasPolicies whether the manifests include the fabric's network policies
  */
-public record OfflineGrantAwaiter(JournalSettings journal, SortedSet<Cidr> localRoutes)
+public record OfflineGrantAwaiter(
+        JournalSettings journal, SortedSet<Cidr> localRoutes, boolean hasPolicies)
         implements GrantAwaiter {
+    /** Creates an awaiter for manifests that describe the whole fabric. */
+    public OfflineGrantAwaiter(JournalSettings journal, SortedSet<Cidr> localRoutes) {
+        this(journal, localRoutes, true);
+    }
+
     @Override
     public Published await(
             AuthorityDirectories directories, Predicate<List<SignedRecord>> isComplete)
@@ -49,7 +56,7 @@ public record OfflineGrantAwaiter(JournalSettings journal, SortedSet<Cidr> local
 
     private Result runOnce(AuthorityDirectories directories) throws IOException {
         try {
-            return OfflineAuthorityRunner.run(directories, journal, localRoutes);
+            return OfflineAuthorityRunner.run(directories, journal, localRoutes, hasPolicies);
         } catch (IOException failure) {
             if (failure.getCause() instanceof JournalException cause && cause.isInUse()) {
                 throw new IOException(

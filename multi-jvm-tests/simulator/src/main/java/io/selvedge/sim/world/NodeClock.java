@@ -11,7 +11,7 @@ import java.time.InstantSource;
  * can only drift.
  */
 public final class NodeClock implements InstantSource {
-    private static final long START_EPOCH_MILLIS = 1_767_225_600_000L;
+    static final long START_EPOCH_MILLIS = 1_767_225_600_000L;
 
     private final VirtualTimeScheduler timeline;
     private long base;

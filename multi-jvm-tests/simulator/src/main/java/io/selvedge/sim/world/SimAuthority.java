@@ -13,11 +13,14 @@ import io.selvedge.model.Intent.CommunityIntent;
 import io.selvedge.model.Intent.FabricIntent;
 import io.selvedge.model.Intent.NodeIntent;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.PolicyIntent;
 import io.selvedge.model.RecordSlot;
 import io.selvedge.model.Role;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.sim.net.SimUnderlay;
 import io.selvedge.sim.scenario.Scenario;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -26,6 +29,7 @@ import java.util.SortedSet;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -55,6 +59,7 @@ public final class SimAuthority {
     private final SortedMap<String, List<IpAddress>> connectors = new TreeMap<>();
     private FabricIntent fabric;
     private SortedMap<String, Intent.ServiceIntent> services = new TreeMap<>();
+    private PolicyIntent policies = PolicyIntent.EMPTY;
     private int eventsRead;
 
     SimAuthority(
@@ -173,6 +178,11 @@ public final class SimAuthority {
         return changed;
     }
 
+    /** Sets the desired network policies and pods. */
+    void setPolicies(PolicyIntent desired) {
+        policies = desired;
+    }
+
     /** Returns whether a node is still part of the desired state. */
     public boolean isDesired(int node) {
         return nodes.containsKey(name(node));
@@ -201,16 +211,23 @@ public final class SimAuthority {
                 desired.put("c" + i, new CommunityIntent("c" + i, members));
             }
         }
-        return new Intent(fabric, nodes, desired, services);
+        return new Intent(fabric, nodes, desired, services).withPolicies(policies);
     }
 
     /**
      * Passes a desired state to the authority and returns the records that it has signed since the
      * previous call.
+     *
+     * @param retry receives the delay after which deferred policy records must be reconciled
      */
-    List<SignedRecord> reconcile(Intent intent) {
+    List<SignedRecord> reconcile(Intent intent, Instant now, Consumer<Duration> retry) {
         try {
-            reconciler.reconcile(new IntentReconciler.DesiredState(intent, keys, new TreeSet<>()));
+            var desired = new IntentReconciler.DesiredState(intent, keys, new TreeSet<>());
+            reconciler.reconcile(desired);
+            var retryAfter = reconciler.reconcilePolicies(desired, false, now).retryAfter();
+            if (retryAfter != null) {
+                retry.accept(retryAfter);
+            }
         } catch (IntentReconciler.NoReplyException journalFailure) {
             // Records that were signed before the journal failed are still published.
         } catch (InterruptedException unexpected) {

@@ -16,6 +16,8 @@ import io.selvedge.model.Scope;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.Signer;
 import io.selvedge.replication.trust.View;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.SortedSet;
@@ -44,6 +46,7 @@ public final class SimCluster {
     private JoinStep joinStep = JoinStep.NONE;
     private @Nullable Intent reconciled;
     private long notifiesHostUntil;
+    private boolean retryScheduled;
     private boolean joined;
     private boolean claimsHostCidr;
 
@@ -129,7 +132,7 @@ public final class SimCluster {
     }
 
     void start() {
-        authority.reconcile(authority.intent());
+        authority.reconcile(authority.intent(), now(), this::retryLater);
         if (world.clusters().size() > 1) {
             world.timeline().after(POLL_MILLIS, this::poll);
         }
@@ -186,9 +189,26 @@ public final class SimCluster {
             return List.of();
         }
         reconciled = intent;
-        var published = authority.reconcile(intent);
+        var published = authority.reconcile(intent, now(), this::retryLater);
         world.observer().onAuthorityUpdated();
         return published;
+    }
+
+    private Instant now() {
+        return Instant.ofEpochMilli(NodeClock.START_EPOCH_MILLIS + world.timeline().now());
+    }
+
+    private void retryLater(Duration delay) {
+        if (!retryScheduled) {
+            retryScheduled = true;
+            world.timeline()
+                    .after(
+                            delay.toMillis(),
+                            () -> {
+                                retryScheduled = false;
+                                intentChanged();
+                            });
+        }
     }
 
     private void poll() {

@@ -1,0 +1,324 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.actors.behavior;
+
+import io.selvedge.actors.behavior.IntentReconciler.DesiredState;
+import io.selvedge.actors.behavior.IntentReconciler.NoReplyException;
+import io.selvedge.actors.behavior.PolicyEntityWriter.Desired;
+import io.selvedge.actors.entity.EntityId;
+import io.selvedge.actors.entity.IntentVersion;
+import io.selvedge.actors.entity.PolicyEntityIds;
+import io.selvedge.actors.fabric.FabricMemberIndex;
+import io.selvedge.actors.policy.PolicyEntity;
+import io.selvedge.actors.policy.UnsignedRecord;
+import io.selvedge.actors.publication.PublicationState;
+import io.selvedge.model.Bytes;
+import io.selvedge.model.CloudNetwork;
+import io.selvedge.model.Intent;
+import io.selvedge.model.NetworkPolicy;
+import io.selvedge.model.PodIdentity;
+import io.selvedge.model.PolicyBucket;
+import io.selvedge.model.PolicyIndex;
+import io.selvedge.model.PolicyIntent;
+import io.selvedge.model.RecordType;
+import io.selvedge.model.Role;
+import io.selvedge.model.Scope;
+import io.selvedge.model.Subject;
+import io.selvedge.ratelimit.TokenBucket;
+import io.selvedge.ratelimit.TokenBucketRate;
+import io.selvedge.replication.policy.PolicyPacker;
+import io.selvedge.replication.record.Sha256;
+import io.selvedge.wire.PolicyCodec;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Publishes the policy snapshot and then the pods of each node, and journals the changes of
+ * policies for the audit log. Not thread-safe.
+ *
+ * <p>Snapshots are rate-limited, so that a slow node can receive all parts of a snapshot before the
+ * next snapshot replaces them. A deferred snapshot is never queued: the caller calls again with its
+ * latest desired state.
+ *
+ * <p>Several cloud nodes may run a reconciler. Each writes when its own desired state changes, and
+ * compares the entities with that state once per {@link #VERIFY_INTERVAL}.
+ */
+public final class PolicyReconciler {
+    /** The rate of snapshots that change policies, namespaces or the switch. */
+    private static final TokenBucketRate RULE_RATE = new TokenBucketRate(1, 1, 20);
+
+    /** The rate of snapshots that change only cloud pods. */
+    private static final TokenBucketRate POD_RATE = new TokenBucketRate(1, 2, 5);
+
+    /** Slightly less than the minute after which the authority reconciles without a change. */
+    private static final Duration VERIFY_INTERVAL = Duration.ofSeconds(55);
+
+    private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
+    private static final Bytes ENABLED = Bytes.ofLongs(1);
+
+    private final EntityClient entities;
+    private final PolicyPacker packer = new PolicyPacker();
+    private final TokenBucket ruleChanges = new TokenBucket(RULE_RATE, Instant.EPOCH);
+    private final TokenBucket podChanges = new TokenBucket(POD_RATE, Instant.EPOCH);
+    private final Map<EntityId, Written> writtenGroups = new HashMap<>();
+    private PolicyPacker.@Nullable Packed writtenSnapshot;
+    private @Nullable Rules writtenRules;
+    private @Nullable Rules auditedRules;
+    private long epoch;
+    private Instant verifiedAt = Instant.EPOCH;
+
+    /** The nodes that were removed from the fabric, and have not been granted again. */
+    private final Set<Subject> removed = new HashSet<>();
+
+    /**
+     * The nodes that returned to the fabric, whose pods are signed again at the next verification.
+     * A node discards these records if they arrive before the roster that lists the new grant.
+     */
+    private final Set<Subject> returned = new HashSet<>();
+
+    private final Set<Subject> resigned = new HashSet<>();
+
+    /**
+     * The result of one reconciliation.
+     *
+     * @param delivered whether the policies of the desired state are published
+     * @param retryAfter the time after which the caller must reconcile again, or null if no work
+     *     remains
+     */
+    public record Result(
+            SortedSet<String> problems, boolean delivered, @Nullable Duration retryAfter) {}
+
+    /** The parts of a snapshot that a node must know before it learns of a new pod. */
+    private record Rules(
+            boolean enabled,
+            boolean listsAllPods,
+            Map<String, NetworkPolicy> policies,
+            Map<String, SortedMap<String, String>> namespaces) {}
+
+    /**
+     * The desired state of one entity that publishes pods.
+     *
+     * @param undecided the record keys of the nodes that only other cloud nodes know so far
+     */
+    private record Group(SortedMap<Subject, Map<String, PodIdentity>> pods, Set<String> undecided) {}
+
+    private record Written(Group group, Set<String> problems) {}
+
+    PolicyReconciler(EntityClient entities) {
+        this.entities = entities;
+    }
+
+    Result reconcile(
+            DesiredState desired, FabricMemberIndex directory, boolean outdated, Instant now)
+            throws NoReplyException, InterruptedException {
+        var problems = new TreeSet<String>();
+        var intent = desired.intent().policies();
+        if (intent.unknown() || directory.mandate().equals(IntentVersion.NONE)) {
+            return new Result(problems, true, null);
+        }
+        if (epoch != directory.mandate().epoch()
+                || Duration.between(verifiedAt, now).abs().compareTo(VERIFY_INTERVAL) >= 0) {
+            epoch = directory.mandate().epoch();
+            verifiedAt = now;
+            resigned.addAll(returned);
+            returned.clear();
+            forgetWritten();
+        }
+        var writer = new PolicyEntityWriter(entities, epoch);
+        var rules =
+                new Rules(
+                        intent.enabled(),
+                        intent.listsAllPods(),
+                        intent.policies(),
+                        intent.namespaces());
+        var packed = packer.pack(intent, cloudNodes(desired.intent()));
+        Duration retryAfter = null;
+        if (!packed.equals(writtenSnapshot)) {
+            boolean onlyPods = rules.equals(writtenRules);
+            var limit = onlyPods ? podChanges : ruleChanges;
+            if (outdated || limit.tryTakeWhole(now)) {
+                writtenSnapshot = null;
+                writtenRules = null;
+                var snapshot = snapshot(directory.cluster(), packed, now);
+                if (!writer.write(
+                        PolicyEntityIds.SNAPSHOT,
+                        keys -> outdated && !keys.isEmpty() ? Desired.UNCHANGED : snapshot,
+                        problems)) {
+                    return new Result(problems, false, RETRY_DELAY);
+                }
+                writtenSnapshot = packed;
+                writtenRules = rules;
+            } else {
+                retryAfter = Duration.ofMillis(limit.millisUntil(1, now));
+                if (!onlyPods) {
+                    return new Result(problems, false, retryAfter);
+                }
+            }
+        }
+        try {
+            if (!writeGroups(writer, groups(desired, directory), outdated, problems)) {
+                retryAfter = RETRY_DELAY;
+            }
+            if (!outdated && !rules.equals(auditedRules)) {
+                auditedRules = null;
+                writer.audit(auditDigests(intent), intent.enabled());
+                auditedRules = rules;
+            }
+        } finally {
+            if (outdated) {
+                forgetWritten();
+            }
+        }
+        return new Result(problems, true, retryAfter);
+    }
+
+    /** Makes the next reconciliation compare all entities with the desired state. */
+    void forgetWritten() {
+        writtenSnapshot = null;
+        auditedRules = null;
+        writtenGroups.clear();
+    }
+
+    private static Set<String> cloudNodes(Intent intent) {
+        var names = new HashSet<String>();
+        intent.nodes()
+                .forEach((name, node) -> {
+                    if (!node.roles().contains(Role.EDGE)) {
+                        names.add(name);
+                    }
+                });
+        return names;
+    }
+
+    private static Desired snapshot(String cluster, PolicyPacker.Packed packed, Instant now) {
+        var records = new ArrayList<UnsignedRecord>();
+        for (var bucket : packed.buckets().values()) {
+            records.add(UnsignedRecord.of(bucket.scope(), bucket.subject(cluster), bucket));
+        }
+        records.add(
+                UnsignedRecord.of(PolicyIndex.SCOPE, PolicyIndex.subject(cluster), packed.index())
+                        .stamped(packed.index().at(now.getEpochSecond())));
+        return new Desired(records, _ -> false, Set.of());
+    }
+
+    /** Returns the desired state of each entity that publishes pods or may have published any. */
+    private SortedMap<EntityId, Group> groups(DesiredState desired, FabricMemberIndex directory) {
+        var intent = desired.intent();
+        var cloud = Objects.requireNonNullElse(intent.fabric().cloud(), CloudNetwork.NONE);
+        var groups = new TreeMap<EntityId, Group>();
+        directory
+                .members()
+                .forEach((name, member) -> {
+                    var subject = new Subject(directory.cluster(), member.uid());
+                    var group =
+                            groups.computeIfAbsent(
+                                    PolicyEntityIds.podsOf(subject),
+                                    _ -> new Group(new TreeMap<>(), new HashSet<>()));
+                    var node = intent.nodes().get(name);
+                    if (!member.wanted()) {
+                        removed.add(subject);
+                    } else if (node == null || !desired.keys().containsKey(name)) {
+                        group.undecided().add(key(subject));
+                    } else if (intent.policies().enabled()
+                            && (node.roles().contains(Role.EDGE)
+                                    || cloud.cni() == CloudNetwork.Cni.SELVEDGE)) {
+                        var pods = intent.policies().podsByNode();
+                        group.pods()
+                                .put(subject, pods.getOrDefault(name, Collections.emptySortedMap()));
+                        if (removed.remove(subject)) {
+                            returned.add(subject);
+                        }
+                    }
+                });
+        return groups;
+    }
+
+    /** Returns whether all entities have the desired records. */
+    private boolean writeGroups(
+            PolicyEntityWriter writer,
+            SortedMap<EntityId, Group> groups,
+            boolean outdated,
+            Set<String> problems)
+            throws NoReplyException, InterruptedException {
+        if (writtenGroups.isEmpty()) {
+            writer.start(groups.keySet());
+        }
+        boolean complete = true;
+        for (var entry : groups.entrySet()) {
+            var group = entry.getValue();
+            var written = writtenGroups.remove(entry.getKey());
+            if (written == null || !written.group().equals(group)) {
+                var own = new TreeSet<String>();
+                written = new Written(group, own);
+                if (!writer.write(entry.getKey(), keys -> pods(group, keys, outdated, own), own)) {
+                    problems.addAll(own);
+                    complete = false;
+                    continue;
+                }
+                resigned.removeIf(group.pods()::containsKey);
+            }
+            writtenGroups.put(entry.getKey(), written);
+            problems.addAll(written.problems());
+        }
+        return complete;
+    }
+
+    private Desired pods(Group group, Set<String> keys, boolean outdated, Set<String> problems) {
+        var records = new ArrayList<UnsignedRecord>();
+        var again = new HashSet<String>();
+        group.pods()
+                .forEach((node, pods) -> {
+                    if (outdated && keys.contains(key(node))) {
+                        return;
+                    }
+                    // The first part is published last, because it states the number of parts.
+                    for (var part : PolicyPacker.nodePods(pods, problems::add).reversed()) {
+                        records.add(
+                                UnsignedRecord.of(new Scope.OfNode(node), part.subject(node), part));
+                        if (resigned.contains(node)) {
+                            again.add(records.getLast().key());
+                        }
+                    }
+                });
+        return new Desired(
+                records,
+                key -> outdated || group.undecided().contains(key.replaceFirst("#\\d+$", "")),
+                again);
+    }
+
+    /** Returns the key of the first record with the pods of a node. */
+    private static String key(Subject node) {
+        return PublicationState.key(RecordType.NODE_PODS, node);
+    }
+
+    /** Returns the digests of the switch and, while it is on, of the policies, by title. */
+    private static Map<String, Bytes> auditDigests(PolicyIntent intent) {
+        var digests = new HashMap<String, Bytes>();
+        digests.put(PolicyEntity.ENFORCEMENT, intent.enabled() ? ENABLED : Bytes.EMPTY);
+        if (intent.enabled()) {
+            intent.policies()
+                    .forEach((id, policy) -> {
+                        var kind =
+                                policy.tier() == NetworkPolicy.Tier.NAMESPACE
+                                        ? "NetworkPolicy "
+                                        : "ClusterNetworkPolicy ";
+                        var content =
+                                new PolicyBucket.Content(Map.of(id, policy), Map.of(), Map.of());
+                        digests.put(kind + id, Sha256.of(Bytes.of(PolicyCodec.encode(content))));
+                    });
+        }
+        return digests;
+    }
+}
