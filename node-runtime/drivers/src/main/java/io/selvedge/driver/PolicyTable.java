@@ -2,12 +2,14 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver;
 
+import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.policy.PolicyChange;
 import io.selvedge.plan.policy.PolicyResource;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Manages the host rules that enforce network policies. The rules remain in effect while the node
@@ -18,8 +20,26 @@ import java.util.Map;
  * caller must resynchronize with {@link #sync}.
  */
 public interface PolicyTable extends AutoCloseable {
-    /** Makes the host enforce exactly these resources on the pods of the bridge. */
-    int sync(String bridge, Collection<PolicyResource> all) throws IOException;
+    /**
+     * Makes the host enforce exactly these resources on the pods of the bridge, and close all ports
+     * at boot. The port of the probe pod is always open.
+     *
+     * @param podCidrs all pod CIDRs of this node
+     */
+    int sync(String bridge, Collection<Cidr> podCidrs, Collection<PolicyResource> all)
+            throws IOException;
+
+    /** Closes all ports, now and at boot. Does not change rules that are already installed. */
+    void closePorts(String bridge, Collection<Cidr> podCidrs) throws IOException;
+
+    /** Returns whether ports were closed since the last {@link #remove}, even before a reboot. */
+    boolean isEnforcing();
+
+    /** Returns true only if no other program has changed the rules since the last {@link #sync}. */
+    boolean isUntouched() throws IOException;
+
+    /** Describes a missing kernel feature and its remedy, or returns null if none is missing. */
+    @Nullable String problem();
 
     /** Applies a change without reading the current rules. */
     int change(PolicyChange change) throws IOException;
