@@ -36,6 +36,7 @@ public final class Netlink implements AutoCloseable {
     private static final int AF_NETLINK = 16;
     private static final int SOCK_RAW = 3;
     private static final int SOCK_CLOEXEC = 0x80000;
+    private static final int NETLINK_ROUTE = 0;
     private static final int NETLINK_NETFILTER = 12;
     private static final int SOL_SOCKET = 1;
     private static final int SO_SNDBUFFORCE = 32;
@@ -79,6 +80,7 @@ public final class Netlink implements AutoCloseable {
     /** Signals that the kernel rejected a netlink request with an error number. */
     public static final class RejectedException extends IOException {
         private static final int ENOENT = 2;
+        private static final int ENODEV = 19;
 
         private final int errno;
 
@@ -87,9 +89,9 @@ public final class Netlink implements AutoCloseable {
             this.errno = errno;
         }
 
-        /** Returns whether the request failed because the object does not exist (ENOENT). */
+        /** Returns whether the request failed because the object or device does not exist. */
         public boolean isNotFound() {
-            return errno == ENOENT;
+            return errno == ENOENT || errno == ENODEV;
         }
     }
 
@@ -99,7 +101,16 @@ public final class Netlink implements AutoCloseable {
      * @param groups the bit mask of multicast groups to subscribe to, or 0 for none
      */
     public Netlink(int groups) throws IOException {
-        socket = call("socket", AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_NETFILTER, 0, 0);
+        this(NETLINK_NETFILTER, groups);
+    }
+
+    /** Opens an rtnetlink(7) socket, which supports only {@link #execute}. */
+    public static Netlink routing() throws IOException {
+        return new Netlink(NETLINK_ROUTE, 0);
+    }
+
+    private Netlink(int protocol, int groups) throws IOException {
+        socket = call("socket", AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, protocol, 0, 0);
         buffer.putShort(0, (short) AF_NETLINK).putInt(8, groups).putInt(ADDRESS_SIZE, ADDRESS_SIZE);
         if (socket < 0
                 || call("bind", socket, memory.address(), ADDRESS_SIZE, 0, 0) < 0

@@ -65,6 +65,11 @@ public record NetlinkMessage(int type, ByteBuffer header, ByteBuffer body) {
         return (header.getChar(6) & NLM_F_DUMP_INTR) != 0;
     }
 
+    /** Returns this message without the first bytes of its body, which belong to a long header. */
+    public NetlinkMessage skip(int bytes) {
+        return new NetlinkMessage(type, header, slice(body, bytes, body.limit() - bytes));
+    }
+
     /** Returns the attributes nested directly in this message or attribute. */
     public List<NetlinkMessage> attributes() {
         var all = new ArrayList<NetlinkMessage>();

@@ -6,6 +6,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
+import java.util.Arrays;
 import java.util.Deque;
 
 /** Builds a sequence of netfilter netlink messages in one buffer. Not thread-safe. */
@@ -47,6 +48,23 @@ public final class NetlinkRequest {
     public NetlinkRequest acknowledged() {
         bytes.putShort(message + 6, (short) (bytes.getShort(message + 6) | ACK));
         return this;
+    }
+
+    /** Appends to the header of the current message, which must have no attributes yet. */
+    public NetlinkRequest extendHeader(byte[] fields) {
+        ensureCapacity(fields.length);
+        bytes.put(fields);
+        return updateLength();
+    }
+
+    /** Returns the encoded attributes of the current message, for use with {@link #nested}. */
+    public byte[] attributes() {
+        return Arrays.copyOfRange(array(), message + NetlinkMessage.HEADER_SIZE, size());
+    }
+
+    /** Adds a 32-bit attribute in big-endian byte order, which netfilter uses. */
+    public NetlinkRequest number(int attribute, int value) {
+        return put(attribute, ByteBuffer.allocate(Integer.BYTES).putInt(value).array());
     }
 
     public NetlinkRequest text(int attribute, String value) {

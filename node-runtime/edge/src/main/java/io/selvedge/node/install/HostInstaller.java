@@ -23,6 +23,7 @@ import io.selvedge.driver.nft.NftPacketLossAlarm;
 import io.selvedge.driver.nft.NftPacketTracer;
 import io.selvedge.driver.nft.NftStuckFlows;
 import io.selvedge.driver.nft.TunnelPolicer;
+import io.selvedge.driver.nft.policy.NftPolicyTable;
 import io.selvedge.driver.nft.service.DnsFallbackTable;
 import io.selvedge.driver.nft.service.DnsNatTable;
 import io.selvedge.driver.nft.service.NftServiceTable;
@@ -139,6 +140,10 @@ public final class HostInstaller {
                         TunnelPolicer.TABLE)) {
             host.attempt(Map.of(), "", List.of("nft", "delete table " + table));
         }
+        for (var table : NftPolicyTable.TABLES) {
+            host.attempt(Map.of(), "", List.of("nft", "delete table " + table));
+        }
+        delete(data.resolve(NftPolicyTable.BOOT_FILE));
         if (toFabEdge && fabEdge(settings).isAdopted()) {
             fabEdge(settings).restore();
         }

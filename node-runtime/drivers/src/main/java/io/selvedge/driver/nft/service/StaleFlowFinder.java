@@ -3,9 +3,9 @@
 package io.selvedge.driver.nft.service;
 
 import io.selvedge.driver.CommandRunner;
+import io.selvedge.driver.netlink.Conntrack;
 import io.selvedge.driver.netlink.Netlink;
 import io.selvedge.driver.netlink.NetlinkMessage;
-import io.selvedge.driver.netlink.NetlinkRequest;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.FabricDns;
@@ -36,12 +36,6 @@ import org.jspecify.annotations.Nullable;
  * client continues to send.
  */
 final class StaleFlowFinder {
-    private static final int CT_GET = 1 << 8 | 1;
-    private static final int CT_DELETE = 1 << 8 | 2;
-    private static final int ORIGINAL = 1;
-    private static final int REPLY = 2;
-    private static final int ZONE = 18;
-
     private final ServiceRulesNodeConfig baseConfig;
     private final Map<MatchKey, Set<Backend>> flows = new HashMap<>();
     private final Map<MatchKey, Set<Backend>> clients = new HashMap<>();
@@ -203,31 +197,11 @@ final class StaleFlowFinder {
         boolean nodePorts =
                 flows.keySet().stream().anyMatch(entry -> entry.kind() == Kind.NODE_PORT);
         var local = nodePorts ? localAddresses(commands) : Set.<IpAddress>of();
-        var deletions = new ArrayList<NetlinkRequest>();
-        netlink.execute(
-                new NetlinkRequest().message(CT_GET, NetlinkRequest.DUMP, 0, 0),
-                flow -> {
-                    var original = flow.get(ORIGINAL);
-                    if (original.get(2).get(1).number() == Protocol.UDP.number()
-                            && isStale(original, flow.get(REPLY), local)) {
-                        var deletion =
-                                new NetlinkRequest()
-                                        .message(CT_DELETE, NetlinkRequest.ACK, flow.family(), 0)
-                                        .nested(ORIGINAL, original.bytes());
-                        var zone = flow.get(ZONE).bytes();
-                        deletions.add(zone.length == 0 ? deletion : deletion.put(ZONE, zone));
-                    }
-                });
-        for (var deletion : deletions) {
-            try {
-                netlink.execute(deletion, _ -> {});
-            } catch (Netlink.RejectedException rejected) {
-                if (!rejected.isNotFound()) {
-                    throw rejected;
-                }
-            }
-        }
-        return deletions.size();
+        return Conntrack.delete(
+                netlink,
+                (original, reply) ->
+                        original.get(2).get(1).number() == Protocol.UDP.number()
+                                && isStale(original, reply, local));
     }
 
     /**

@@ -1,0 +1,371 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.driver.nft.policy;
+
+import io.selvedge.disk.AtomicFile;
+import io.selvedge.driver.CommandRunner;
+import io.selvedge.driver.PolicyTable;
+import io.selvedge.driver.netlink.Conntrack;
+import io.selvedge.driver.netlink.Netlink;
+import io.selvedge.driver.nft.policy.PolicyTableState.Element;
+import io.selvedge.driver.nft.policy.PolicyTableState.Family;
+import io.selvedge.file.BoundedFileReader;
+import io.selvedge.model.Bytes;
+import io.selvedge.model.Cidr;
+import io.selvedge.model.IpAddress;
+import io.selvedge.plan.policy.PolicyChange;
+import io.selvedge.plan.policy.PolicyResource;
+import io.selvedge.plan.policy.PolicyResource.OpenPort;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.EnumMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A {@link PolicyTable} implemented by two nftables tables named {@code selvedge-policy}. The table
+ * in family inet evaluates connections, and the table in family bridge is the port filter.
+ *
+ * <p>nft(8) writes the fixed rules. Every other change is one netlink transaction for both tables
+ * that contains only the difference.
+ */
+public final class NftPolicyTable implements PolicyTable {
+    public static final String NAME = "selvedge-policy";
+
+    /** The name of the file in the node's data directory that closes the ports at boot. */
+    public static final String BOOT_FILE = "boot-policy.nft";
+
+    /** The families and names of the tables, as nft(8) expects them. */
+    public static final List<String> TABLES = List.of("inet " + NAME, "bridge " + NAME);
+
+    private static final Path BRIDGE_NETFILTER = Path.of("/proc/sys/net/bridge");
+    private static final int MAX_BOOT_FILE_BYTES = 1 << 20;
+
+    private final CommandRunner commands;
+    private final Path bootFile;
+    private final Path bridgeNetfilter;
+    private final Netlink netlink;
+    private final PolicyNetlinkClient client;
+    private final PodBridgeClient podBridge;
+
+    /** The desired state, or null if a full synchronization is required before a change. */
+    private @Nullable PolicyTranslator translator;
+
+    private Map<Family, PolicyTableState> installed = Map.of();
+    private boolean hasPortFilter = true;
+    private boolean hasBridgeNetfilter = true;
+
+    /** The nftables generation number that is expected if no other program has made a change. */
+    private int generation;
+
+    /**
+     * Creates a policy table for the network namespace of the calling thread. The commands must run
+     * in the same namespace.
+     */
+    public NftPolicyTable(CommandRunner commands, Path dataDir) throws IOException {
+        this(commands, dataDir, BRIDGE_NETFILTER);
+    }
+
+    /** Creates a policy table that detects br_netfilter by the existence of the given path. */
+    NftPolicyTable(CommandRunner commands, Path dataDir, Path bridgeNetfilter) throws IOException {
+        this.commands = commands;
+        this.bootFile = dataDir.resolve(BOOT_FILE);
+        this.bridgeNetfilter = bridgeNetfilter;
+        this.netlink = new Netlink(0);
+        this.client = new PolicyNetlinkClient(netlink);
+        this.podBridge = new PodBridgeClient(Netlink.routing());
+    }
+
+    /**
+     * Returns the netlink port ID that the kernel reports as the sender of this object's changes.
+     * The rare changes of the fixed rules have another sender.
+     */
+    public int port() {
+        return netlink.port();
+    }
+
+    @Override
+    public int sync(String bridge, Collection<Cidr> podCidrs, Collection<PolicyResource> all)
+            throws IOException {
+        translator = null;
+        generation = netlink.generation();
+        int before = generation;
+        var found = new EnumMap<Family, PolicyTableState>(Family.class);
+        var fixed = install(bridge, podCidrs, (rules, family) -> found.put(family, repair(rules, family)));
+        var next = new PolicyTranslator(fixed);
+        var desired = next.apply(List.of(), all);
+        var inet = found.getOrDefault(Family.INET, new PolicyTableState()).sets();
+        var opened =
+                addresses(all).filter(address ->
+                        !inet.getOrDefault(address.isV6() ? "used6" : "used4", Set.of())
+                                .contains(Element.of(address.bytes())));
+        int operations = generation - before;
+        podBridge.prepare(bridge, opened.toList());
+        operations += write(found, withoutSenders(desired));
+        installed = desired;
+        operations += releaseMacAddresses();
+        writeBootFile(fixed);
+        translator = next;
+        return operations;
+    }
+
+    @Override
+    public void closePorts(String bridge, Collection<Cidr> podCidrs) throws IOException {
+        boolean exists = client.exists(Family.INET);
+        if (exists && isEnforcing()) {
+            return;
+        }
+        var fixed =
+                install(
+                        bridge,
+                        podCidrs,
+                        (rules, family) -> {
+                            if (!exists && !client.exists(family)) {
+                                nft(rules.closedScript(family));
+                            }
+                        });
+        podBridge.prepare(bridge, List.of());
+        writeBootFile(fixed);
+    }
+
+    @Override
+    public int change(PolicyChange change) throws IOException {
+        var current = translator;
+        if (current == null) {
+            throw new IOException(
+                    "cannot update the policy table incrementally: it has not been synchronized");
+        }
+        translator = null;
+        var desired = withoutSenders(current.apply(change.removed(), change.added()));
+        var opened = addresses(change.added()).toList();
+        if (!opened.isEmpty()) {
+            podBridge.prepare(current.fixed().bridge(), opened);
+        }
+        int operations = write(installed, desired);
+        installed = desired;
+        if (addresses(change.removed()).findAny().isPresent()) {
+            operations += releaseMacAddresses();
+        }
+        translator = current;
+        return operations;
+    }
+
+    @Override
+    public int remove() throws IOException {
+        translator = null;
+        installed = Map.of();
+        var script = new StringBuilder();
+        for (var family : Family.values()) {
+            if (client.exists(family)) {
+                script.append("delete table ").append(family.table).append('\n');
+            }
+        }
+        generation = netlink.generation();
+        if (!script.isEmpty()) {
+            nft(script.toString());
+        }
+        if (isEnforcing()) {
+            AtomicFile.delete(bootFile);
+        }
+        return script.isEmpty() ? 0 : 1;
+    }
+
+    @Override
+    public boolean isEnforcing() {
+        return Files.exists(bootFile);
+    }
+
+    /** Also restores the options of the bridge, for which there are no nftables notifications. */
+    @Override
+    public boolean isUntouched() throws IOException {
+        var current = translator;
+        if (current != null) {
+            podBridge.prepare(current.fixed().bridge(), List.of());
+        }
+        return netlink.generation() == generation
+                && (current == null || hasBridgeNetfilter == Files.exists(bridgeNetfilter));
+    }
+
+    @Override
+    public @Nullable String problem() {
+        if (!hasPortFilter) {
+            return "the kernel lacks nftables for bridges (CONFIG_NF_TABLES_BRIDGE), so a pod can"
+                    + " evade network policies by using the address of another pod"
+                    + (hasBridgeNetfilter
+                            ? ""
+                            : ", and without br_netfilter they do not apply between local pods")
+                    + "; install a kernel with this feature";
+        }
+        return hasBridgeNetfilter
+                ? null
+                : "the kernel module br_netfilter is not loaded, so pods that a network policy"
+                        + " isolates cannot communicate with other pods on this node; run 'modprobe"
+                        + " br_netfilter' and add the module to /etc/modules-load.d";
+    }
+
+    @Override
+    public void forgetConnections(Collection<IpAddress> addresses) throws IOException {
+        var keys = addresses.stream().map(IpAddress::bytes).collect(Collectors.toSet());
+        if (!keys.isEmpty()) {
+            Conntrack.delete(
+                    netlink,
+                    (original, reply) ->
+                            Stream.of(original, reply)
+                                    .flatMap(tuple -> tuple.get(1).attributes().stream())
+                                    .anyMatch(address -> keys.contains(Bytes.of(address.bytes()))));
+        }
+    }
+
+    @Override
+    public Map<DropReason, Long> droppedPackets() throws IOException {
+        var dropped = new EnumMap<DropReason, Long>(DropReason.class);
+        for (var family : Family.values()) {
+            var counters = client.counters(family);
+            for (var reason : DropReason.values()) {
+                var name =
+                        switch (reason) {
+                            case INGRESS -> PolicyFixedRules.DROP_INGRESS;
+                            case EGRESS -> PolicyFixedRules.DROP_EGRESS;
+                            case CLOSED_PORT -> PolicyFixedRules.DROP_CLOSED;
+                        };
+                dropped.merge(reason, counters.getOrDefault(name, 0L), Long::sum);
+            }
+        }
+        return dropped;
+    }
+
+    @Override
+    public void close() {
+        netlink.close();
+        podBridge.netlink().close();
+    }
+
+    /** Installs the fixed rules of one table. */
+    private interface TableInstaller {
+        void install(PolicyFixedRules rules, Family family) throws IOException;
+    }
+
+    /** Installs each table that the kernel supports, and returns the rules for these tables. */
+    private PolicyFixedRules install(
+            String bridge, Collection<Cidr> podCidrs, TableInstaller installer) throws IOException {
+        hasBridgeNetfilter = Files.exists(bridgeNetfilter);
+        var rules = new PolicyFixedRules(bridge, List.copyOf(podCidrs), true, hasBridgeNetfilter);
+        try {
+            installer.install(rules, Family.BRIDGE);
+            hasPortFilter = true;
+        } catch (IOException failed) {
+            if (client.exists(Family.BRIDGE)
+                    || !String.valueOf(failed.getMessage())
+                            .matches("(?s).*process rule: (.* not supported|No such file).*")) {
+                throw failed;
+            }
+            hasPortFilter = false;
+            rules = new PolicyFixedRules(bridge, rules.podCidrs(), false, hasBridgeNetfilter);
+        }
+        installer.install(rules, Family.INET);
+        return rules;
+    }
+
+    /** Makes the fixed rules of a table current, and returns the table's remaining content. */
+    private PolicyTableState repair(PolicyFixedRules rules, Family family) throws IOException {
+        var table = client.read(family);
+        var comments = rules.comments(family);
+        boolean current =
+                table.sets().keySet().containsAll(PolicyFixedRules.sets(family).keySet())
+                        && client.activeBaseChains(family)
+                                .containsAll(PolicyFixedRules.baseChains(family).keySet());
+        for (var chain : comments.entrySet()) {
+            var found = table.chains().getOrDefault(chain.getKey(), List.of());
+            current &= PolicyNetlinkClient.comments(found).equals(chain.getValue());
+        }
+        if (!current) {
+            try {
+                nft(rules.script(family));
+            } catch (IOException rejected) {
+                if (table.chains().isEmpty()) {
+                    throw rejected;
+                }
+                // An object has an incompatible type. The ports stay closed until the next write.
+                nft("delete table " + family.table + "\n" + rules.closedScript(family));
+            }
+            table = client.read(family);
+        }
+        table.chains().keySet().removeAll(comments.keySet());
+        return withoutSenders(Map.of(family, table)).getOrDefault(family, table);
+    }
+
+    /** Removes the sets that the kernel fills from a state. */
+    private static Map<Family, PolicyTableState> withoutSenders(
+            Map<Family, PolicyTableState> tables) {
+        var ports = tables.get(Family.BRIDGE);
+        if (ports != null) {
+            PolicyFixedRules.SENDER_SETS.forEach(ports.sets()::remove);
+        }
+        return tables;
+    }
+
+    /** Forgets the MAC addresses of the ports that are no longer open. */
+    private int releaseMacAddresses() throws IOException {
+        var ports = installed.get(Family.BRIDGE);
+        if (ports == null) {
+            return 0;
+        }
+        var found = new PolicyTableState();
+        for (var set : PolicyFixedRules.SENDER_SETS) {
+            found.sets().put(set, client.elements(Family.BRIDGE, set));
+        }
+        var open = ports.sets().getOrDefault("open_ports", Set.of());
+        var valid = new HashSet<Element>();
+        for (var sender : found.sets().getOrDefault(PolicyFixedRules.SENDERS, Set.of())) {
+            var key = sender.key().toArray();
+            var port = Element.of(Bytes.of(Arrays.copyOf(key, 16)));
+            if (open.contains(port)) {
+                valid.addAll(
+                        List.of(sender, port, Element.of(Bytes.of(Arrays.copyOfRange(key, 16, 22)))));
+            }
+        }
+        var retained = new PolicyTableState();
+        found.sets().forEach((name, elements) ->
+                retained.sets()
+                        .put(name, elements.stream().filter(valid::contains).collect(Collectors.toSet())));
+        return write(Map.of(Family.BRIDGE, found), Map.of(Family.BRIDGE, retained));
+    }
+
+    private static Stream<IpAddress> addresses(Collection<PolicyResource> resources) {
+        return resources.stream()
+                .flatMap(each -> each instanceof OpenPort port ? Stream.of(port.address()) : Stream.empty());
+    }
+
+    private int write(Map<Family, PolicyTableState> from, Map<Family, PolicyTableState> to)
+            throws IOException {
+        try {
+            int operations = client.write(from, to);
+            generation += operations > 0 ? 1 : 0;
+            return operations;
+        } catch (Netlink.RejectedException rejected) {
+            throw new IOException(
+                    "failed to update the nftables tables %s: %s".formatted(NAME, rejected.getMessage()),
+                    rejected);
+        }
+    }
+
+    private void writeBootFile(PolicyFixedRules rules) throws IOException {
+        var script = rules.families().stream().map(rules::closedScript).collect(Collectors.joining());
+        if (!isEnforcing() || !BoundedFileReader.head(bootFile, MAX_BOOT_FILE_BYTES).equals(script)) {
+            AtomicFile.write(bootFile, script);
+        }
+    }
+
+    private void nft(String script) throws IOException {
+        commands.run(script, "nft", "-f", "-");
+        generation++;
+    }
+}

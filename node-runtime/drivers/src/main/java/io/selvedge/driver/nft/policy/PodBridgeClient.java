@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.driver.nft.policy;
+
+import io.selvedge.driver.netlink.Netlink;
+import io.selvedge.driver.netlink.NetlinkMessage;
+import io.selvedge.driver.netlink.NetlinkRequest;
+import io.selvedge.model.IpAddress;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.util.Collection;
+import java.util.function.Consumer;
+
+/** Configures the pod bridge for network policies over rtnetlink(7). */
+record PodBridgeClient(Netlink netlink) {
+    private static final int NEW_LINK = 16;
+    private static final int GET_LINK = 18;
+    private static final int DELETE_NEIGHBOR = 29;
+    private static final int NAME = 3;
+    private static final int LINK_INFO = 18;
+    private static final int CALL_IPTABLES = 36;
+    private static final int CALL_IP6TABLES = 37;
+    private static final int AF_INET = 2;
+    private static final int AF_INET6 = 10;
+
+    /** The size of struct ifinfomsg after its first four bytes. */
+    private static final int LINK_HEADER_BYTES = 12;
+
+    /**
+     * Makes the packets between the bridge's ports pass the inet hooks, regardless of the host's
+     * sysctls. Does nothing if the bridge does not exist yet.
+     *
+     * @param opened addresses whose neighbor entries may have the MAC address of a previous pod
+     */
+    void prepare(String bridge, Collection<IpAddress> opened) throws IOException {
+        var index = new int[1];
+        var enabled = new boolean[1];
+        execute(
+                link(GET_LINK, bridge),
+                reply -> {
+                    var body = reply.body();
+                    index[0] = body.getInt(0);
+                    var options = reply.skip(LINK_HEADER_BYTES).get(LINK_INFO).get(2);
+                    enabled[0] =
+                            options.get(CALL_IPTABLES).number() == 1
+                                    && options.get(CALL_IP6TABLES).number() == 1;
+                });
+        if (index[0] == 0) {
+            return;
+        }
+        if (!enabled[0]) {
+            var request = link(NEW_LINK, bridge).begin(LINK_INFO).text(1, "bridge").begin(2);
+            request.put(CALL_IPTABLES, new byte[] {1}).put(CALL_IP6TABLES, new byte[] {1});
+            execute(request.end().end(), _ -> {});
+        }
+        var header = ByteBuffer.allocate(8).order(ByteOrder.nativeOrder()).putInt(index[0]).array();
+        for (var address : opened) {
+            int family = address.isV6() ? AF_INET6 : AF_INET;
+            execute(
+                    new NetlinkRequest()
+                            .message(DELETE_NEIGHBOR, NetlinkRequest.ACK, family, 0)
+                            .extendHeader(header)
+                            .put(1, address.bytes().toArray()),
+                    _ -> {});
+        }
+    }
+
+    private static NetlinkRequest link(int type, String name) {
+        return new NetlinkRequest()
+                .message(type, NetlinkRequest.ACK, 0, 0)
+                .extendHeader(new byte[LINK_HEADER_BYTES])
+                .text(NAME, name);
+    }
+
+    private void execute(NetlinkRequest request, Consumer<NetlinkMessage> replies)
+            throws IOException {
+        try {
+            netlink.execute(request, replies);
+        } catch (Netlink.RejectedException rejected) {
+            if (!rejected.isNotFound()) {
+                throw rejected;
+            }
+        }
+    }
+}

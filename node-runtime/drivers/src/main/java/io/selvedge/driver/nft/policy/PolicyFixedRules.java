@@ -1,0 +1,416 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.driver.nft.policy;
+
+import io.selvedge.driver.ip.ProbeNamespace;
+import io.selvedge.driver.nft.policy.PolicyTableState.Family;
+import io.selvedge.model.Cidr;
+import io.selvedge.model.Digests;
+import io.selvedge.model.IpAddress;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Renders the parts of the policy tables that do not depend on pods or policies, as nft(8) text.
+ *
+ * <p>A base chain contains only a jump to its rules. That jump is added in the transaction that
+ * opens the ports of the running pods, so the fixed rules have no effect until then.
+ *
+ * <p>Many kernels lack {@code meta ibrname}, so the port filter cannot see the bridge of a port. It
+ * treats a port that is not open like a port of a foreign bridge, and drops only the frames that
+ * involve an open port or this node's pod CIDRs. The inet table drops the remaining packets.
+ *
+ * @param portFilter whether the kernel supports tables in family bridge
+ * @param bridgeNetfilter whether packets between two ports pass the inet table
+ */
+record PolicyFixedRules(
+        String bridge, List<Cidr> podCidrs, boolean portFilter, boolean bridgeNetfilter) {
+    static final String DROP_INGRESS = "drop_ingress";
+    static final String DROP_EGRESS = "drop_egress";
+    static final String DROP_CLOSED = "drop_closed";
+
+    /** The set in which the kernel records the first source MAC address of each open port. */
+    static final String SENDERS = "senders";
+
+    /** The sets that the kernel fills, in the reverse of the order in which it adds to them. */
+    static final List<String> SENDER_SETS = List.of("sender_macs", "sender_ports", SENDERS);
+
+    private static final Pattern DEVICE_NAME = Pattern.compile("[A-Za-z0-9_.-]{1,15}");
+    private static final Pattern PER_FAMILY = Pattern.compile("\\bIP\\b|[a-z]N\\b");
+    private static final String PROBE = '"' + ProbeNamespace.VETH_NAME + '"';
+    private static final String DISCOVERY =
+            "icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert } ip6 hoplimit 255";
+    private static final String LISTENER_REPORT =
+            "icmpv6 type { mld-listener-report, mld-listener-done, mld2-listener-report }";
+    private static final String ERROR = "ct state related meta l4proto { icmp, ipv6-icmp }";
+    private static final String STATELESS = "ct state invalid,untracked";
+    private static final String ADVERT = "icmpv6 type nd-neighbor-advert";
+    private static final String TARGET = "@th,64,128";
+    private static final String GROUP = "ether daddr & 01:00:00:00:00:00 == 01:00:00:00:00:00";
+
+    PolicyFixedRules {
+        if (!DEVICE_NAME.matcher(bridge).matches()) {
+            throw new IllegalArgumentException("invalid network device name '" + bridge + "'");
+        }
+        podCidrs = podCidrs.stream().sorted().distinct().toList();
+    }
+
+    List<Family> families() {
+        return portFilter ? List.of(Family.values()) : List.of(Family.INET);
+    }
+
+    /** Returns the hook of each base chain. The chain's rules are in {@link #rulesOf}. */
+    static Map<String, String> baseChains(Family family) {
+        var hooks = new LinkedHashMap<String, String>();
+        if (family == Family.INET) {
+            // An accept verdict ends only one base chain, so each direction has its own.
+            hooks.put("egress", "forward priority 4");
+            hooks.put("ingress", "forward priority 5");
+            hooks.put("input", "input priority 4");
+            hooks.put("output", "output priority 4");
+        } else {
+            // These chains run before br_netfilter, and therefore before connection tracking.
+            Stream.of("prerouting", "input", "forward", "output")
+                    .forEach(hook -> hooks.put(hook, hook + " priority -200"));
+        }
+        return hooks;
+    }
+
+    static String rulesOf(String baseChain) {
+        return baseChain + "_rules";
+    }
+
+    /** Returns the declaration of each fixed set, by name. */
+    static Map<String, String> sets(Family family) {
+        var sets = new LinkedHashMap<String, String>();
+        for (int version : List.of(4, 6)) {
+            var key = version == 4 ? "typeof ip saddr" : "typeof ip6 saddr";
+            var type = "ipv%d_addr".formatted(version);
+            sets.put("used" + version, key);
+            if (family == Family.BRIDGE) {
+                sets.put("open" + version, "type ifname . " + type);
+                continue;
+            }
+            for (var hook : List.of("ingress", "egress", "egress_to_node")) {
+                sets.put(hook + version, key + " : verdict");
+                // Each address is paired with itself, so that a lookup can compare two addresses.
+                sets.put(hook + "_pods" + version, "type %s . %1$s".formatted(type));
+            }
+        }
+        if (family == Family.BRIDGE) {
+            Stream.of("open_ports", "ingress_ports", "isolated_ports")
+                    .forEach(name -> sets.put(name, "typeof iifname"));
+            sets.put("open_targets", "typeof iifname . " + TARGET);
+            sets.put("used_targets", "typeof " + TARGET);
+            var dynamic = "; size 65535; flags dynamic";
+            sets.put(SENDERS, "type ifname . ether_addr" + dynamic);
+            sets.put("sender_ports", "typeof iifname" + dynamic);
+            sets.put("sender_macs", "typeof ether saddr" + dynamic);
+        }
+        return sets;
+    }
+
+    /** Returns the comments of the rules in each fixed chain, other than the base chains. */
+    Map<String, List<String>> comments(Family family) {
+        var comments = new LinkedHashMap<String, List<String>>();
+        chains(family).forEach((name, rules) ->
+                comments.put(name, Collections.nCopies(rules.size(), comment(rules))));
+        return comments;
+    }
+
+    /** Returns a script that writes the fixed rules, and preserves elements and counters. */
+    String script(Family family) {
+        var text = new StringBuilder("table " + family.table + " {\n");
+        Stream.of(DROP_INGRESS, DROP_EGRESS, DROP_CLOSED)
+                .forEach(name -> text.append("counter %s { }\n".formatted(name)));
+        sets(family).forEach((name, type) ->
+                text.append(
+                        "%s %s { %s; }\n"
+                                .formatted(type.endsWith("verdict") ? "map" : "set", name, type)));
+        baseChains(family).forEach((name, hook) ->
+                text.append(
+                        "chain %s { type filter hook %s; policy accept; }\n"
+                                .formatted(name, hook)));
+        var chains = chains(family);
+        chains.keySet().forEach(name -> text.append("chain %s { }\n".formatted(name)));
+        text.append("}\n");
+        chains.forEach((name, rules) -> {
+            text.append("flush chain %s %s\n".formatted(family.table, name));
+            for (var rule : rules) {
+                text.append(
+                        "add rule %s %s %s comment \"%s\"\n"
+                                .formatted(family.table, name, rule, comment(rules)));
+            }
+        });
+        return text.toString();
+    }
+
+    /** Returns a script that creates a table with closed ports, and fails if the table exists. */
+    String closedScript(Family family) {
+        var text = new StringBuilder("create table " + family.table + "\n" + script(family));
+        for (var name : baseChains(family).keySet()) {
+            text.append("add rule %s %s jump %s\n".formatted(family.table, name, rulesOf(name)));
+        }
+        return text.toString();
+    }
+
+    private static String comment(List<String> rules) {
+        return Digests.shortHex(String.join("\n", rules));
+    }
+
+    private Map<String, List<String>> chains(Family family) {
+        var chains = new LinkedHashMap<String, List<String>>();
+        for (var name : List.of(DROP_INGRESS, DROP_EGRESS, DROP_CLOSED)) {
+            chains.put(name, List.of("counter name \"%s\" drop".formatted(name)));
+        }
+        if (family == Family.INET) {
+            addConnectionChains(chains);
+        } else {
+            addSenderChains(chains);
+            addReceiverChains(chains);
+        }
+        return chains;
+    }
+
+    /** Adds the chains that evaluate every packet by the ends of its connection. */
+    private void addConnectionChains(Map<String, List<String>> chains) {
+        var fromPods = "iifname \"%s\" jump check_source".formatted(bridge);
+        var toPods =
+                portFilter
+                        ? ""
+                        : "oifname \"%s\" IP daddr PODS IP daddr != @usedN IP daddr != PROBES goto drop_closed"
+                                .formatted(bridge);
+        chains.put(
+                "check_source",
+                expand(
+                        "IP saddr @usedN return",
+                        "IP saddr PROBES return",
+                        DISCOVERY + " accept",
+                        LISTENER_REPORT + " accept",
+                        "ip6 saddr fe80::/10 drop",
+                        "goto drop_closed"));
+        chains.put(
+                "egress_rules",
+                expand(
+                        fromPods,
+                        toPods,
+                        STATELESS + " goto egress_stateless",
+                        "ct state related jump egress_related",
+                        "ct original IP saddr vmap @egressN"));
+        chains.put(
+                "egress_stateless",
+                expand(DISCOVERY + " accept", "IP saddr . IP saddr @egress_podsN goto drop_egress"));
+        chains.put(
+                "egress_related",
+                expand(
+                        // An isolated pod may report errors only about its own connections.
+                        "IP saddr . IP saddr @egress_podsN"
+                                + " IP saddr . ct original IP saddr != @egress_podsN"
+                                + " IP saddr . ct reply IP saddr != @egress_podsN goto drop_egress",
+                        ERROR + " accept"));
+        chains.put(
+                "ingress_rules",
+                expand(
+                        STATELESS + " goto ingress_stateless",
+                        ERROR + " accept",
+                        "ct reply IP saddr vmap @ingressN"));
+        chains.put(
+                "ingress_stateless",
+                expand(
+                        DISCOVERY + " accept",
+                        "IP daddr . IP daddr @ingress_podsN goto drop_ingress"));
+        // A pod's chain jumps here first. Pods without a chain do not pay for these rules.
+        chains.put(
+                "egress_exempt",
+                expand("ct original IP saddr . ct reply IP saddr @egress_podsN accept"));
+        chains.put(
+                "ingress_exempt",
+                expand(
+                        "ct original IP saddr . ct reply IP saddr @ingress_podsN accept",
+                        "ct original IP saddr PROBES accept"));
+        chains.put(
+                "input_rules",
+                expand(
+                        "iifname != \"%s\" accept".formatted(bridge),
+                        "jump check_source",
+                        STATELESS + " goto input_stateless",
+                        ERROR + " accept",
+                        "ct original IP saddr vmap @egress_to_nodeN"));
+        chains.put(
+                "input_stateless",
+                expand(
+                        DISCOVERY + " accept",
+                        "IP saddr . IP saddr @egress_to_node_podsN goto drop_egress"));
+        chains.put(
+                "output_rules",
+                expand(
+                        "oifname != \"%s\" accept".formatted(bridge),
+                        DISCOVERY + " accept",
+                        toPods,
+                        // Errors and resets about forwarded connections are related packets.
+                        "ct state established ct original IP saddr vmap @egress_to_nodeN"));
+    }
+
+    /** Adds the chains that check the frames that a port sends. */
+    private void addSenderChains(Map<String, List<String>> chains) {
+        chains.put(
+                "prerouting_rules",
+                expand(
+                        "iifname @open_ports goto from_open",
+                        "iifname " + PROBE + " accept",
+                        "goto from_other"));
+        // The bridge delivers frames to these addresses without the prerouting hook.
+        var reserved = "ether daddr & ff:ff:ff:ff:ff:f0 == 01:80:c2:00:00:00";
+        chains.put(
+                "input_rules",
+                expand(
+                        reserved + " iifname @open_ports goto drop_closed",
+                        reserved + " goto from_other"));
+        chains.put(
+                "from_open",
+                expand(
+                        "iifname . ether saddr != @senders jump first_frame",
+                        "ether type != { ip, ip6, arp } goto drop_closed",
+                        "iifname . ip saddr @open4 accept",
+                        "iifname . arp saddr ip @open4 accept",
+                        ADVERT + " iifname . " + TARGET + " != @open_targets goto foreign_target",
+                        "iifname . ip6 saddr @open6 accept",
+                        "ip6 saddr fe80::/10 " + DISCOVERY + " accept",
+                        "ip6 saddr { ::, fe80::/10 } " + LISTENER_REPORT + " accept",
+                        // Every pod solicits routers and detects duplicate addresses. Answers to
+                        // the latter could take an address from a neighbor.
+                        "icmpv6 type { nd-router-solicit, nd-neighbor-solicit }"
+                                + " ip6 saddr { ::, fe80::/10 } drop",
+                        "goto drop_closed"));
+        chains.put("foreign_target", expand("@th,64,16 0xfe80 drop", "goto drop_closed"));
+        chains.put(
+                "first_frame",
+                expand(
+                        "iifname @sender_ports goto drop_closed",
+                        "ether saddr @sender_macs goto drop_closed",
+                        "add @senders { iifname . ether saddr } add @sender_ports { iifname }"
+                                + " add @sender_macs { ether saddr }"));
+        // The bridge plugin announces a pod's address before the port opens. The announcement
+        // must update the neighbors' caches, unless the address is still in use.
+        chains.put(
+                "from_other",
+                expand(
+                        "arp saddr ip @used4 goto drop_closed",
+                        "arp saddr ip RESERVED4 goto drop_closed",
+                        "IP saddr @usedN goto drop_closed",
+                        "IP saddr RESERVEDN goto drop_closed",
+                        ADVERT + " " + TARGET + " @used_targets goto drop_closed",
+                        ADVERT + " " + TARGET + " TARGETS goto drop_closed",
+                        ADVERT + " accept",
+                        "IP saddr PODS goto drop_closed"));
+    }
+
+    /** Adds the chains that check the frames that a port receives. */
+    private void addReceiverChains(Map<String, List<String>> chains) {
+        chains.put(
+                "forward_rules",
+                expand(
+                        "iifname @open_ports goto between_pods",
+                        "iifname " + PROBE + " goto from_probe",
+                        "ether type arp accept",
+                        ADVERT + " accept",
+                        "oifname @open_ports drop",
+                        "oifname " + PROBE + " drop",
+                        "IP daddr PODS goto drop_closed"));
+        chains.put(
+                "from_probe",
+                expand("oifname @open_ports goto to_open", GROUP + " drop", "goto drop_closed"));
+        var unfiltered = bridgeNetfilter ? "" : "%s @isolated_ports jump unfiltered";
+        chains.put(
+                "between_pods",
+                expand(
+                        "oifname " + PROBE + " accept",
+                        unfiltered.replace("%s", "iifname"),
+                        unfiltered.replace("%s", "oifname"),
+                        "oifname . IP daddr @openN accept",
+                        "oifname != @open_ports " + GROUP + " drop",
+                        "oifname != @open_ports goto drop_closed",
+                        "ether type arp accept",
+                        DISCOVERY + " accept",
+                        // The ingress chain of a pod does not see packets to a group.
+                        "oifname @ingress_ports drop",
+                        "goto to_open"));
+        chains.put(
+                "unfiltered",
+                expand(
+                        "ether type arp return",
+                        DISCOVERY + " return",
+                        GROUP + " drop",
+                        "oifname @ingress_ports goto drop_ingress",
+                        "goto drop_egress"));
+        chains.put(
+                "output_rules",
+                expand(
+                        "oifname @open_ports goto to_open",
+                        "oifname " + PROBE + " accept",
+                        GROUP + " IP daddr PODS drop",
+                        "IP daddr PODS goto drop_closed"));
+        chains.put(
+                "to_open",
+                expand(
+                        "oifname . IP daddr @openN accept",
+                        "ether type arp accept",
+                        DISCOVERY + " accept",
+                        GROUP + " IP daddr != @usedN accept",
+                        // The bridge floods frames for unknown MAC addresses to all ports.
+                        "drop"));
+    }
+
+    /**
+     * Expands rule templates for both address families. Omits an empty template, and a rule that
+     * tests for a member of an empty list.
+     */
+    private List<String> expand(String... templates) {
+        var rules = new ArrayList<String>();
+        for (var template : templates) {
+            if (PER_FAMILY.matcher(template).find()) {
+                rules.add(expand(template, false));
+                rules.add(expand(template, true));
+            } else if (!template.isEmpty()) {
+                rules.add(expand(template, false));
+            }
+        }
+        rules.replaceAll(rule -> rule.replaceAll("ip6? daddr != \\{  } ", ""));
+        rules.removeIf(rule -> rule.contains("{  }"));
+        return rules;
+    }
+
+    private String expand(String template, boolean v6) {
+        return template.replaceAll("\\bIP\\b", v6 ? "ip6" : "ip")
+                .replaceAll("(@[a-z_]+)N\\b", v6 ? "$16" : "$14")
+                .replace("PODS", list(Cidr.merged(cidrs(v6).toList()).stream()))
+                .replace("PROBES", list(cidrs(v6).map(Cidr::probeAddress)))
+                .replaceAll("RESERVED[4N]", list(reserved(v6)))
+                .replace("TARGETS", list(reserved(true).map(each -> "0x" + each.bytes().hex())));
+    }
+
+    private Stream<Cidr> cidrs(boolean v6) {
+        return podCidrs.stream().filter(cidr -> cidr.isV6() == v6);
+    }
+
+    /** Returns the addresses of the gateway and the probe pod. */
+    private Stream<IpAddress> reserved(boolean v6) {
+        return cidrs(v6)
+                .flatMap(cidr ->
+                        Stream.concat(
+                                Stream.of(cidr.gateway()), Stream.ofNullable(cidr.probeAddress())));
+    }
+
+    private static String list(Stream<?> elements) {
+        return elements.filter(Objects::nonNull)
+                .map(String::valueOf)
+                .collect(Collectors.joining(", ", "{ ", " }"));
+    }
+}

@@ -1,0 +1,150 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.driver.nft.policy;
+
+import io.selvedge.driver.netlink.NetlinkRequest;
+import io.selvedge.model.Bytes;
+import io.selvedge.model.Digests;
+import io.selvedge.model.TransportProtocol;
+import io.selvedge.plan.policy.PolicyResource.Side;
+import java.nio.ByteBuffer;
+import java.util.HexFormat;
+import java.util.List;
+
+/**
+ * An nftables rule in the kernel's encoding (linux/netfilter/nf_tables.h).
+ *
+ * @param comment a digest of the rule, by which an installed rule is recognized
+ * @param expressions the encoded expressions; empty for a rule that was read from the kernel
+ */
+record PolicyRule(String comment, Bytes expressions) {
+    static final int ACCEPT = 1;
+    static final int JUMP = -3;
+    static final int GOTO = -4;
+
+    private static final int VERDICT_REGISTER = 0;
+    private static final int FIRST_REGISTER = 8;
+    private static final int EQUAL = 0;
+    private static final int AT_MOST = 3;
+    private static final int AT_LEAST = 5;
+    private static final int META_L4PROTO = 16;
+    private static final int CT_PROTOCOL = 10;
+    private static final int CT_SOURCE_PORT = 11;
+    private static final int CT_SOURCE_IPV4 = 19;
+    private static final int CT_SOURCE_IPV6 = 21;
+    private static final int ORIGINAL = 0;
+    private static final int REPLY = 1;
+
+    /** A sequence of expressions that stops the rule unless a condition is true. */
+    interface Condition {
+        void write(NetlinkRequest rule);
+    }
+
+    /**
+     * Encodes a rule.
+     *
+     * @param chain the target of the verdict, or empty for {@link #ACCEPT}
+     */
+    static PolicyRule of(List<Condition> conditions, int verdict, String chain) {
+        var rule = new NetlinkRequest().message(0, 0, 0, 0);
+        conditions.forEach(condition -> condition.write(rule));
+        expression(rule, "immediate").number(1, VERDICT_REGISTER).begin(2);
+        writeVerdict(rule, verdict, chain);
+        rule.end().end().end();
+        var bytes = rule.attributes();
+        return new PolicyRule(
+                HexFormat.of().formatHex(Digests.sha256().digest(bytes), 0, 8), Bytes.of(bytes));
+    }
+
+    static void writeVerdict(NetlinkRequest request, int verdict, String chain) {
+        request.begin(2).number(1, verdict);
+        if (!chain.isEmpty()) {
+            request.text(2, chain);
+        }
+        request.end();
+    }
+
+    /** Looks up one end of the connection. It is false for a connection of the other family. */
+    static Condition address(Side side, boolean v6, String set, boolean negated) {
+        return rule -> {
+            loadAddress(rule, side, v6);
+            lookUp(rule, set, negated);
+        };
+    }
+
+    static Condition portRange(TransportProtocol protocol, int first, int last) {
+        return rule -> {
+            requireProtocol(rule, protocol);
+            if (first <= 1 && last == 65_535) {
+                return;
+            }
+            load(rule, CT_SOURCE_PORT, REPLY, FIRST_REGISTER);
+            compare(rule, first == last ? EQUAL : AT_LEAST, port(first));
+            if (first != last) {
+                compare(rule, AT_MOST, port(last));
+            }
+        };
+    }
+
+    /**
+     * Looks up the server's address and port. The protocol is tested first because nft(8) cannot
+     * load its own listing of the rule otherwise.
+     */
+    static Condition portSet(TransportProtocol protocol, boolean v6, String set) {
+        return rule -> {
+            int next = FIRST_REGISTER + (v6 ? 4 : 1);
+            requireProtocol(rule, protocol);
+            loadAddress(rule, Side.SERVER, v6);
+            expression(rule, "ct").number(1, next).number(2, CT_PROTOCOL).end().end();
+            load(rule, CT_SOURCE_PORT, REPLY, next + 1);
+            lookUp(rule, set, false);
+        };
+    }
+
+    /** Returns the fields that follow the address in the key of a {@link #portSet}. */
+    static Bytes portKey(TransportProtocol protocol, int port) {
+        return Bytes.of(ByteBuffer.allocate(8).put(0, number(protocol)).put(4, port(port)).array());
+    }
+
+    private static byte number(TransportProtocol protocol) {
+        return switch (protocol) {
+            case TCP -> 6;
+            case UDP -> 17;
+            case SCTP -> (byte) 132;
+        };
+    }
+
+    private static byte[] port(int port) {
+        return new byte[] {(byte) (port >> Byte.SIZE), (byte) port};
+    }
+
+    private static void requireProtocol(NetlinkRequest rule, TransportProtocol protocol) {
+        expression(rule, "meta").number(1, FIRST_REGISTER).number(2, META_L4PROTO).end().end();
+        compare(rule, EQUAL, new byte[] {number(protocol)});
+    }
+
+    private static void loadAddress(NetlinkRequest rule, Side side, boolean v6) {
+        int direction = side == Side.CLIENT ? ORIGINAL : REPLY;
+        load(rule, v6 ? CT_SOURCE_IPV6 : CT_SOURCE_IPV4, direction, FIRST_REGISTER);
+    }
+
+    private static void load(NetlinkRequest rule, int key, int direction, int register) {
+        expression(rule, "ct").number(1, register).number(2, key);
+        rule.put(3, new byte[] {(byte) direction}).end().end();
+    }
+
+    private static void compare(NetlinkRequest rule, int operator, byte[] value) {
+        expression(rule, "cmp").number(1, FIRST_REGISTER).number(2, operator);
+        rule.begin(3).put(1, value).end().end().end();
+    }
+
+    private static void lookUp(NetlinkRequest rule, String set, boolean negated) {
+        expression(rule, "lookup").text(1, set).number(2, FIRST_REGISTER);
+        rule.number(5, negated ? 1 : 0).end().end();
+    }
+
+    /** Starts an expression and its data, both of which the caller must end. */
+    private static NetlinkRequest expression(NetlinkRequest rule, String name) {
+        return rule.begin(1).text(1, name).begin(2);
+    }
+}
