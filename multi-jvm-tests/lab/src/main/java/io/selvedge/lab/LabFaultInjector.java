@@ -115,7 +115,9 @@ public final class LabFaultInjector {
                 .runOrThrow(
                         "sh",
                         "-c",
-                        "nft -f \"$0/boot.nft\" && rm -f \"$1\"/selvedge/[0-9a-f]*",
+                        "nft -f \"$0/boot.nft\" && { [ ! -e \"$0/boot.nft.policy\" ]"
+                                + " || nft -f \"$0/boot.nft.policy\"; }"
+                                + " && rm -f \"$1\"/selvedge/[0-9a-f]*",
                         paths.data(node).toString(),
                         paths.addressLeases(node).toString());
         if (newAddresses) {

@@ -57,8 +57,10 @@ public interface PolicyTable extends AutoCloseable {
     enum DropReason {
         INGRESS,
         EGRESS,
-        /** The bridge port is not open yet, or the packet used an address of another pod. */
-        CLOSED_PORT
+        /** The bridge port is not open yet, or the frame is neither IP nor ARP. */
+        CLOSED_PORT,
+        /** A pod with an open port used an IP or MAC address that is not its own. */
+        SPOOFED
     }
 
     @Override

@@ -96,11 +96,35 @@ public final class MemoryPolicyTable implements PolicyTable {
     }
 
     @Override
-    public synchronized int sync(String bridge, Collection<PolicyResource> all) throws IOException {
+    public synchronized int sync(
+            String bridge, Collection<Cidr> podCidrs, Collection<PolicyResource> all)
+            throws IOException {
         failIfInjected();
         var desired = new HashSet<>(all);
         require(desired.size() == all.size(), "a resource is listed twice", bridge);
         return replace(desired);
+    }
+
+    @Override
+    public synchronized void closePorts(String bridge, Collection<Cidr> podCidrs)
+            throws IOException {
+        failIfInjected();
+        installed = true;
+    }
+
+    @Override
+    public synchronized boolean isEnforcing() {
+        return installed;
+    }
+
+    @Override
+    public boolean isUntouched() {
+        return true;
+    }
+
+    @Override
+    public @Nullable String problem() {
+        return null;
     }
 
     @Override

@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.util.HashSet;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
+import java.util.List;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
@@ -26,7 +27,7 @@ class CompiledPolicyProperties {
         var world = new RandomPolicyWorld(seed);
         var compiler = new PolicyCompiler();
         var table = new MemoryPolicyTable();
-        table.sync("cni0", compiler.update(world.inputs()).added());
+        table.sync("cni0", List.of(), compiler.update(world.inputs()).added());
         for (int step = 0; step < 5; step++) {
             world.mutate();
             table.change(compiler.update(world.inputs()));

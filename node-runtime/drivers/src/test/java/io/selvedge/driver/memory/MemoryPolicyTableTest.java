@@ -28,7 +28,7 @@ class MemoryPolicyTableTest {
     void inconsistentChangeIsRejectedAndChangesNothing() throws IOException {
         var table = new MemoryPolicyTable();
         var initial = List.<PolicyResource>of(DROP, new PodChain(POD, Hook.INGRESS, "drop"));
-        table.sync("cni0", initial);
+        table.sync("cni0", List.of(), initial);
 
         for (var change :
                 List.of(

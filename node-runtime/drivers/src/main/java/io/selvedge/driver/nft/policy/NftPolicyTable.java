@@ -41,7 +41,7 @@ public final class NftPolicyTable implements PolicyTable {
     public static final String NAME = "selvedge-policy";
 
     /** The name of the file in the node's data directory that closes the ports at boot. */
-    public static final String BOOT_FILE = "boot-policy.nft";
+    public static final String BOOT_FILE = "boot.nft.policy";
 
     /** The families and names of the tables, as nft(8) expects them. */
     public static final List<String> TABLES = List.of("inet " + NAME, "bridge " + NAME);
@@ -235,6 +235,7 @@ public final class NftPolicyTable implements PolicyTable {
                             case INGRESS -> PolicyFixedRules.DROP_INGRESS;
                             case EGRESS -> PolicyFixedRules.DROP_EGRESS;
                             case CLOSED_PORT -> PolicyFixedRules.DROP_CLOSED;
+                            case SPOOFED -> PolicyFixedRules.DROP_SPOOFED;
                         };
                 dropped.merge(reason, counters.getOrDefault(name, 0L), Long::sum);
             }

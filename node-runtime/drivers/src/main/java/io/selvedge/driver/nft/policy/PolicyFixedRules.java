@@ -35,6 +35,11 @@ record PolicyFixedRules(
     static final String DROP_INGRESS = "drop_ingress";
     static final String DROP_EGRESS = "drop_egress";
     static final String DROP_CLOSED = "drop_closed";
+    static final String DROP_SPOOFED = "drop_spoofed";
+
+    /** The chains that drop a packet, each of which has a counter of the same name. */
+    private static final List<String> DROPS =
+            List.of(DROP_INGRESS, DROP_EGRESS, DROP_CLOSED, DROP_SPOOFED);
 
     /** The set in which the kernel records the first source MAC address of each open port. */
     static final String SENDERS = "senders";
@@ -128,8 +133,7 @@ record PolicyFixedRules(
     /** Returns a script that writes the fixed rules, and preserves elements and counters. */
     String script(Family family) {
         var text = new StringBuilder("table " + family.table + " {\n");
-        Stream.of(DROP_INGRESS, DROP_EGRESS, DROP_CLOSED)
-                .forEach(name -> text.append("counter %s { }\n".formatted(name)));
+        DROPS.forEach(name -> text.append("counter %s { }\n".formatted(name)));
         sets(family).forEach((name, type) ->
                 text.append(
                         "%s %s { %s; }\n"
@@ -167,7 +171,7 @@ record PolicyFixedRules(
 
     private Map<String, List<String>> chains(Family family) {
         var chains = new LinkedHashMap<String, List<String>>();
-        for (var name : List.of(DROP_INGRESS, DROP_EGRESS, DROP_CLOSED)) {
+        for (var name : DROPS) {
             chains.put(name, List.of("counter name \"%s\" drop".formatted(name)));
         }
         if (family == Family.INET) {
@@ -284,17 +288,18 @@ record PolicyFixedRules(
                         "iifname . ip6 saddr @open6 accept",
                         "ip6 saddr fe80::/10 " + DISCOVERY + " accept",
                         "ip6 saddr { ::, fe80::/10 } " + LISTENER_REPORT + " accept",
-                        // Every pod solicits routers and detects duplicate addresses. Answers to
-                        // the latter could take an address from a neighbor.
-                        "icmpv6 type { nd-router-solicit, nd-neighbor-solicit }"
-                                + " ip6 saddr { ::, fe80::/10 } drop",
-                        "goto drop_closed"));
-        chains.put("foreign_target", expand("@th,64,16 0xfe80 drop", "goto drop_closed"));
+                        // Ordinary pods send these, so they are not counted. A probe for a
+                        // duplicate address could make a neighbor give up its address.
+                        "ip6 saddr { ::, fe80::/10 } drop",
+                        "ip saddr 0.0.0.0 drop",
+                        "arp saddr ip 0.0.0.0 drop",
+                        "goto drop_spoofed"));
+        chains.put("foreign_target", expand("@th,64,16 0xfe80 drop", "goto drop_spoofed"));
         chains.put(
                 "first_frame",
                 expand(
-                        "iifname @sender_ports goto drop_closed",
-                        "ether saddr @sender_macs goto drop_closed",
+                        "iifname @sender_ports goto drop_spoofed",
+                        "ether saddr @sender_macs goto drop_spoofed",
                         "add @senders { iifname . ether saddr } add @sender_ports { iifname }"
                                 + " add @sender_macs { ether saddr }"));
         // The bridge plugin announces a pod's address before the port opens. The announcement
