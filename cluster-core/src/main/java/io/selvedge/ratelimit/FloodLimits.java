@@ -55,6 +55,12 @@ public final class FloodLimits {
      */
     public static final TokenBucketRate SERVICE_PUSH = new TokenBucketRate(8, 1, 32);
 
+    /**
+     * The rate limit for the records in which a node publishes its pod addresses. It uses half of
+     * {@link RecordQuota#NODE}, so that other nodes still accept the node's endpoint.
+     */
+    public static final TokenBucketRate POD_ADDRESSES = new TokenBucketRate(1, 1, 8);
+
     // Gossip that a node receives.
 
     /**

@@ -83,6 +83,16 @@ public final class PolicyCodec {
         return entry(entry).getSerializedSize() + 4;
     }
 
+    /** Returns whether other nodes can decode the entry. */
+    public static boolean isEncodable(PodAddresses.Entry entry) {
+        var single = new PodAddresses(List.of(entry));
+        try {
+            return single.equals(RecordCodec.payload(single.type(), RecordCodec.payload(single)));
+        } catch (MalformedRecord malformed) {
+            return false;
+        }
+    }
+
     static PolicyIndexProto index(PolicyIndex index) {
         var proto =
                 PolicyIndexProto.newBuilder()

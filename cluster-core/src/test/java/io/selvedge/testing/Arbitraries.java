@@ -22,8 +22,12 @@ import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.LocalPods;
 import io.selvedge.model.NatMapping;
+import io.selvedge.model.NodePods;
 import io.selvedge.model.Payload;
 import io.selvedge.model.PeerLatencies;
+import io.selvedge.model.PodAddresses;
+import io.selvedge.model.PolicyBucket;
+import io.selvedge.model.PolicyIndex;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Role;
@@ -59,6 +63,10 @@ public final class Arbitraries {
                     Map.entry(ClusterProfile.class, any(profiles())),
                     Map.entry(ExportedService.class, any(services().map(ExportedService::new))),
                     Map.entry(ClusterRoutes.class, any(clusterRoutes())),
+                    Map.entry(PolicyIndex.class, any(PolicyRecordArbitraries.indexes())),
+                    Map.entry(PolicyBucket.class, any(PolicyRecordArbitraries.buckets())),
+                    Map.entry(NodePods.class, any(PolicyRecordArbitraries.nodePods())),
+                    Map.entry(PodAddresses.class, any(PolicyRecordArbitraries.podAddresses())),
                     Map.entry(
                             ActiveConnectors.class,
                             any(

@@ -6,9 +6,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Payload;
+import io.selvedge.model.PolicyBucket;
 import io.selvedge.model.RecordHeader;
 import io.selvedge.model.RecordType;
 import io.selvedge.testing.Arbitraries;
+import io.selvedge.testing.PolicyRecordArbitraries;
 import net.jqwik.api.Arbitrary;
 import net.jqwik.api.Combinators;
 import net.jqwik.api.ForAll;
@@ -21,6 +23,31 @@ class RecordCodecProperties {
         var bytes = RecordCodec.payload(payload);
 
         assertThat(RecordCodec.payload(payload.type(), bytes)).isEqualTo(payload);
+    }
+
+    @Property(tries = 200)
+    void policyContentRoundTrips(@ForAll("contents") PolicyBucket.Content content)
+            throws MalformedRecord {
+        assertThat(PolicyCodec.decode(PolicyCodec.encode(content))).isEqualTo(content);
+    }
+
+    @Property(tries = 200)
+    void corruptPolicyContentThrowsOnlyMalformedRecord(
+            @ForAll("contents") PolicyBucket.Content content, @ForAll byte noise, @ForAll int at) {
+        byte[] bytes = PolicyCodec.encode(content);
+        if (bytes.length > 0) {
+            bytes[Math.floorMod(at, bytes.length)] = noise;
+        }
+        try {
+            PolicyCodec.decode(bytes);
+        } catch (MalformedRecord malformed) {
+            assertThat(malformed.field()).isNotEmpty();
+        }
+    }
+
+    @Provide
+    Arbitrary<PolicyBucket.Content> contents() {
+        return PolicyRecordArbitraries.contents();
     }
 
     @Property(tries = 200)
@@ -47,7 +74,7 @@ class RecordCodecProperties {
         if (bytes.length > 0) {
             bytes[Math.floorMod(at, bytes.length)] = noise;
         }
-        for (int type = 1; type <= RecordType.CLUSTER_ROUTES.number(); type++) {
+        for (int type = 1; type <= RecordType.POD_ADDRESSES.number(); type++) {
             try {
                 RecordCodec.payload(new RecordType(type), Bytes.of(bytes));
             } catch (MalformedRecord malformed) {

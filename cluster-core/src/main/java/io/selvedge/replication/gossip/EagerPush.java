@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
 /** Forwards each new record immediately to a few neighbours, which forward it in turn. */
 final class EagerPush {
     private final TokenBucket services = new TokenBucket(FloodLimits.SERVICE_PUSH, Instant.EPOCH);
+    private final TokenBucket policies = new TokenBucket(FloodLimits.SERVICE_PUSH, Instant.EPOCH);
     private final RecordSet records;
     private final ReplicatedScopes replicated;
     private final GossipNeighbours neighbourhood;
@@ -45,7 +46,7 @@ final class EagerPush {
                 || (from != null
                         && !urgent
                         && (replicated.isCatchingUp(index.hash(), effects.tick)
-                                || isBulk(index, from, effects)))) {
+                                || isBulk(record, from, effects)))) {
             return;
         }
         var entry = RecordVersionEntries.of(IndexEntry.of(record));
@@ -75,12 +76,15 @@ final class EagerPush {
     /**
      * Returns whether a service record from a cloud node exceeds the forwarding rate limit.
      * Forwarding thousands of services would deliver each several times over possibly metered
-     * links, so anti-entropy distributes the excess instead.
+     * links, so anti-entropy distributes the excess instead. Policy snapshots have a separate
+     * limit, so that changes to services do not delay them.
      */
-    private boolean isBulk(ScopeIndex index, GossipNeighbour from, GossipEffects effects) {
-        if (replicated.all() || index.scope().isInView() || !from.info().isConnectorOrAuthority()) {
+    private boolean isBulk(SignedRecord record, GossipNeighbour from, GossipEffects effects) {
+        if (replicated.all()
+                || record.scope().isInView()
+                || !from.info().isConnectorOrAuthority()) {
             return false;
         }
-        return !services.tryTake(1, effects.now);
+        return !(record.header().type().isPolicy() ? policies : services).tryTake(1, effects.now);
     }
 }

@@ -247,7 +247,17 @@ public final class RecordSet {
 
     /** Returns the decoded records of one scope, filtered as in {@link #decoded()}. */
     public List<DecodedRecord> decoded(Scope scope) {
+        return decoded(scope, _ -> true);
+    }
+
+    /** Returns the decoded records of one scope, without those for network policies. */
+    public List<DecodedRecord> decodedForView(Scope scope) {
+        return decoded(scope, type -> !type.isPolicy());
+    }
+
+    private List<DecodedRecord> decoded(Scope scope, Predicate<RecordType> types) {
         return entries(scope, null, null).stream()
+                .filter(entry -> types.test(new RecordType(entry.highest().type())))
                 .filter(entry -> !entry.isEquivocation() || isRevocation(entry))
                 .flatMap(entry -> entry.entries().stream())
                 .flatMap(indexed -> body(scope, indexed).stream())

@@ -4,8 +4,10 @@ package io.selvedge.replication.node;
 
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.PodAddresses;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordSlot;
+import io.selvedge.model.RecordType;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
@@ -18,6 +20,7 @@ import io.selvedge.replication.gossip.GossipSettings;
 import io.selvedge.replication.gossip.RejectionReason;
 import io.selvedge.replication.gossip.SignedDatagram;
 import io.selvedge.replication.index.RecordSet;
+import io.selvedge.replication.policy.PolicyReader;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.Sha256;
 import io.selvedge.replication.record.SignatureVerifier;
@@ -41,6 +44,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -79,6 +83,8 @@ public final class RecordReplica {
     private final GossipSettings settings;
     private final ClusterSetGate clusterSetGate;
     private final ExportPublisher ownExports;
+    private final PolicyReader policies;
+    private final PodAddressPublisher podAddresses;
 
     /**
      * The records of a cluster set that came from a trusted source, but whose chain of trust has
@@ -145,6 +151,10 @@ public final class RecordReplica {
         this.localRecords = new LocalRecordSource(own, self.subject());
         this.handover = new AuthorityHandover(self.subject(), self.root());
         this.settings = settings;
+        Consumer<String> onMalformed =
+                problem -> reject(self.subject().toString(), RejectionReason.MALFORMED, problem);
+        this.policies = new PolicyReader(self.subject().cluster(), onMalformed);
+        this.podAddresses = new PodAddressPublisher(own, self, onMalformed);
         this.clusterSetGate = new ClusterSetGate(stored, settings);
         this.ownExports =
                 new ExportPublisher(
@@ -159,7 +169,7 @@ public final class RecordReplica {
                 View.of(
                         stored.scopes().stream()
                                 .filter(Scope::isInView)
-                                .flatMap(scope -> stored.decoded(scope).stream())
+                                .flatMap(scope -> stored.decodedForView(scope).stream())
                                 .toList(),
                         self.root());
     }
@@ -219,6 +229,14 @@ public final class RecordReplica {
     }
 
     /**
+     * Provides the records that an earlier run saved for {@link ReplicaEffect.SavePolicySnapshot}.
+     * Must be called before any input is processed.
+     */
+    public void restorePolicySnapshot(List<SignedRecord> saved) {
+        policies.restore(saved);
+    }
+
+    /**
      * Merges the records received during enrollment and computes the initial view. Must be called
      * before any input is processed.
      */
@@ -274,6 +292,10 @@ public final class RecordReplica {
                     clusterGossip.receive(from, bytes, now, random);
                 }
             }
+            case ReplicaInput.LocalRecordChanged(PodAddresses addresses) -> {
+                podAddresses.set(addresses);
+                writePodAddresses(now, random);
+            }
             case ReplicaInput.LocalRecordChanged(var payload) -> {
                 localRecords.put(payload);
                 ownRecordsDirty = true;
@@ -283,6 +305,7 @@ public final class RecordReplica {
         if (!changed.isEmpty()) {
             updateView(now, random);
         }
+        readPolicies();
         deleteGarbage(clusterSetGate.sweepExports(view), now, random);
         var exported = exports.read(records(), view.clusterSet());
         if (exported != null) {
@@ -340,6 +363,29 @@ public final class RecordReplica {
             gossip(new Gossip.Published(List.copyOf(awaitingTrust.values())), now, random);
             awaitingTrust.values().removeIf(record -> !isNew(record));
         }
+    }
+
+    private void readPolicies() {
+        var updated = policies.read(records(), view);
+        if (updated != null) {
+            effects.add(new ReplicaEffect.PoliciesUpdated(updated));
+        }
+        // Saving comes second, so that its disk write does not delay the enforcement.
+        var unsaved = policies.drainUnsaved();
+        if (unsaved != null) {
+            effects.add(new ReplicaEffect.SavePolicySnapshot(unsaved.added(), unsaved.removed()));
+        }
+    }
+
+    private void writePodAddresses(Instant now, RandomGenerator random) {
+        if (podAddresses.isDue(now) && !duplicateKeyGuard.isDuplicateDetected() && !isRemoved()) {
+            write(podAddresses.changes(records()), now, random);
+        }
+    }
+
+    private boolean isRemoved() {
+        return view.isRevoked(self.signer().key())
+                || view.gcRules(new Scope.OfNode(self.subject())).nodeRemoved();
     }
 
     private void writeExports(Instant now, RandomGenerator random) {
@@ -452,6 +498,7 @@ public final class RecordReplica {
                     effects.add(new ReplicaEffect.DuplicateIdentity(seen));
         }
         writeOwn(now, random);
+        writePodAddresses(now, random);
         tickClusterSet(now, random);
         if (ticks % ANNOUNCE_TICKS == 1) {
             announce();
@@ -536,8 +583,7 @@ public final class RecordReplica {
             return;
         }
         ownRecordsDirty = false;
-        if (view.isRevoked(self.signer().key())
-                || view.gcRules(new Scope.OfNode(self.subject())).nodeRemoved()) {
+        if (isRemoved()) {
             return; // no node would accept the records
         }
         write(localRecords.payloads(records()), now, random);
@@ -583,6 +629,7 @@ public final class RecordReplica {
                 case Gossip.CorruptionDetected(var scopes) -> {
                     // The node's own records may be among the lost records.
                     ownRecordsDirty = true;
+                    podAddresses.invalidate();
                     ownExports.invalidate();
                     if (clusterGossip != null) {
                         clusterGossip.onCorruption(scopes);
@@ -606,7 +653,12 @@ public final class RecordReplica {
     }
 
     private void markChanged(SignedRecord record) {
-        if (record.scope().isServiceShard()) {
+        if (record.header().type().isPolicy() && !record.scope().spansClusters()) {
+            policies.markChanged(record);
+            if (record.header().writer().equals(self.signer().key())) {
+                podAddresses.invalidate(); // it may be a record from before the disk was lost
+            }
+        } else if (record.scope().isServiceShard()) {
             services.markChanged(record);
         } else if (record.scope() instanceof Scope.OfExports) {
             exports.markChanged(record);
@@ -643,8 +695,12 @@ public final class RecordReplica {
     }
 
     private void announce() {
-        var announcement =
-                LanAnnouncementCodec.of(records().records(new Scope.OfNode(self.subject())), view);
+        var ownScope =
+                records()
+                        .matching(
+                                new Scope.OfNode(self.subject()),
+                                entry -> !new RecordType(entry.type()).isPolicy());
+        var announcement = LanAnnouncementCodec.of(ownScope, view);
         if (announcement != null) {
             effects.add(new ReplicaEffect.Announce(announcement));
         }
@@ -681,7 +737,7 @@ public final class RecordReplica {
      * the current view is used until the record has been fetched again.
      */
     private List<DecodedRecord> decodedRecords(Scope scope) {
-        var decodedRecords = new ArrayList<>(records().decoded(scope));
+        var decodedRecords = new ArrayList<>(records().decodedForView(scope));
         var lost = records().losses(scope);
         if (!lost.isEmpty()) {
             view.stored(scope).stream()

@@ -54,6 +54,16 @@ public sealed interface ReplicaEffect {
     /** Provides the new network policies and pods. The first input always produces this effect. */
     record PoliciesUpdated(TrustedPolicies policies) implements ReplicaEffect {}
 
+    /**
+     * Updates the saved copy of the last complete policy snapshot, which is separate from the
+     * record store. This must complete before the effects of the next input are executed.
+     *
+     * @param added the records to save first
+     * @param removed the hashes of the records to delete afterwards
+     */
+    record SavePolicySnapshot(List<SignedRecord> added, List<Bytes> removed)
+            implements ReplicaEffect {}
+
     /** Provides the new set of Services that the clusters of the cluster set export. */
     record ExportsUpdated(TrustedExports exports) implements ReplicaEffect {}
 

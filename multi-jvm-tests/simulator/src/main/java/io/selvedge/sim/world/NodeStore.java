@@ -3,6 +3,7 @@
 package io.selvedge.sim.world;
 
 import io.selvedge.disk.InMemoryFileStorage;
+import io.selvedge.model.Bytes;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.node.store.FileRecordStore;
 import io.selvedge.node.store.SequenceFile;
@@ -10,6 +11,8 @@ import io.selvedge.replication.index.RecordSet;
 import io.selvedge.replication.record.SignedRecord;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -23,6 +26,7 @@ final class NodeStore {
 
     private InMemoryFileStorage disk = new InMemoryFileStorage();
     private InMemoryFileStorage sequenceDisk = new InMemoryFileStorage();
+    private final Map<Bytes, SignedRecord> policySnapshot = new TreeMap<>();
     private @Nullable FileRecordStore file;
     private @Nullable SequenceFile versions;
 
@@ -64,6 +68,7 @@ final class NodeStore {
     /** Erases all stored records. The node agent must not be running. */
     void loseRecords() {
         disk = new InMemoryFileStorage();
+        policySnapshot.clear();
     }
 
     /**
@@ -116,6 +121,16 @@ final class NodeStore {
 
     void drop(List<SignedRecord> dropped) throws IOException {
         records().drop(dropped);
+    }
+
+    /** Returns the saved policy snapshot, which is not subject to the simulated disk faults. */
+    List<SignedRecord> policySnapshot() {
+        return List.copyOf(policySnapshot.values());
+    }
+
+    void savePolicySnapshot(List<SignedRecord> added, List<Bytes> removed) {
+        added.forEach(record -> policySnapshot.put(record.hash(), record));
+        removed.forEach(policySnapshot::remove);
     }
 
     private FileRecordStore records() throws IOException {

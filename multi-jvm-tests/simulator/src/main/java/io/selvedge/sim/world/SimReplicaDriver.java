@@ -74,6 +74,7 @@ final class SimReplicaDriver {
                             node.store().reserved(),
                             world.verifier(),
                             GossipSettings.DEFAULT);
+            replica.restorePolicySnapshot(node.store().policySnapshot());
         } catch (IOException unreadable) {
             restart();
             return;
@@ -184,6 +185,8 @@ final class SimReplicaDriver {
                 world.observer().onViewUpdated(node, view);
                 core.accept(new NodeInput.ViewUpdated(view));
             }
+            case ReplicaEffect.SavePolicySnapshot(var added, var removed) ->
+                    store.savePolicySnapshot(added, removed);
             case ReplicaEffect.PoliciesUpdated(var policies) ->
                     core.accept(new NodeInput.PoliciesUpdated(policies));
             case ReplicaEffect.ServicesUpdated(var services) ->

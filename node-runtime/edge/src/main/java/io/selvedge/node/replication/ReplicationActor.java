@@ -154,6 +154,7 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
     private final NodeSettings settings;
     private final Subject self;
     private final FileRecordStore file;
+    private final FileRecordStore policySnapshot;
     private final SequenceFile versions;
     private final StatusRegistry statusRegistry;
     private final AddressScanSchedule scans;
@@ -181,6 +182,7 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
             ActorContext<Command> context,
             TimerScheduler<Command> timers,
             FileRecordStore file,
+            FileRecordStore policySnapshot,
             NodeSettings settings,
             NodeIdentity identity,
             StatusRegistry statusRegistry,
@@ -197,6 +199,7 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
         this.onRejected = onRejected;
         this.self = identity.subject();
         this.file = file;
+        this.policySnapshot = policySnapshot;
         this.versions = SequenceFile.open(settings.dataDir().resolve("sequence"));
         statusRegistry.registerQueue("gossip", datagrams::backlog);
         statusRegistry.registerQueue("lan", announcements::backlog);
@@ -222,6 +225,7 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
                         versions.reserved(),
                         new RecordVerifier(),
                         GossipSettings.DEFAULT);
+        replica.restorePolicySnapshot(policySnapshot.load().records());
         timers.startTimerWithFixedDelay(new GossipTick(), GossipSettings.DEFAULT.tick());
         timers.startTimerWithFixedDelay(new ScanUnderlay(), Duration.ZERO, UNDERLAY_POLL);
         try {
@@ -260,11 +264,18 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
                                     settings.dataDir().resolve("records"),
                                     new SecureRandom(),
                                     new RecordVerifier());
+                    FileRecordStore policySnapshot = null;
                     try {
+                        policySnapshot =
+                                FileRecordStore.open(
+                                        settings.dataDir().resolve("policy-snapshot"),
+                                        new SecureRandom(),
+                                        new RecordVerifier());
                         return new ReplicationActor(
                                 context,
                                 timers,
                                 file,
+                                policySnapshot,
                                 settings,
                                 identity,
                                 statusRegistry,
@@ -273,6 +284,9 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
                                 onRejected);
                     } catch (IOException | RuntimeException failed) {
                         file.close(); // otherwise the next start would find the file locked
+                        if (policySnapshot != null) {
+                            policySnapshot.close();
+                        }
                         throw failed;
                     }
                 }));
@@ -495,6 +509,10 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
                 case ReplicaEffect.BindControlAddress(var address) -> bindControlAddress(address);
                 case ReplicaEffect.Announce(var announcement) -> lan.announce(announcement);
                 case ReplicaEffect.ViewUpdated(var view) -> onViewChanged(view);
+                case ReplicaEffect.SavePolicySnapshot(var added, var removed) -> {
+                    policySnapshot.append(added);
+                    policySnapshot.delete(removed);
+                }
                 case ReplicaEffect.PoliciesUpdated(var policies) ->
                         core.accept(new NodeInput.PoliciesUpdated(policies));
                 case ReplicaEffect.ServicesUpdated(var services) ->
@@ -551,6 +569,7 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
         bindControlAddress(null);
         lan.close();
         file.close();
+        policySnapshot.close();
         return this;
     }
 

@@ -1,0 +1,296 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.replication.policy;
+
+import io.selvedge.model.Bytes;
+import io.selvedge.model.NetworkPolicy;
+import io.selvedge.model.PodIdentity;
+import io.selvedge.model.PolicyBucket;
+import io.selvedge.model.PolicyIndex;
+import io.selvedge.model.RecordPublicKey;
+import io.selvedge.model.RecordSlot;
+import io.selvedge.model.RecordType;
+import io.selvedge.model.Scope;
+import io.selvedge.replication.index.RecordSet;
+import io.selvedge.replication.policy.TrustedPolicies.Snapshot;
+import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.trust.View;
+import io.selvedge.wire.MalformedRecord;
+import io.selvedge.wire.PolicyCodec;
+import java.io.ByteArrayOutputStream;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Assembles the policy snapshot of the highest-priority unconstrained authority that has an index.
+ * The last complete snapshot stays in effect until another one is complete, even if its writer is
+ * revoked. Only the buckets whose digests changed are read.
+ */
+final class PolicySnapshotReader {
+    private final String cluster;
+    private final Consumer<String> problems;
+
+    private @Nullable Index current;
+    private @Nullable Snapshot snapshot;
+    private BucketedMap<String, NetworkPolicy> policies = BucketedMap.empty();
+    private BucketedMap<String, SortedMap<String, String>> namespaces = BucketedMap.empty();
+    private BucketedMap<String, PodIdentity> pods = BucketedMap.empty();
+
+    /** The hashes of the records of the current snapshot, by bucket and part. */
+    private final Map<Integer, List<Bytes>> hashes = new HashMap<>();
+
+    /** The buckets that were read for a snapshot that is still incomplete. */
+    private final Map<Integer, Bucket> pending = new HashMap<>();
+
+    private @Nullable Index target;
+    private boolean updating;
+    private boolean indexChanged = true;
+    private final Set<Scope> changedScopes = new HashSet<>();
+    private final List<SignedRecord> added = new ArrayList<>();
+    private final Set<Bytes> removed = new LinkedHashSet<>();
+
+    private record Index(SignedRecord record, PolicyIndex payload) {
+        RecordPublicKey writer() {
+            return record.header().writer();
+        }
+    }
+
+    private record Bucket(
+            RecordPublicKey writer,
+            PolicyIndex.Entry entry,
+            List<SignedRecord> records,
+            PolicyBucket.Content content) {}
+
+    PolicySnapshotReader(String cluster, Consumer<String> problems) {
+        this.cluster = cluster;
+        this.problems = problems;
+    }
+
+    @Nullable Snapshot snapshot() {
+        return snapshot;
+    }
+
+    boolean isUpdating() {
+        return updating;
+    }
+
+    void markIndexChanged() {
+        indexChanged = true;
+    }
+
+    void markBucketChanged(Scope scope) {
+        changedScopes.add(scope);
+    }
+
+    /** Adopts the snapshot that an earlier run saved, if an authority of this fabric signed it. */
+    void restore(List<SignedRecord> saved, View view) {
+        var records = new RecordSet(saved);
+        var writers = saved.stream().map(each -> each.header().writer()).distinct();
+        adoptFirstComplete(records, writers.filter(view::isAuthority).toList());
+        saved.forEach(each -> removed.add(each.hash()));
+        added.forEach(each -> removed.remove(each.hash()));
+        added.clear();
+    }
+
+    void read(RecordSet stored, List<RecordPublicKey> authorities) {
+        if (indexChanged) {
+            selectTarget(stored, authorities);
+            changedScopes.addAll(Scope.OfService.SHARDS);
+            indexChanged = false;
+        }
+        if (!changedScopes.isEmpty()) {
+            if (target != null && tryAdopt(stored, target, changedScopes::contains)) {
+                target = null;
+                updating = false;
+            } else if (current == null && updating) {
+                var preferred = target == null ? null : target.writer();
+                adoptFirstComplete(
+                        stored, authorities.stream().filter(k -> !k.equals(preferred)).toList());
+            }
+            changedScopes.clear();
+        }
+    }
+
+    /** Returns the difference between the saved records and those of the current snapshot. */
+    PolicyReader.@Nullable SnapshotChange drainUnsaved() {
+        if (added.isEmpty() && removed.isEmpty()) {
+            return null;
+        }
+        var change = new PolicyReader.SnapshotChange(List.copyOf(added), List.copyOf(removed));
+        added.clear();
+        removed.clear();
+        return change;
+    }
+
+    private void selectTarget(RecordSet stored, List<RecordPublicKey> authorities) {
+        target = null;
+        updating = false;
+        for (var writer : authorities) {
+            if (!stored.records(indexSlot(writer)).isEmpty()) {
+                var index = index(stored, writer);
+                updating = index == null || isNew(index);
+                target = updating ? index : null;
+                break;
+            }
+        }
+        if (target == null) {
+            pending.clear();
+        }
+    }
+
+    /** Returns false for an older index, such as the one from the enrollment after a data loss. */
+    private boolean isNew(Index index) {
+        return current == null
+                || !current.writer().equals(index.writer())
+                || index.record().version().compareTo(current.record().version()) > 0
+                || index.payload().publishedAt() > current.payload().publishedAt();
+    }
+
+    private RecordSlot indexSlot(RecordPublicKey writer) {
+        return new RecordSlot(
+                PolicyIndex.SCOPE, RecordType.POLICY_INDEX, PolicyIndex.subject(cluster), writer);
+    }
+
+    private @Nullable Index index(RecordSet stored, RecordPublicKey writer) {
+        var records = stored.records(indexSlot(writer));
+        if (PolicyReader.payload(records) instanceof PolicyIndex index) {
+            return new Index(records.getFirst(), index);
+        }
+        if (!records.isEmpty()) {
+            problems.accept("failed to decode " + records.getFirst());
+        }
+        return null;
+    }
+
+    private void adoptFirstComplete(RecordSet stored, List<RecordPublicKey> writers) {
+        for (var writer : writers) {
+            var index = index(stored, writer);
+            if (index != null && tryAdopt(stored, index, _ -> true)) {
+                indexChanged = true; // the pending buckets of the preferred index were discarded
+                return;
+            }
+        }
+    }
+
+    private boolean tryAdopt(RecordSet stored, Index index, Predicate<Scope> changed) {
+        var inUse =
+                current != null && current.writer().equals(index.writer())
+                        ? current.payload().buckets()
+                        : Map.<Integer, PolicyIndex.Entry>of();
+        var replacements = new HashMap<Integer, Bucket>();
+        boolean complete = true;
+        for (var each : index.payload().buckets().entrySet()) {
+            int number = each.getKey();
+            var entry = each.getValue();
+            if (entry.equals(inUse.get(number))) {
+                continue;
+            }
+            var bucket = pending.get(number);
+            if (bucket == null
+                    || !bucket.entry().equals(entry)
+                    || !bucket.writer().equals(index.writer())) {
+                bucket =
+                        changed.test(PolicyBucket.scope(number))
+                                ? bucket(stored, index.writer(), number, entry)
+                                : null;
+            }
+            if (bucket == null) {
+                complete = false;
+            } else {
+                pending.put(number, bucket);
+                replacements.put(number, bucket);
+            }
+        }
+        if (complete) {
+            adopt(index, replacements);
+        }
+        return complete;
+    }
+
+    private void adopt(Index index, Map<Integer, Bucket> replacements) {
+        var payload = index.payload();
+        for (int number : List.copyOf(hashes.keySet())) {
+            if (!payload.buckets().containsKey(number)) {
+                replace(number, PolicyBucket.Content.EMPTY, List.of());
+            }
+        }
+        replacements.forEach((number, bucket) ->
+                replace(number, bucket.content(), bucket.records()));
+        if (current != null) {
+            removed.add(current.record().hash());
+        }
+        added.add(index.record());
+        removed.remove(index.record().hash());
+        current = index;
+        pending.clear();
+        snapshot =
+                new Snapshot(
+                        payload.enabled(),
+                        payload.listsAllPods(),
+                        payload.publishedAt(),
+                        policies,
+                        namespaces,
+                        pods);
+    }
+
+    private void replace(int number, PolicyBucket.Content content, List<SignedRecord> records) {
+        policies = policies.withBucket(number, content.policies());
+        namespaces = namespaces.withBucket(number, content.namespaces());
+        pods = pods.withBucket(number, content.pods());
+        removed.addAll(hashes.getOrDefault(number, List.of()));
+        hashes.remove(number);
+        if (!records.isEmpty()) {
+            hashes.put(number, records.stream().map(SignedRecord::hash).toList());
+            records.forEach(record -> removed.remove(record.hash()));
+            added.addAll(records);
+        }
+    }
+
+    /** Returns a bucket, or null if its stored parts do not have the expected content. */
+    private @Nullable Bucket bucket(
+            RecordSet stored, RecordPublicKey writer, int number, PolicyIndex.Entry entry) {
+        var records = new ArrayList<SignedRecord>();
+        var data = new ByteArrayOutputStream();
+        for (int part = 0; part < entry.parts(); part++) {
+            var key = new PolicyBucket(number, part, Bytes.EMPTY);
+            var found =
+                    stored.records(
+                            new RecordSlot(key.scope(), key.type(), key.subject(cluster), writer));
+            if (!(PolicyReader.payload(found) instanceof PolicyBucket payload)) {
+                return null;
+            }
+            records.addAll(found);
+            data.writeBytes(payload.data().toArray());
+        }
+        if (!PolicyIndex.Entry.of(entry.parts(), data.toByteArray()).equals(entry)) {
+            return null;
+        }
+        try {
+            var content = PolicyCodec.decode(data.toByteArray());
+            if (Stream.of(
+                            content.policies().keySet(),
+                            content.namespaces().keySet(),
+                            content.pods().keySet())
+                    .flatMap(Set::stream)
+                    .allMatch(key -> PolicyBucket.bucketOf(key) == number)) {
+                return new Bucket(writer, entry, records, content);
+            }
+            problems.accept("policy bucket %d has an object of another bucket".formatted(number));
+        } catch (MalformedRecord malformed) {
+            problems.accept(
+                    "failed to decode policy bucket %d: %s"
+                            .formatted(number, malformed.getMessage()));
+        }
+        return null;
+    }
+}

@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.replication.policy;
+
+import static io.selvedge.replication.policy.PolicyRecordFixture.allowing;
+import static io.selvedge.replication.policy.PolicyRecordFixture.byId;
+import static io.selvedge.replication.policy.PolicyRecordFixture.intent;
+import static io.selvedge.replication.policy.PolicyRecordFixture.pod;
+import static io.selvedge.replication.policy.PolicyRecordFixture.policy;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.selvedge.model.NetworkPolicy;
+import io.selvedge.model.NetworkPolicy.Direction;
+import io.selvedge.model.NetworkPolicy.Port;
+import io.selvedge.model.NodePods;
+import io.selvedge.model.PodIdentity;
+import io.selvedge.model.PolicyBucket;
+import io.selvedge.model.PolicyIntent;
+import io.selvedge.wire.MalformedRecord;
+import io.selvedge.wire.PolicyCodec;
+import io.selvedge.wire.RecordCodec;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Random;
+import java.util.Set;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+class PolicyPackerTest {
+    private static final Set<String> CLOUD = Set.of("cloud");
+
+    private final PolicyPacker packer = new PolicyPacker();
+
+    @Test
+    void resultDoesNotDependOnEarlierCalls() {
+        var random = new Random(1);
+        var policies = new HashMap<Integer, NetworkPolicy>();
+        var pods = new HashMap<Integer, PodIdentity>();
+        for (int step = 0; step < 300; step++) {
+            int number = random.nextInt(6);
+            var app = "app" + random.nextInt(4);
+            switch (random.nextInt(4)) {
+                case 0 -> policies.put(number, allowing("p" + number, app));
+                case 1 -> policies.remove(number);
+                case 2 -> pods.put(number, pod(number, app));
+                default -> pods.remove(number);
+            }
+            var intent = intent(policies.values(), pods.values());
+            var cloud = random.nextInt(10) == 0 ? Set.<String>of() : CLOUD;
+
+            assertThat(packer.pack(intent, cloud)).isEqualTo(new PolicyPacker().pack(intent, cloud));
+        }
+    }
+
+    @Test
+    void includesOnlyCloudPodsThatARuleCanMatch() throws MalformedRecord {
+        var byName = List.<Port>of(new Port.Named(null, "port-db"));
+        var intent =
+                intent(
+                        List.of(
+                                allowing("a", "web"),
+                                policy("b", Direction.EGRESS, List.of(), byName)),
+                        List.of(pod(1, "web"), pod(2, "db"), pod(3, "other")));
+
+        assertThat(pods(packer.pack(intent, CLOUD)))
+                .containsExactlyInAnyOrder(pod(1, "web"), pod(2, "db"));
+        assertThat(pods(packer.pack(intent, Set.of()))).isEmpty();
+    }
+
+    @Test
+    void oneChangeAmongManyObjectsRewritesOneBucket() {
+        var policies = new ArrayList<NetworkPolicy>();
+        IntStream.range(0, 1_000).forEach(i -> policies.add(allowing("p" + i, "app" + i)));
+        var pods = IntStream.range(0, 5_000).mapToObj(i -> pod(i, "app" + i % 1_000)).toList();
+        var before = packer.pack(intent(policies, pods), CLOUD);
+        policies.add(allowing("new", "app7"));
+        var after = packer.pack(intent(policies, pods), CLOUD);
+
+        assertThat(BucketedMap.changedKeys(before.buckets(), after.buckets())).hasSize(1);
+        assertThat(after.buckets()).hasSize(PolicyBucket.COUNT);
+        assertThat(RecordCodec.payload(after.index()).size()).isLessThan(7_000);
+    }
+
+    @Test
+    void disabledSnapshotHasNoBuckets() {
+        var on = intent(List.of(allowing("a", "web")), List.of(pod(1, "web")));
+        packer.pack(on, CLOUD);
+        var off = new PolicyIntent(false, false, on.policies(), on.namespaces(), on.podsByNode());
+
+        assertThat(packer.pack(off, CLOUD).buckets()).isEmpty();
+        assertThat(packer.pack(off, CLOUD).index().enabled()).isFalse();
+    }
+
+    @Test
+    void reportsPodThatFitsIntoNoRecord() {
+        var problems = new ArrayList<String>();
+        var pods = byId(List.of(pod(1, "web"), pod(2, "x".repeat(20_000))));
+
+        assertThat(PolicyPacker.nodePods(pods, problems::add))
+                .containsExactly(new NodePods(byId(List.of(pod(1, "web")))));
+        assertThat(problems).singleElement().asString().contains(pod(2, "").id());
+    }
+
+    private static List<PodIdentity> pods(PolicyPacker.Packed packed) throws MalformedRecord {
+        var pods = new ArrayList<PodIdentity>();
+        for (var bucket : packed.buckets().values()) {
+            pods.addAll(PolicyCodec.decode(bucket.data().toArray()).pods().values());
+        }
+        return pods;
+    }
+}

@@ -1,0 +1,151 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.testing;
+
+import static io.selvedge.testing.Arbitraries.addresses;
+import static io.selvedge.testing.Arbitraries.bytesOf;
+import static io.selvedge.testing.Arbitraries.cidrs;
+import static io.selvedge.testing.Arbitraries.names;
+import static io.selvedge.testing.Arbitraries.texts;
+import static net.jqwik.api.Arbitraries.integers;
+import static net.jqwik.api.Arbitraries.longs;
+import static net.jqwik.api.Arbitraries.maps;
+import static net.jqwik.api.Arbitraries.of;
+import static net.jqwik.api.Arbitraries.oneOf;
+import static net.jqwik.api.Combinators.combine;
+
+import io.selvedge.model.Bytes;
+import io.selvedge.model.LabelSelector;
+import io.selvedge.model.NetworkPolicy;
+import io.selvedge.model.NetworkPolicy.Action;
+import io.selvedge.model.NetworkPolicy.Direction;
+import io.selvedge.model.NetworkPolicy.Peer;
+import io.selvedge.model.NetworkPolicy.Port;
+import io.selvedge.model.NetworkPolicy.Rule;
+import io.selvedge.model.NetworkPolicy.Tier;
+import io.selvedge.model.NodePods;
+import io.selvedge.model.PodAddresses;
+import io.selvedge.model.PodIdentity;
+import io.selvedge.model.PodSelector;
+import io.selvedge.model.PolicyBucket;
+import io.selvedge.model.PolicyIndex;
+import io.selvedge.model.TransportProtocol;
+import io.selvedge.wire.PolicyCodec;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Function;
+import net.jqwik.api.Arbitrary;
+
+/** Generators of the records for network policies, covering all values of the wire format. */
+public final class PolicyRecordArbitraries {
+    private PolicyRecordArbitraries() {}
+
+    static Arbitrary<PolicyIndex> indexes() {
+        var entries =
+                combine(integers().between(1, 9), bytesOf(PolicyIndex.DIGEST_SIZE))
+                        .as(PolicyIndex.Entry::new);
+        return combine(
+                        of(true, false),
+                        of(true, false),
+                        longs().greaterOrEqual(0),
+                        sorted(integers().between(0, PolicyBucket.COUNT - 1), entries))
+                .as(PolicyIndex::new);
+    }
+
+    static Arbitrary<PolicyBucket> buckets() {
+        return combine(
+                        integers().between(0, PolicyBucket.COUNT - 1),
+                        integers().between(0, 9),
+                        contents().map(PolicyCodec::encode).map(Bytes::of))
+                .as(PolicyBucket::new);
+    }
+
+    static Arbitrary<NodePods> nodePods() {
+        return combine(pods(), integers().between(0, 7), of(0, 8)).as(NodePods::new);
+    }
+
+    static Arbitrary<PodAddresses> podAddresses() {
+        var entries = combine(names(), texts(), few(addresses())).as(PodAddresses.Entry::new);
+        return combine(few(entries), integers().between(0, 3), integers().between(4, 16))
+                .as(PodAddresses::new);
+    }
+
+    public static Arbitrary<PolicyBucket.Content> contents() {
+        return combine(
+                        few(policies()).map(all -> byId(all, NetworkPolicy::id)),
+                        sorted(names(), sorted(names(), texts())),
+                        pods())
+                .as(PolicyBucket.Content::new);
+    }
+
+    private static Arbitrary<SortedMap<String, PodIdentity>> pods() {
+        var ports =
+                combine(names(), of(TransportProtocol.class), integers().between(1, 0xffff))
+                        .as(PodIdentity.NamedPort::new);
+        var pods =
+                combine(
+                                names(),
+                                names(),
+                                texts(),
+                                sorted(names(), texts()),
+                                few(ports),
+                                few(addresses()))
+                        .as(PodIdentity::new);
+        return few(pods).map(all -> byId(all, PodIdentity::id));
+    }
+
+    private static Arbitrary<NetworkPolicy> policies() {
+        Arbitrary<Peer> peers =
+                oneOf(
+                        selectors().map(Peer.Pods::new),
+                        combine(cidrs(), few(cidrs()))
+                                .as((cidr, except) ->
+                                        new Peer.Network(cidr, new TreeSet<>(except))),
+                        names().map(Peer.Unsupported::new));
+        var protocols = of(TransportProtocol.class);
+        var numbers = integers().between(0, 0xffff);
+        Arbitrary<Port> ports =
+                oneOf(
+                        combine(protocols, numbers, numbers)
+                                .as((protocol, a, b) ->
+                                        new Port.Range(protocol, Math.min(a, b), Math.max(a, b))),
+                        combine(protocols, names()).as(Port.Named::new),
+                        names().map(name -> new Port.Named(null, name)));
+        var rules = combine(texts(), of(Action.class), few(peers), few(ports)).as(Rule::new);
+        return combine(
+                        of(Tier.class),
+                        texts(),
+                        names(),
+                        integers().between(0, 1_000),
+                        selectors(),
+                        sorted(of(Direction.class), few(rules)))
+                .as(NetworkPolicy::new);
+    }
+
+    private static Arbitrary<PodSelector> selectors() {
+        var requirements =
+                combine(names(), of(LabelSelector.Operator.class), few(texts()))
+                        .as((key, operator, values) ->
+                                new LabelSelector.Requirement(
+                                        key, operator, new TreeSet<>(values)));
+        var labels = few(requirements).map(LabelSelector::new);
+        return combine(labels, labels).as(PodSelector::new);
+    }
+
+    private static <T> Arbitrary<List<T>> few(Arbitrary<T> values) {
+        return values.list().ofMaxSize(2);
+    }
+
+    private static <K extends Comparable<K>, V> Arbitrary<SortedMap<K, V>> sorted(
+            Arbitrary<K> keys, Arbitrary<V> values) {
+        return maps(keys, values).ofMaxSize(2).map(TreeMap::new);
+    }
+
+    private static <T> SortedMap<String, T> byId(List<T> values, Function<T, String> id) {
+        var map = new TreeMap<String, T>();
+        values.forEach(value -> map.put(id.apply(value), value));
+        return map;
+    }
+}
