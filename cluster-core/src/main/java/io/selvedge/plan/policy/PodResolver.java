@@ -275,10 +275,11 @@ public final class PodResolver {
                                     && running.namespace().equals(attachment.namespace())))
                     && !Collections.disjoint(running.addresses(), attachment.addresses())) {
                 listed = anonymous ? listed(pods, running.id(), attachment.uid()) : null;
+                // A source without labels, such as the CNI result cache, reports an empty map.
+                var labels = running.labels().isEmpty() ? null : running.labels();
                 return listed != null
                         ? PolicyPod.of(listed)
-                        : new PolicyPod(
-                                running.namespace(), running.name(), running.labels(), null);
+                        : new PolicyPod(running.namespace(), running.name(), labels, null);
             }
         }
         return new PolicyPod(attachment.namespace(), attachment.name(), null, null);

@@ -1,0 +1,144 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.plan.policy;
+
+import static io.selvedge.model.NetworkPolicy.Action.ACCEPT;
+import static io.selvedge.model.NetworkPolicy.Direction.INGRESS;
+import static io.selvedge.plan.policy.PolicyExamples.app;
+import static io.selvedge.plan.policy.PolicyExamples.byId;
+import static io.selvedge.plan.policy.PolicyExamples.pod;
+import static io.selvedge.plan.policy.PolicyExamples.policy;
+import static io.selvedge.plan.policy.PolicyExamples.rule;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.selvedge.model.Cidr;
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.NetworkPolicy;
+import io.selvedge.model.NodePods;
+import io.selvedge.model.PodIdentity;
+import io.selvedge.plan.policy.PolicyResource.AddressElement;
+import io.selvedge.plan.policy.PolicyResource.Chain;
+import io.selvedge.plan.policy.PolicyResource.ChainRule;
+import io.selvedge.plan.policy.PolicyResource.Match;
+import io.selvedge.plan.policy.PolicyResource.OpenPort;
+import io.selvedge.plan.policy.PolicyResource.Side;
+import io.selvedge.plan.policy.PolicyResource.Verdict;
+import io.selvedge.replication.policy.TrustedPolicies;
+import io.selvedge.replication.policy.TrustedPolicies.Snapshot;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+/** Tests that the compiler produces only what local pods need, and small changes. */
+class PolicyCompilerTest {
+    private static final IpAddress FIRST = IpAddress.parse("10.244.1.2");
+
+    private final PolicyCompiler compiler = new PolicyCompiler();
+    private final Map<String, NetworkPolicy> policies = new HashMap<>();
+    private final Map<String, PodIdentity> cloudPods = new HashMap<>();
+    private final SortedMap<String, PodIdentity> localPods =
+            byId(pod("x", "a", "10.244.1.2", 80), pod("x", "b", "10.244.1.3", 80));
+
+    @Test
+    void podThatNoPolicySelectsHasOnlyAnOpenPort() {
+        put(policy("y", "other", INGRESS, rule(ACCEPT, app("x", "a"))));
+        assertThat(update().added()).hasSize(2).allMatch(OpenPort.class::isInstance);
+    }
+
+    @Test
+    void noPortOpensWithoutSnapshot() {
+        var inputs = inputs(null);
+        assertThat(compiler.update(inputs).isEmpty()).isTrue();
+    }
+
+    @Test
+    void selectedPodStaysClosedIfTheKernelCannotFilter() {
+        var other = pod("y", "c", "10.244.1.4", 80);
+        localPods.put(other.id(), other);
+        put(policy("x", "isolate", INGRESS));
+        assertThat(compiler.update(inputs(snapshot()).withCanFilter(false)).added())
+                .filteredOn(OpenPort.class::isInstance)
+                .containsExactly(new OpenPort("veth-c", other.addresses().getFirst()));
+        assertThat(compiler.isFiltered(FIRST)).isTrue();
+    }
+
+    @Test
+    void onlyTheOwnProbeAddressIsExempt() {
+        put(policy("x", "isolate", INGRESS));
+        var probes = List.of(Cidr.parse("10.244.1.254/32"), Cidr.parse("fd00:1::fffe/128"));
+        assertThat(update().added())
+                .filteredOn(Chain.class::isInstance)
+                .map(chain -> ((Chain) chain).rules())
+                .containsExactly(
+                        List.of(
+                                new ChainRule(
+                                        List.of(new Match.Cidrs(Side.CLIENT, probes)),
+                                        new Verdict.Accept()),
+                                new ChainRule(List.of(), new Verdict.Drop())));
+    }
+
+    @Test
+    void changesAreSmallHoweverManyPoliciesThereAre() {
+        for (int i = 0; i < 200; i++) {
+            put(policy("x", "p" + i, INGRESS, rule(ACCEPT, app("y", "client" + i))));
+        }
+        assertThat(update().added()).filteredOn(Chain.class::isInstance).hasSize(201);
+
+        var client = pod("y", "client7", "10.244.9.2", 80);
+        cloudPods.put(client.id(), client);
+        var change = update();
+        assertThat(change.removed()).isEmpty();
+        assertThat(change.added()).singleElement().isInstanceOf(AddressElement.class);
+
+        put(policy("x", "p3", INGRESS, rule(ACCEPT, app("y", "client7"))));
+        change = update();
+        assertThat(change.removed()).singleElement().isInstanceOf(Chain.class);
+        assertThat(change.added()).singleElement().isInstanceOf(Chain.class);
+
+        localPods.put("x/c", pod("x", "c", "10.244.1.4", 80));
+        assertThat(update().added()).hasSize(2).noneMatch(Chain.class::isInstance);
+    }
+
+    @Test
+    void namesDoNotDependOnSeparatorsInTheInput() {
+        assertThat(PolicySet.uniqueName("pods", List.of("a", "1:b")))
+                .isNotEqualTo(PolicySet.uniqueName("pods", List.of("a1:", "b")))
+                .isNotEqualTo(PolicySet.uniqueName("pods", List.of("a3:1:b")))
+                .matches("[a-z0-9_]+");
+    }
+
+    private void put(NetworkPolicy policy) {
+        policies.put(policy.id(), policy);
+    }
+
+    private PolicyChange update() {
+        return compiler.update(inputs(snapshot()));
+    }
+
+    private Snapshot snapshot() {
+        return new Snapshot(true, false, 0, Map.copyOf(policies), Map.of(), Map.copyOf(cloudPods));
+    }
+
+    private PolicyInputs inputs(@Nullable Snapshot snapshot) {
+        var self = RandomPolicyWorld.SELF;
+        var attachments =
+                localPods.values().stream()
+                        .map(pod -> new PodAttachment(
+                                "veth-" + pod.name(),
+                                pod.namespace(),
+                                pod.name(),
+                                pod.uid(),
+                                pod.addresses()))
+                        .toList();
+        return new PolicyInputs(
+                self,
+                Map.of(self, RandomPolicyWorld.cidrs(1)),
+                new TrustedPolicies(snapshot, false, Map.of(self, new NodePods(localPods)), Map.of()),
+                attachments,
+                List.of(),
+                true);
+    }
+}

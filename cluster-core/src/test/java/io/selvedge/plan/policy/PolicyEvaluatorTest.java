@@ -1,0 +1,153 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.plan.policy;
+
+import static io.selvedge.model.NetworkPolicy.Action.ACCEPT;
+import static io.selvedge.model.NetworkPolicy.Action.DENY;
+import static io.selvedge.model.NetworkPolicy.Action.PASS;
+import static io.selvedge.model.NetworkPolicy.Direction.EGRESS;
+import static io.selvedge.model.NetworkPolicy.Direction.INGRESS;
+import static io.selvedge.model.NetworkPolicy.Tier.ADMIN;
+import static io.selvedge.model.NetworkPolicy.Tier.BASELINE;
+import static io.selvedge.model.TransportProtocol.SCTP;
+import static io.selvedge.model.TransportProtocol.TCP;
+import static io.selvedge.plan.policy.PolicyExamples.ALL_PODS;
+import static io.selvedge.plan.policy.PolicyExamples.allowPort;
+import static io.selvedge.plan.policy.PolicyExamples.app;
+import static io.selvedge.plan.policy.PolicyExamples.clusterPolicy;
+import static io.selvedge.plan.policy.PolicyExamples.network;
+import static io.selvedge.plan.policy.PolicyExamples.pod;
+import static io.selvedge.plan.policy.PolicyExamples.policy;
+import static io.selvedge.plan.policy.PolicyExamples.rule;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.NetworkPolicy;
+import io.selvedge.model.NetworkPolicy.Peer;
+import io.selvedge.model.NetworkPolicy.Port;
+import io.selvedge.model.NetworkPolicy.Rule;
+import io.selvedge.plan.policy.PolicyConnection.End;
+import io.selvedge.plan.policy.PolicyConnection.Relation;
+import io.selvedge.replication.policy.TrustedPolicies.Snapshot;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** Tests the reference evaluator against the NetworkPolicy and ClusterNetworkPolicy semantics. */
+class PolicyEvaluatorTest {
+    private static final End CLIENT = End.of(pod("x", "client", "10.244.1.2", 81));
+    private static final End SERVER = End.of(pod("y", "server", "10.244.2.2", 80));
+    private static final End UNKNOWN = new End(PolicyPod.UNKNOWN, IpAddress.parse("10.244.3.2"));
+    private static final End HOST = new End(null, IpAddress.parse("192.0.2.1"));
+    private static final PolicyConnection HTTP = tcp(CLIENT, SERVER, 80);
+    private static final NetworkPolicy ISOLATE = policy("y", "isolate", INGRESS);
+    private static final NetworkPolicy ALLOW_ALL = policy("y", "all", INGRESS, rule(ACCEPT));
+
+    @Test
+    void policiesIsolateOneDirectionAndAddUp() {
+        assertThat(with().evaluate(HTTP, INGRESS)).isEqualTo(new PolicyDecision.NoPolicy());
+        assertThat(with(ISOLATE).evaluate(HTTP, INGRESS))
+                .isEqualTo(new PolicyDecision.Isolated(List.of(ISOLATE), false));
+        assertThat(with(ISOLATE).allows(tcp(SERVER, CLIENT, 80))).isTrue();
+
+        var second = rule(ACCEPT, app("x", "client"));
+        var allow = policy("y", "allow", INGRESS, rule(ACCEPT, app("y", "client")), second);
+        assertThat(with(ISOLATE, allow).evaluate(HTTP, INGRESS))
+                .isEqualTo(new PolicyDecision.ByRule(true, allow, 1, second, false));
+        assertThat(with(allow, policy("x", "isolate", EGRESS)).allows(HTTP)).isFalse();
+    }
+
+    @Test
+    void portRangeIsInclusiveAndOpensOneProtocol() {
+        var evaluator = with(policy("y", "p", INGRESS, allowPort(new Port.Range(TCP, 80, 82))));
+        assertThat(IntStream.range(78, 85).filter(p -> evaluator.allows(tcp(CLIENT, SERVER, p))))
+                .containsExactly(80, 81, 82);
+        assertThat(evaluator.allows(new PolicyConnection(CLIENT, SERVER, SCTP, 80))).isFalse();
+        assertThat(evaluator.allows(new PolicyConnection(CLIENT, SERVER, null, 80))).isFalse();
+    }
+
+    @Test
+    void namedPortIsResolvedOnTheServerAlsoForEgress() {
+        var evaluator = with(policy("x", "p", EGRESS, allowPort(new Port.Named(TCP, "http"))));
+        assertThat(evaluator.allows(HTTP)).isTrue();
+        assertThat(evaluator.allows(tcp(CLIENT, SERVER, 81))).isFalse();
+        assertThat(evaluator.allows(tcp(CLIENT, HOST, 80))).isFalse();
+        assertThat(evaluator.allows(tcp(CLIENT, UNKNOWN, 80))).isFalse();
+    }
+
+    @Test
+    void ipBlockMatchesPodsAndItsExceptionDoesNotDeny() {
+        var most = policy("y", "a", INGRESS, rule(ACCEPT, network("10.0.0.0/8", "10.244.1.0/24")));
+        var again = policy("y", "b", INGRESS, rule(ACCEPT, network("10.244.1.2/32")));
+        assertThat(with(most).allows(tcp(UNKNOWN, SERVER, 80))).isTrue();
+        assertThat(with(most).allows(HTTP)).isFalse();
+        assertThat(with(most, again).allows(HTTP)).isTrue();
+    }
+
+    @Test
+    void emptySelectorMatchesUnknownPodsButNoHosts() {
+        var evaluator = with(policy("y", "p", INGRESS, rule(ACCEPT, new Peer.Pods(ALL_PODS))));
+        assertThat(evaluator.allows(tcp(UNKNOWN, SERVER, 80))).isTrue();
+        assertThat(evaluator.allows(tcp(HOST, SERVER, 80))).isFalse();
+    }
+
+    @Test
+    void onlyClusterPoliciesDenyTheOwnNodeAndOnlyAsServer() {
+        var toNode = new PolicyConnection(CLIENT, HOST, TCP, 53, Relation.TO_OWN_NODE);
+        var fromNode = new PolicyConnection(HOST, SERVER, TCP, 80, Relation.FROM_OWN_NODE);
+        var hairpin = new PolicyConnection(SERVER, SERVER, TCP, 80, Relation.SAME_POD);
+        assertThat(with(policy("x", "isolate", EGRESS)).allows(toNode)).isTrue();
+        assertThat(with(clusterPolicy(ADMIN, 1, EGRESS, rule(DENY))).allows(toNode)).isFalse();
+        assertThat(with(clusterPolicy(BASELINE, 1, EGRESS, rule(DENY))).allows(toNode)).isFalse();
+        assertThat(with(admin(1, rule(DENY))).allows(fromNode)).isTrue();
+        assertThat(with(ISOLATE).allows(hairpin)).isTrue();
+    }
+
+    @Test
+    void tiersPrioritiesAndRulesAreEvaluatedInOrder() {
+        var baseline = clusterPolicy(BASELINE, 0, INGRESS, rule(DENY));
+        assertThat(with(admin(1, rule(ACCEPT), rule(DENY)), ISOLATE).allows(HTTP)).isTrue();
+        assertThat(with(admin(1, rule(DENY)), ALLOW_ALL).allows(HTTP)).isFalse();
+        assertThat(with(admin(2, rule(DENY)), admin(1, rule(ACCEPT))).allows(HTTP)).isTrue();
+        assertThat(with(admin(1, rule(PASS)), admin(2, rule(DENY))).allows(HTTP)).isTrue();
+        assertThat(with(admin(1, rule(PASS)), ISOLATE).allows(HTTP)).isFalse();
+        assertThat(with(admin(1, rule(PASS)), baseline).allows(HTTP)).isFalse();
+        assertThat(with(ALLOW_ALL, baseline).allows(HTTP)).isTrue();
+        assertThat(with(ISOLATE, clusterPolicy(BASELINE, 0, INGRESS, rule(ACCEPT))).allows(HTTP))
+                .isFalse();
+    }
+
+    @Test
+    void unsupportedPeerFailsClosed() {
+        var peer = new Peer.Unsupported("domainNames");
+        assertThat(with(admin(1, rule(ACCEPT, peer)), ISOLATE).allows(HTTP)).isFalse();
+        assertThat(with(admin(1, rule(ACCEPT, peer))).allows(HTTP)).isTrue();
+        assertThat(with(admin(1, rule(DENY, peer))).allows(HTTP)).isFalse();
+        assertThat(with(admin(1, rule(PASS, peer))).allows(HTTP)).isFalse();
+    }
+
+    @Test
+    void possiblePassNeedsBothTheRemainingRulesAndTheNextTier() {
+        var pass = rule(PASS, app("x", "client"));
+        var connection = tcp(UNKNOWN, SERVER, 80);
+        assertThat(with(admin(1, pass, rule(DENY)), ALLOW_ALL).allows(connection)).isFalse();
+        assertThat(with(admin(1, pass, rule(ACCEPT)), ISOLATE).allows(connection)).isFalse();
+        assertThat(with(admin(1, pass, rule(ACCEPT)), ALLOW_ALL).allows(connection)).isTrue();
+    }
+
+    private static NetworkPolicy admin(int priority, Rule... rules) {
+        return clusterPolicy(ADMIN, priority, INGRESS, rules);
+    }
+
+    private static PolicyConnection tcp(End client, End server, int port) {
+        return new PolicyConnection(client, server, TCP, port);
+    }
+
+    private static PolicyEvaluator with(NetworkPolicy... policies) {
+        var byId = Stream.of(policies).collect(Collectors.toMap(NetworkPolicy::id, each -> each));
+        return PolicyEvaluator.of(new Snapshot(true, true, 0, byId, Map.of(), Map.of()));
+    }
+}
