@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.selvedge.intent.DeclaredObject;
 import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.IntentKind;
 import io.selvedge.intent.IntentSource;
@@ -21,6 +22,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
@@ -48,6 +50,42 @@ class KubernetesIntentSourceIT extends IntentSourceContract {
             spec: { members: [beijing.node1, beijing.node2] }
             """;
 
+    private static final String POLICY =
+            """
+            --- { apiVersion: networking.k8s.io/v1, kind: NetworkPolicy, metadata: { name: %s }, spec: { podSelector: {} } }
+            """;
+
+    private static final String POD =
+            """
+            --- { apiVersion: v1, kind: ServiceAccount, metadata: { name: till } }
+            ---
+            apiVersion: v1
+            kind: Pod
+            metadata: { name: till, labels: { app: till } }
+            spec:
+              nodeName: node1
+              serviceAccountName: till
+              containers: [{ name: till, image: till, ports: [{ name: http, containerPort: 80 }] }]
+            """;
+
+    private static final String CLUSTER_POLICY_CRD =
+            """
+            apiVersion: apiextensions.k8s.io/v1
+            kind: CustomResourceDefinition
+            metadata:
+              name: clusternetworkpolicies.policy.networking.k8s.io
+              annotations: { api-approved.kubernetes.io: unapproved }
+            spec:
+              group: policy.networking.k8s.io
+              scope: Cluster
+              names: { kind: ClusterNetworkPolicy, plural: clusternetworkpolicies }
+              versions:
+              - name: v1alpha2
+                served: true
+                storage: true
+                schema: { openAPIV3Schema: { type: object, x-kubernetes-preserve-unknown-fields: true } }
+            """;
+
     private static final Pattern CONFIRMATION =
             Pattern.compile("selvedge.io/confirm-removal=[0-9a-f]{8}");
 
@@ -70,6 +108,7 @@ class KubernetesIntentSourceIT extends IntentSourceContract {
         thaw();
         kubectl("delete", "nodes,fabrics,communities,ipamblocks", "--all");
         kubectl("delete", "--ignore-not-found", "service/till", "endpointslice/till-1");
+        kubectl("delete", "networkpolicies,pods", "--all", "--force");
     }
 
     @Override
@@ -79,11 +118,15 @@ class KubernetesIntentSourceIT extends IntentSourceContract {
     }
 
     private IntentSource source(KubeApiConnectionConfig access) {
+        return source(access, List.of());
+    }
+
+    private IntentSource source(KubeApiConnectionConfig access, List<DeclaredObject> before) {
         var version = new ClusterVersionFile(state.resolve("version"));
         return new KubernetesIntentSource(
                 access,
                 EnumSet.allOf(IntentKind.class),
-                List.of(),
+                before,
                 version,
                 0.5,
                 ObjectListener.NONE);
@@ -216,6 +259,86 @@ class KubernetesIntentSourceIT extends IntentSourceContract {
                     .doesNotContain("ended");
         } finally {
             ChartDeployer.apply(KUBERNETES.get());
+        }
+    }
+
+    @Test
+    void policiesSurviveARestoreButNotADeletionWhileTheAuthorityIsDown() throws Exception {
+        change(1);
+        add(POLICY.formatted("deleted"));
+        var backup = KUBERNETES.get().backup();
+        add(POLICY.formatted("lost"));
+        var stored = declaredAfterRestart(List.of(), now -> !now.lacks("NetworkPolicy", "default/lost"));
+
+        kubectl("delete", "networkpolicy/deleted");
+        stored = declaredAfterRestart(stored, now -> now.lacks("NetworkPolicy", "default/deleted"));
+
+        KUBERNETES.get().restore(backup);
+        for (int i = 0; i < 10; i++) {
+            kubectl("annotate", "--overwrite", "nodes", "--all", "example.com/count=" + i);
+        }
+        declaredAfterRestart(stored, now -> !now.unconfirmed().isEmpty());
+        assertThat(((DeclaredObjects.Snapshot) last()).unconfirmed())
+                .extracting(DeclaredObjects.Rejection::key)
+                .containsExactly("NetworkPolicy default/lost", "NetworkPolicy default/deleted");
+    }
+
+    private List<DeclaredObject> declaredAfterRestart(
+            List<DeclaredObject> stored, Predicate<DeclaredObjects.Snapshot> condition)
+            throws IOException {
+        updates.clear();
+        try (var source = source(ChartDeployer.cloudNodeAccess(KUBERNETES.get()), stored)) {
+            source.start(updates::add);
+            await().until(() -> last() instanceof DeclaredObjects.Snapshot now && condition.test(now));
+        }
+        return ((DeclaredObjects.Snapshot) last()).declarations();
+    }
+
+    @Test
+    void readsPodsOnlyWhilePoliciesAreEnabled() throws Exception {
+        try (var source = source(1)) {
+            add(POD);
+            enablePolicies(false);
+            source.start(updates::add);
+            await().until(() -> edges(last()) == 1);
+            assertThat(last().toString()).doesNotContain("OfPod");
+
+            enablePolicies(true);
+            await().until(() -> last().toString().contains("name=http, protocol=TCP, port=80"));
+            assertThat(updates).as("no update enables policies without pods").hasSize(2);
+
+            kubectl("annotate", "pod/till", "example.com/note=irrelevant");
+            kubectl("patch", "pod/till", "--subresource=status", "--patch", "status: { phase: Failed }");
+            await().until(() -> !last().toString().contains("OfPod"));
+            assertThat(updates).hasSize(3);
+        }
+    }
+
+    private static void enablePolicies(boolean enabled) throws IOException {
+        var patch = "spec: { networkPolicy: { enabled: %s } }".formatted(enabled);
+        kubectl("patch", "fabric/beijing", "--type=merge", "--patch", patch);
+    }
+
+    @Test
+    void followsTheInstallationAndRemovalOfTheClusterPolicyCrd() throws Exception {
+        var crd = "crd/" + IntentKind.CLUSTER_POLICY.fullName();
+        try (var source = source(1)) {
+            source.start(updates::add);
+            await().until(() -> edges(last()) == 1);
+
+            add(CLUSTER_POLICY_CRD);
+            kubectl("wait", "--for=condition=Established", crd);
+            add(
+                    """
+                    apiVersion: policy.networking.k8s.io/v1alpha2
+                    kind: ClusterNetworkPolicy
+                    metadata: { name: guard }
+                    spec: { tier: Admin, priority: 1, subject: { namespaces: {} } }
+                    """);
+            await().until(() -> last().toString().contains("tier=ADMIN"));
+
+            kubectl("delete", crd);
+            await().until(() -> rejected() == 0 && !last().toString().contains("guard"));
         }
     }
 

@@ -64,7 +64,7 @@ class KubernetesStatusIT {
             apiVersion: networking.k8s.io/v1
             kind: NetworkPolicy
             metadata: { name: deny, namespace: selvedge }
-            spec: { podSelector: {} }
+            spec: { podSelector: {}, policyTypes: [Ingress], egress: [{}] }
             ---
             apiVersion: policy.networking.k8s.io/v1alpha1
             kind: AdminNetworkPolicy
@@ -283,7 +283,7 @@ class KubernetesStatusIT {
         awaitEvent("Warning +PartlyAccepted +community/line-1 .*wuhan.edge1 is ignored");
         awaitEvent("Warning +PartlyAccepted +fabric/beijing .*arguments.proxy-mode: is ignored");
         awaitEvent("selvedge .*Warning +Unsupported +globalservice/web");
-        awaitEvent("selvedge .*Warning +Unsupported +networkpolicy/deny .*is not enforced");
+        awaitEvent("selvedge .*Warning +PartlyAccepted +networkpolicy/deny .*has no effect");
         awaitEvent("Warning +Unsupported +adminnetworkpolicy/deny");
         awaitEvent("selvedge .*Warning +Rejected +service/till .*not a topology level");
         assertThat(kubectl("get", "globalservices", "-n", "selvedge"))

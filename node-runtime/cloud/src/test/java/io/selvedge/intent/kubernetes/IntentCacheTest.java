@@ -378,6 +378,65 @@ class IntentCacheTest {
         assertThat(whole().lacks("Cluster", "shanghai")).isTrue();
     }
 
+    @Test
+    void observedPolicyDeletionAppliesAtOnce() {
+        listCluster(10, 1);
+        cache.apply(IntentKind.POLICY, new WatchUpdate.Changed(policy("a", 11, "Ingress")), now);
+        assertThat(whole().lacks("NetworkPolicy", "default/a")).isFalse();
+
+        cache.apply(IntentKind.POLICY, new WatchUpdate.Deleted("default/a", 12), now);
+        assertThat(whole().lacks("NetworkPolicy", "default/a")).isTrue();
+    }
+
+    @Test
+    void policyThatAListLacksRemainsUntilItsDeletionIsObservedOrConfirmed() {
+        var kept = policy("c", 30, "Ingress");
+        restartWithPolicies(List.of(policy("a", 10, "Ingress"), policy("b", 20, "Ingress"), kept), kept);
+        assertThat(unconfirmedKeys()).containsExactly("NetworkPolicy default/a", "NetworkPolicy default/b");
+        assertThat(cache.replayVersion(IntentKind.POLICY)).isEqualTo(100);
+        assertThat(cache.acceptedVersion(IntentKind.POLICY)).isZero();
+
+        cache.apply(IntentKind.POLICY, new WatchUpdate.DeletedEarlier("default/a"), now);
+        cache.apply(IntentKind.POLICY, new WatchUpdate.DeletedEarlier("default/c"), now);
+        assertThat(unconfirmedKeys()).containsExactly("NetworkPolicy default/b");
+        assertThat(whole().lacks("NetworkPolicy", "default/c")).isFalse();
+
+        confirm(errors().getFirst(), 201);
+        assertThat(whole().lacks("NetworkPolicy", "default/b")).isTrue();
+        assertThat(cache.acceptedVersion(IntentKind.POLICY)).isEqualTo(200);
+    }
+
+    @Test
+    void detectsRestoredPoliciesAfterRestartAlthoughTheServerHasCaughtUp() {
+        var stored = List.of(policy("a", 90, "Ingress"));
+        restartWithPolicies(stored, policy("a", 50, "Egress"));
+        assertThat(unconfirmedKeys()).containsExactly("NetworkPolicy default/a");
+
+        restartWithPolicies(stored, policy("a", 90, "Ingress"), policy("b", 50, "Ingress"));
+        assertThat(unconfirmedKeys()).containsExactly("NetworkPolicy default/b");
+
+        restartWithPolicies(stored, policy("a", 150, "Egress"), policy("b", 151, "Ingress"));
+        assertThat(errors()).as("changes while the authority was down").isEmpty();
+    }
+
+    /** Restarts with policies that were accepted at version 100, and lists at version 200. */
+    private void restartWithPolicies(List<CachedObject> stored, CachedObject... listed) {
+        cache = restartedCache(5, stored.toArray(CachedObject[]::new));
+        cache.acceptedUpTo(IntentKind.POLICY, 100);
+        cache.apply(IntentKind.FABRIC, list(200, fabric(1, "")), now);
+        cache.apply(IntentKind.NODE, list(200, nodes(1, 1)), now);
+        listOthersWith(IntentKind.POLICY, list(200, listed));
+    }
+
+    private List<String> unconfirmedKeys() {
+        return whole().unconfirmed().stream().map(DeclaredObjects.Rejection::key).toList();
+    }
+
+    private static CachedObject policy(String name, long version, String type) {
+        var declared = object(IntentKind.POLICY, name, Map.of("policyTypes", List.of(type))).declared();
+        return new CachedObject("default/" + name, version, declared, "");
+    }
+
     private void listOthersWith(IntentKind kind, WatchUpdate.FullList list) {
         EnumSet.complementOf(EnumSet.of(IntentKind.FABRIC, IntentKind.NODE))
                 .forEach(
