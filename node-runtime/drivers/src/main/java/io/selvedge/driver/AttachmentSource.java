@@ -47,6 +47,12 @@ public interface AttachmentSource {
     /** Records that a port is open, and lets the CNI plugin that waits for the port return. */
     void acknowledge(String hostInterface) throws IOException;
 
-    /** Sets whether the CNI plugin waits for {@link #acknowledge}. */
+    /**
+     * Announces the addresses of a new pod to its neighbors again, because the first announcement
+     * was sent while the port was closed. Does not block.
+     */
+    void announce(String hostInterface);
+
+    /** Sets whether the CNI plugin waits for {@link #acknowledge} while this process runs. */
     void setWaiting(boolean waiting) throws IOException;
 }

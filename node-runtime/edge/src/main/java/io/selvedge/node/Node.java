@@ -211,7 +211,8 @@ public final class Node implements LivenessCheck, AutoCloseable {
                         kernel,
                         dns,
                         probes,
-                        new ProbeRate(MonotonicClock::nowMillis, PRESSURE::isHigh));
+                        new ProbeRate(MonotonicClock::nowMillis, PRESSURE::isHigh),
+                        ServicesWiring.podWatch(settings));
         long started = System.nanoTime();
         var core = core(settings, identity);
         if (uplinks != null) {

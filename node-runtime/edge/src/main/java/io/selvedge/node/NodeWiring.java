@@ -41,6 +41,7 @@ import io.selvedge.node.reconcile.ReconcileStage;
 import io.selvedge.node.reconcile.Reconciler;
 import io.selvedge.node.replication.ReplicationActor;
 import io.selvedge.node.report.ReportsActor;
+import io.selvedge.node.services.PodWatch;
 import io.selvedge.node.services.ServicesActor;
 import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.settings.NodeSettings;
@@ -81,7 +82,8 @@ record NodeWiring(
         KernelMonitor kernel,
         DnsController dns,
         ProbeCounts probes,
-        ProbeRate probeRate)
+        ProbeRate probeRate,
+        PodWatch pods)
         implements NodeGuardian.Wiring {
     @Override
     public Behavior<ReplicationActor.Command> replication(Consumer<NodeInput> core) {
@@ -250,7 +252,7 @@ record NodeWiring(
 
     @Override
     public Behavior<ServicesActor.Command> services(Consumer<NodeInput> core) {
-        return ServicesWiring.of(settings, kernel, ledger, statusRegistry, core, dns);
+        return ServicesWiring.of(settings, kernel, ledger, statusRegistry, core, dns, pods);
     }
 
     private Consumer<NodeInput> policer() {

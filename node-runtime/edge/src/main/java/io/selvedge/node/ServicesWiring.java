@@ -9,6 +9,7 @@ import io.selvedge.driver.nft.service.NftServiceTable;
 import io.selvedge.driver.pods.HostPodSource;
 import io.selvedge.node.core.NodeInput;
 import io.selvedge.node.dns.DnsController;
+import io.selvedge.node.services.PodWatch;
 import io.selvedge.node.services.ServicesActor;
 import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.node.status.DriverOperationCounter;
@@ -24,15 +25,25 @@ import java.util.function.Consumer;
 final class ServicesWiring {
     private ServicesWiring() {}
 
+    /** Returns the watch of the running pods, which Services and network policies share. */
+    static PodWatch podWatch(NodeSettings settings) {
+        var services = settings.services();
+        var leases = settings.cniIpamDir().resolve(HostNetworkSettings.NETWORK);
+        return new PodWatch(
+                new HostPodSource(
+                        leases, services.runtimes(), services.kubelets(), services.cniResults()),
+                leases);
+    }
+
     static Behavior<ServicesActor.Command> of(
             NodeSettings settings,
             KernelMonitor kernel,
             DriverOperationCounter ledger,
             StatusRegistry statusRegistry,
             Consumer<NodeInput> core,
-            DnsController dns) {
+            DnsController dns,
+            PodWatch pods) {
         var serviceSettings = settings.services();
-        var leases = settings.cniIpamDir().resolve(HostNetworkSettings.NETWORK);
         return ServicesActor.create(
                 new ServicesActor.Dependencies(
                         serviceSettings.enabled(),
@@ -49,12 +60,7 @@ final class ServicesWiring {
                                     });
                             return table;
                         },
-                        new HostPodSource(
-                                leases,
-                                serviceSettings.runtimes(),
-                                serviceSettings.kubelets(),
-                                serviceSettings.cniResults()),
-                        leases,
+                        pods,
                         ledger,
                         statusRegistry,
                         core,

@@ -55,6 +55,7 @@ public final class CniDriver implements Driver<Conflist> {
     private final Path directory;
     private final Path file;
     private final CniScripts scripts;
+    private final Runnable beforeFirstPod;
 
     /**
      * Creates a driver for the given CNI configuration and IPAM directories.
@@ -62,6 +63,14 @@ public final class CniDriver implements Driver<Conflist> {
      * @param binDir the CNI plugin directory, or null to install no plugin scripts
      */
     public CniDriver(Path confDir, Path ipamDir, @Nullable Path binDir) {
+        this(confDir, ipamDir, binDir, () -> {});
+    }
+
+    /**
+     * Creates a driver that runs a task before it creates the conflist, which lets pods start.
+     */
+    public CniDriver(Path confDir, Path ipamDir, @Nullable Path binDir, Runnable beforeFirstPod) {
+        this.beforeFirstPod = beforeFirstPod;
         this.directory = confDir;
         this.file = confDir.resolve(FILE);
         this.scripts = new CniScripts(binDir, ipamDir);
@@ -164,6 +173,9 @@ public final class CniDriver implements Driver<Conflist> {
         if (!diff.add().isEmpty()) {
             var desired = ConflistJson.render(diff.add().getFirst().resource(), scripts);
             scripts.install();
+            if (!Files.exists(file)) {
+                beforeFirstPod.run();
+            }
             if (!Files.exists(file) || !readConflist().equals(desired)) {
                 AtomicFile.write(file, desired);
             }

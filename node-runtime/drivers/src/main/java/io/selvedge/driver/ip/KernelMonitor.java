@@ -80,6 +80,9 @@ public final class KernelMonitor implements AutoCloseable {
     static final Pattern TABLE_DELETION =
             Pattern.compile("Deleted .* (?:table|lookup) (\\d+)\\b.*");
 
+    /** Matches the start of the {@code ip monitor} line for a link. Group 1 is its name. */
+    private static final Pattern LINK = Pattern.compile("(?:Deleted )?\\d+: ([^ :@]+)(?:@\\S+)?: <");
+
     private static final List<String> IP_MONITOR_COMMAND =
             List.of("ip", "-o", "monitor", "link", "address", "route", "rule", "netconf");
 
@@ -93,6 +96,7 @@ public final class KernelMonitor implements AutoCloseable {
     private final AtomicLong changes = new AtomicLong();
     private final AtomicLong foreignRuleChanges = new AtomicLong();
     private volatile Consumer<NetlinkMessage> deletedRuleListener = _ -> {};
+    private volatile Consumer<String> linkListener = _ -> {};
     private final AtomicBoolean notifyScheduled = new AtomicBoolean();
     private volatile long notifiedAt = System.nanoTime();
     private volatile boolean closed;
@@ -219,6 +223,14 @@ public final class KernelMonitor implements AutoCloseable {
         deletedRuleListener = listener;
     }
 
+    /**
+     * Sets the listener that immediately receives the name of each link that is added, changed or
+     * deleted, on a monitor thread. It receives an empty name if events may have been missed.
+     */
+    public void onLinkChange(Consumer<String> listener) {
+        linkListener = listener;
+    }
+
     private void onEvent(boolean foreign, boolean loss) {
         if (foreign) {
             foreignRuleChanges.incrementAndGet();
@@ -275,6 +287,7 @@ public final class KernelMonitor implements AutoCloseable {
             }
             notifyListeners();
             routeLossListeners.values().forEach(Runnable::run);
+            linkListener.accept("");
             tableListeners.values().forEach(listener -> listener.accept(0));
             LockSupport.parkNanos(POLL_INTERVAL.toNanos());
         }
@@ -288,8 +301,13 @@ public final class KernelMonitor implements AutoCloseable {
         try (var started = ChildProcess.start(commands, IP_MONITOR_COMMAND)) {
             running.add(started);
             scheduleNotify();
+            runAfter(DEBOUNCE_DELAY.toNanos(), () -> linkListener.accept(""));
             for (var line = started.readLine(); line != null; line = started.readLine()) {
                 changes.incrementAndGet();
+                var link = LINK.matcher(line);
+                if (link.lookingAt()) {
+                    linkListener.accept(link.group(1));
+                }
                 var loss = TABLE_DELETION.matcher(line);
                 if (loss.matches()) {
                     routeLossListeners.getOrDefault(loss.group(1), () -> {}).run();

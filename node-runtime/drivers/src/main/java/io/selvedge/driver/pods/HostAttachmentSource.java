@@ -46,6 +46,15 @@ public final class HostAttachmentSource implements AttachmentSource {
     private static final String PENDING = ".pending";
     private static final int MAX_FILE_BYTES = 64 * 1024;
 
+    /**
+     * Makes the kernel send a gratuitous ARP request and an unsolicited neighbor advertisement, by
+     * setting the MAC address that the device already has.
+     */
+    private static final String ANNOUNCE =
+            "echo 1 >/proc/sys/net/ipv4/conf/$0/arp_notify;"
+                    + " echo 1 >/proc/sys/net/ipv6/conf/$0/ndisc_notify;"
+                    + " exec ip link set dev $0 address $1";
+
     private final CommandRunner host;
     private final Path directory;
     private final Path leases;
@@ -64,14 +73,16 @@ public final class HostAttachmentSource implements AttachmentSource {
      * An identified port.
      *
      * @param file the attachment file, or null if the port was identified from another source
+     * @param device the pod's device in the CNI result; empty if it is unknown
      */
-    private record Entry(PodAttachment pod, String sandbox, @Nullable Path file) {
+    private record Entry(PodAttachment pod, String sandbox, @Nullable Path file, Map<?, ?> device) {
         Entry withAddresses(List<IpAddress> addresses) {
             return new Entry(
                     new PodAttachment(
                             pod.hostInterface(), pod.namespace(), pod.name(), pod.uid(), addresses),
                     sandbox,
-                    file);
+                    file,
+                    device);
         }
     }
 
@@ -240,7 +251,11 @@ public final class HostAttachmentSource implements AttachmentSource {
                         arguments.getOrDefault("K8S_POD_NAME", ""),
                         arguments.getOrDefault("K8S_POD_UID", ""),
                         CniResultCache.addresses(result));
-        return new Entry(pod, sandbox, file);
+        var device =
+                CniResultCache.objects(result.get("interfaces"))
+                        .filter(each -> each.get("sandbox") != null)
+                        .findFirst();
+        return new Entry(pod, sandbox, file, device.orElse(Map.of()));
     }
 
     /**
@@ -291,7 +306,7 @@ public final class HostAttachmentSource implements AttachmentSource {
                     && owners.size() == 1
                     && addresses.stream().allMatch(each -> Collections.frequency(used, each) == 1)) {
                 var pod = new PodAttachment(port, "", "", "", addresses);
-                add(new Entry(pod, owners.iterator().next(), null));
+                add(new Entry(pod, owners.iterator().next(), null, Map.of()));
             }
         });
     }
@@ -365,8 +380,27 @@ public final class HostAttachmentSource implements AttachmentSource {
         if (entry.file() != null && !entry.file().equals(file)) {
             Files.deleteIfExists(entry.file());
         }
-        identified.put(hostInterface, new Entry(pod, entry.sandbox(), file));
+        identified.put(hostInterface, new Entry(pod, entry.sandbox(), file, entry.device()));
         acknowledged.add(hostInterface);
+    }
+
+    @Override
+    public void announce(String hostInterface) {
+        var entry = identified.get(hostInterface);
+        var device = entry == null ? Map.of() : entry.device();
+        if (device.get("sandbox") instanceof String path
+                && device.get("name") instanceof String name
+                && device.get("mac") instanceof String mac) {
+            Thread.ofVirtual().name("announce").start(() -> announce(path, name, mac));
+        }
+    }
+
+    private void announce(String namespace, String device, String mac) {
+        try {
+            host.run("", "nsenter", "--net=" + namespace, "sh", "-c", ANNOUNCE, device, mac);
+        } catch (IOException deleted) {
+            LOG.atDebug().setCause(deleted).log("failed to announce the pod in {}", namespace);
+        }
     }
 
     @Override
@@ -374,9 +408,9 @@ public final class HostAttachmentSource implements AttachmentSource {
         var marker = directory.resolve("enforcing");
         if (!waiting) {
             Files.deleteIfExists(marker);
-        } else if (!Files.exists(marker)) {
+        } else {
             Files.createDirectories(directory);
-            Files.createFile(marker);
+            Files.writeString(marker, bootId() + " " + ProcessHandle.current().pid() + "\n");
         }
     }
 }

@@ -76,6 +76,7 @@ public record NodeMetrics(
                 .add(statusRegistry.changeLatencies().toKernel());
         text.family(Metric.CONVERGENCE_DURATION_SECONDS)
                 .add(statusRegistry.changeLatencies().toHealthy());
+        policies(text);
         certificates(text);
         return text.toString();
     }
@@ -251,6 +252,20 @@ public record NodeMetrics(
         if (outbox != null && outbox.oldest() != null) {
             text.add(seconds(outbox.oldest()));
         }
+    }
+
+    private void policies(PrometheusWriter text) {
+        var state = statusRegistry.policyState();
+        text.family(Metric.POLICY_ENFORCING).add(state.isEnforcing());
+        text.family(Metric.POLICY_PUBLISHED_TIMESTAMP_SECONDS);
+        Stream.ofNullable(state.publishedAt()).forEach(at -> text.add(seconds(at)));
+        text.family(Metric.POLICY_ISOLATED_PODS).add(state.isolatedPods());
+        text.family(Metric.POLICY_CLOSED_PODS).add(state.closedPorts().size());
+        text.family(Metric.POLICY_DENIED_PACKETS_TOTAL);
+        statusRegistry.policyDrops().forEach((reason, packets) -> text.add(packets, reason));
+        text.family(Metric.POLICY_ERRORS_TOTAL).add(state.errors());
+        text.family(Metric.POLICY_CHANGE_TO_KERNEL_SECONDS)
+                .add(statusRegistry.policyLatencies().histogram());
     }
 
     private void certificates(PrometheusWriter text) {

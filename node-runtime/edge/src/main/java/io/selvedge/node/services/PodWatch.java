@@ -11,8 +11,10 @@ import java.nio.file.Path;
 import java.nio.file.WatchKey;
 import java.nio.file.WatchService;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -20,14 +22,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Notifies a listener whenever the set of running pods changes.
+ * Notifies listeners whenever the set of running pods changes. It runs only while it has listeners.
+ * Thread-safe.
  *
  * <p>A pod that starts or stops allocates or frees an address lease, which a file system watch
  * detects immediately. The state of the containers is polled, more frequently while the cloud is
  * unreachable. The watch uses its own thread, so that a hung container runtime does not delay rule
  * updates.
  */
-final class PodWatch implements AutoCloseable {
+public final class PodWatch {
     private static final Logger LOG = LoggerFactory.getLogger(PodWatch.class);
     private static final Duration IDLE_INTERVAL = Duration.ofSeconds(5);
     private static final Duration OFFLINE_INTERVAL = Duration.ofSeconds(1);
@@ -46,42 +49,79 @@ final class PodWatch implements AutoCloseable {
      */
     private static final Duration SOURCE_TIMEOUT = Duration.ofSeconds(20);
 
+    private static final PodSource.Snapshot UNREAD = new PodSource.Snapshot("", List.of());
+
     private final PodSource source;
     private final Path leases;
-    private final Consumer<PodSource.@Nullable Snapshot> listener;
-    private final Thread thread;
+    private final Set<Consumer<PodSource.@Nullable Snapshot>> listeners = new HashSet<>();
+    private @Nullable Thread thread;
+    private PodSource.@Nullable Snapshot latest = UNREAD;
     private volatile boolean offline;
 
-    PodWatch(PodSource source, Path leases, Consumer<PodSource.@Nullable Snapshot> listener) {
+    /**
+     * Creates a watch without listeners.
+     *
+     * @param leases the directory of pod address leases, which changes when pods start or stop
+     */
+    public PodWatch(PodSource source, Path leases) {
         this.source = source;
         this.leases = leases;
-        this.listener = listener;
-        this.thread = Thread.ofPlatform().daemon().name("pods").start(this::run);
+    }
+
+    /**
+     * Adds a listener, which must not block. It receives the current pods and every change, and
+     * null while the pods are unknown. Adding a listener twice has no effect.
+     */
+    public synchronized void add(Consumer<PodSource.@Nullable Snapshot> listener) {
+        if (listeners.add(listener) && !UNREAD.equals(latest)) {
+            listener.accept(latest);
+        }
+        if (thread == null) {
+            thread = Thread.ofPlatform().daemon().name("pods").start(this::run);
+        }
+    }
+
+    public synchronized void remove(Consumer<PodSource.@Nullable Snapshot> listener) {
+        if (listeners.remove(listener) && listeners.isEmpty() && thread != null) {
+            thread.interrupt();
+            thread = null;
+            latest = UNREAD;
+        }
+    }
+
+    private synchronized void notifyListeners(PodSource.@Nullable Snapshot pods) {
+        if (Thread.currentThread().equals(thread)) {
+            latest = pods;
+            listeners.forEach(listener -> listener.accept(pods));
+        }
+    }
+
+    /** Reads the source, which the thread of a stopped watch may still be using. */
+    private PodSource.@Nullable Snapshot read() {
+        synchronized (source) {
+            return source.read();
+        }
     }
 
     void offline(boolean value) {
         offline = value;
     }
 
-    @Override
-    public void close() {
-        thread.interrupt();
-    }
-
     private void run() {
         try (var events = events()) {
-            PodSource.Snapshot reported = new PodSource.Snapshot("", List.of());
+            PodSource.Snapshot reported = UNREAD;
             long lastReadAt = System.nanoTime();
             WatchKey key = null;
-            for (int fastPolls = 0; true; fastPolls = Math.max(0, fastPolls - 1)) {
+            // A listener may be added because a pod has just started, so start with fast polls.
+            for (int fastPolls = FAST_POLLS; true; fastPolls = Math.max(0, fastPolls - 1)) {
                 key = key != null && key.isValid() ? key : register(events);
-                var now = source.read();
+                var now = read();
                 lastReadAt = now == null ? lastReadAt : System.nanoTime();
                 if (!Objects.equals(now, reported)
                         && (now != null
                                 || System.nanoTime() - lastReadAt > SOURCE_TIMEOUT.toNanos())) {
                     reported = now;
-                    listener.accept(now);
+                    notifyListeners(now);
                 }
                 if (awaitLeaseChange(
                         events,

@@ -19,7 +19,6 @@ import io.selvedge.node.status.MonotonicClock;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.plan.service.ServiceDnsSnapshot;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -67,13 +66,11 @@ public final class ServicesActor extends AbstractBehavior<ServicesActor.Command>
      *
      * @param rulesEnabled whether the node programs service rules; it publishes its pods in either
      *     case
-     * @param leases the directory of pod address leases, which changes when pods start or stop
      */
     public record Dependencies(
             boolean rulesEnabled,
             TableFactory tables,
-            PodSource pods,
-            Path leases,
+            PodWatch pods,
             DriverOperationCounter ledger,
             StatusRegistry statusRegistry,
             Consumer<NodeInput> core,
@@ -85,7 +82,7 @@ public final class ServicesActor extends AbstractBehavior<ServicesActor.Command>
     private final ServiceController controller;
     private final HealthCheckServer healthChecks;
     private final AtomicBoolean touched = new AtomicBoolean();
-    private @Nullable PodWatch watch;
+    private final Consumer<PodSource.@Nullable Snapshot> podListener;
     private boolean scheduled;
 
     private ServicesActor(
@@ -96,6 +93,7 @@ public final class ServicesActor extends AbstractBehavior<ServicesActor.Command>
         this.deps = deps;
         this.healthChecks = new HealthCheckServer(deps.statusRegistry().warnings());
         var self = context.getSelf();
+        this.podListener = pods -> self.tell(new PodsChanged(pods));
         this.table =
                 deps.tables()
                         .open(() -> {
@@ -163,15 +161,10 @@ public final class ServicesActor extends AbstractBehavior<ServicesActor.Command>
         timers.startSingleTimer(new Reconcile(), Duration.ofMillis(controller.reconcile()));
         healthChecks.update(controller.healthChecks());
         deps.statusRegistry().heartbeats().markIdle(ServiceController.COMPONENT);
-        if (watch == null && controller.isServing()) {
-            var self = getContext().getSelf();
-            watch =
-                    new PodWatch(
-                            deps.pods(), deps.leases(), pods -> self.tell(new PodsChanged(pods)));
+        if (controller.isServing()) {
+            deps.pods().add(podListener);
         }
-        if (watch != null) {
-            watch.offline(controller.isOffline());
-        }
+        deps.pods().offline(controller.isOffline());
         return this;
     }
 
@@ -186,9 +179,7 @@ public final class ServicesActor extends AbstractBehavior<ServicesActor.Command>
     private Behavior<Command> stop() {
         table.close();
         healthChecks.close();
-        if (watch != null) {
-            watch.close();
-        }
+        deps.pods().remove(podListener);
         return this;
     }
 }

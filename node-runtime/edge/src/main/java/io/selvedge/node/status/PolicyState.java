@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param runtimeLabels the labels that the container runtime reports for pods that the authority
  *     does not list, by {@code namespace/name}
  * @param isolatedPods the number of local pods that a policy selects
+ * @param errors the number of failed attempts to apply the policies
  */
 public record PolicyState(
         Mode mode,
@@ -26,9 +27,10 @@ public record PolicyState(
         List<PodAttachment> attachments,
         Set<String> closedPorts,
         Map<String, Map<String, String>> runtimeLabels,
-        int isolatedPods) {
+        int isolatedPods,
+        long errors) {
     public static final PolicyState INITIAL =
-            new PolicyState(Mode.WAITING, TrustedPolicies.NONE, List.of(), Set.of(), Map.of(), 0);
+            new PolicyState(Mode.WAITING, TrustedPolicies.NONE, List.of(), Set.of(), Map.of(), 0, 0);
 
     public PolicyState {
         attachments = List.copyOf(attachments);
