@@ -54,5 +54,5 @@ public interface AttachmentSource {
     void announce(String hostInterface);
 
     /** Sets whether the CNI plugin waits for {@link #acknowledge} while this process runs. */
-    void setWaiting(boolean waiting) throws IOException;
+    void setEnforcing(boolean enforcing) throws IOException;
 }

@@ -19,6 +19,7 @@ import io.selvedge.node.core.NodeEffect;
 import io.selvedge.node.core.NodeInput;
 import io.selvedge.node.health.HealthActor;
 import io.selvedge.node.paths.PathsActor;
+import io.selvedge.node.policy.PolicyActor;
 import io.selvedge.node.replication.ReplicationActor;
 import io.selvedge.node.report.ReportsActor;
 import io.selvedge.node.services.ServicesActor;
@@ -32,6 +33,7 @@ import java.util.List;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -70,6 +72,11 @@ final class NodeGuardian extends AbstractBehavior<NodeGuardian.Message> {
         Behavior<HealthActor.Command> health(Consumer<NodeInput> core);
 
         Behavior<ServicesActor.Command> services(Consumer<NodeInput> core);
+
+        Behavior<PolicyActor.Command> policies(Consumer<NodeInput> core);
+
+        /** Returns whether the container runtime already has Selvedge's CNI configuration. */
+        boolean canStartPods();
 
         Behavior<ReportsActor.Command> reports(Consumer<NodeInput> core);
 
@@ -119,6 +126,7 @@ final class NodeGuardian extends AbstractBehavior<NodeGuardian.Message> {
     private final ActorRef<HealthActor.Command> health;
     private final ActorRef<ReportsActor.Command> reports;
     private @Nullable ActorRef<ServicesActor.Command> services;
+    private @Nullable ActorRef<PolicyActor.Command> policies;
 
     private NodeGuardian(
             ActorContext<Message> context,
@@ -183,7 +191,7 @@ final class NodeGuardian extends AbstractBehavior<NodeGuardian.Message> {
         var before = core.desiredPlan();
         var effects = core.on(event.input());
         trackLatency(event, before);
-        effects.forEach(this::perform);
+        effects.forEach(effect -> perform(effect, event.at()));
         var view = core.currentView();
         var plan = core.desiredPlan();
         if (view != null && plan != null) {
@@ -216,7 +224,7 @@ final class NodeGuardian extends AbstractBehavior<NodeGuardian.Message> {
         return this;
     }
 
-    private void perform(NodeEffect effect) {
+    private void perform(NodeEffect effect, long at) {
         switch (effect) {
             case NodeEffect.Reconcile pass -> {
                 wiring.changes().passStarted();
@@ -229,7 +237,7 @@ final class NodeGuardian extends AbstractBehavior<NodeGuardian.Message> {
                 paths.tell(new PathsActor.PlanApplied(plan));
                 health.tell(new HealthActor.PlanApplied(plan));
             }
-            case NodeEffect.UpdatePolicies _ -> {}
+            case NodeEffect.UpdatePolicies update -> updatePolicies(update, at);
             case NodeEffect.UpdateServices update ->
                     services().tell(new ServicesActor.Update(update));
             case NodeEffect.PublishLocalRecord(var payload) ->
@@ -267,21 +275,42 @@ final class NodeGuardian extends AbstractBehavior<NodeGuardian.Message> {
     }
 
     /**
+     * Passes an update to the policy actor once a plan is applied. A new node passes its desired
+     * plan, because it must close the bridge ports before its plan lets the first pod start.
+     */
+    private void updatePolicies(NodeEffect.UpdatePolicies update, long at) {
+        var plan = update.plan();
+        if (plan == null) {
+            plan = core.desiredPlan();
+            if (plan == null || plan.cni().isEmpty() || wiring.canStartPods()) {
+                return;
+            }
+        }
+        if (policies == null) {
+            policies = spawnLater(wiring::policies, "policies");
+        }
+        policies.tell(
+                new PolicyActor.Update(
+                        new NodeEffect.UpdatePolicies(update.policies(), update.view(), plan), at));
+    }
+
+    private <T> ActorRef<T> spawnLater(
+            Function<Consumer<NodeInput>, Behavior<T>> behavior, String name) {
+        var self = getContext().getSelf();
+        return getContext()
+                .spawn(
+                        supervised(behavior.apply(input -> self.tell(new InputReceived(input))), self),
+                        name,
+                        DispatcherSelector.fromConfig("selvedge.blocking"));
+    }
+
+    /**
      * Returns the services actor. It is spawned on first use, which is after the firewall and the
      * tunnels have been configured.
      */
     private ActorRef<ServicesActor.Command> services() {
         if (services == null) {
-            var self = getContext().getSelf();
-            services =
-                    getContext()
-                            .spawn(
-                                    supervised(
-                                            wiring.services(
-                                                    input -> self.tell(new InputReceived(input))),
-                                            self),
-                                    "services",
-                                    DispatcherSelector.fromConfig("selvedge.blocking"));
+            services = spawnLater(wiring::services, "services");
         }
         return services;
     }

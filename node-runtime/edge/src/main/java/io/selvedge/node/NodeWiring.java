@@ -36,6 +36,7 @@ import io.selvedge.node.paths.PathsActor;
 import io.selvedge.node.paths.ProbeCounts;
 import io.selvedge.node.paths.ProbeRate;
 import io.selvedge.node.paths.UdpIkeProber;
+import io.selvedge.node.policy.PolicyActor;
 import io.selvedge.node.reconcile.ReconcileActor;
 import io.selvedge.node.reconcile.ReconcileStage;
 import io.selvedge.node.reconcile.Reconciler;
@@ -56,6 +57,7 @@ import io.selvedge.paths.ClusterProbe;
 import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.Plan;
 import io.selvedge.replication.trust.View;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -107,7 +109,8 @@ record NodeWiring(
                 new CniDriver(
                         settings.cniConfDir(),
                         settings.cniIpamDir(),
-                        settings.services().cniBinDir());
+                        settings.services().cniBinDir(),
+                        () -> PolicyWiring.awaitDecision(statusRegistry));
         var stages = new ArrayList<ReconcileStage<?>>();
         stages.add(ReconcileStage.protective("routes", ip, Plan::ip));
         stages.add(ReconcileStage.protective("filter", nft, Plan::filter));
@@ -253,6 +256,18 @@ record NodeWiring(
     @Override
     public Behavior<ServicesActor.Command> services(Consumer<NodeInput> core) {
         return ServicesWiring.of(settings, kernel, ledger, statusRegistry, core, dns, pods);
+    }
+
+    @Override
+    public Behavior<PolicyActor.Command> policies(Consumer<NodeInput> core) {
+        return PolicyActor.create(
+                new PolicyActor.Dependencies(
+                        new PolicyWiring(settings, kernel), pods, ledger, statusRegistry, core));
+    }
+
+    @Override
+    public boolean canStartPods() {
+        return Files.exists(settings.cniConfDir().resolve(CniDriver.FILE));
     }
 
     private Consumer<NodeInput> policer() {

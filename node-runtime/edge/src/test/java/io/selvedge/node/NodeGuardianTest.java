@@ -21,6 +21,7 @@ import io.selvedge.node.core.NodeEffect.ReconcileKind;
 import io.selvedge.node.core.NodeInput;
 import io.selvedge.node.health.HealthActor;
 import io.selvedge.node.paths.PathsActor;
+import io.selvedge.node.policy.PolicyActor;
 import io.selvedge.node.replication.ReplicationActor;
 import io.selvedge.node.report.ReportsActor;
 import io.selvedge.node.services.ServicesActor;
@@ -30,6 +31,7 @@ import io.selvedge.node.testing.SmallFabric;
 import io.selvedge.node.uplinks.UplinksActor;
 import io.selvedge.plan.IncrementalPlanner;
 import io.selvedge.plan.Plan;
+import io.selvedge.replication.policy.TrustedPolicies;
 import io.selvedge.replication.trust.View;
 import java.time.Duration;
 import java.util.List;
@@ -57,6 +59,8 @@ class NodeGuardianTest {
     private final AtomicBoolean pathsFail = new AtomicBoolean();
     private final List<Report> reported = new CopyOnWriteArrayList<>();
     private final AtomicReference<StatusRegistry.ViewAndPlan> decided = new AtomicReference<>();
+    private final TestProbe<PolicyActor.Command> policies = kit.createTestProbe();
+    private final AtomicBoolean hasConflist = new AtomicBoolean(true);
     private final ChangeLatencies changes = new ChangeLatencies(() -> false);
     private final SmallFabric smallFabric = new SmallFabric("127.0.85.0/24", 2);
 
@@ -79,6 +83,20 @@ class NodeGuardianTest {
                 assertThat(decided)
                         .hasValue(new StatusRegistry.ViewAndPlan(smallFabric.view(), plan)));
         assertThat(reported).hasAtLeastOneElementOfType(Report.PlanChanged.class);
+    }
+
+    @Test
+    void policyActorOfNewNodeStartsBeforePlanIsApplied() {
+        var guardian = spawn();
+        guardian.tell(inputMessage(new NodeInput.PoliciesUpdated(TrustedPolicies.NONE)));
+        guardian.tell(inputMessage(new NodeInput.ViewUpdated(smallFabric.view())));
+        var plan = machine.receiveMessage().plan();
+        policies.expectNoMessage(SHORT_WAIT);
+
+        hasConflist.set(false);
+        guardian.tell(inputMessage(new NodeInput.PoliciesUpdated(TrustedPolicies.NONE)));
+        assertThat(policies.expectMessageClass(PolicyActor.Update.class).update().plan())
+                .isSameAs(plan);
     }
 
     @Test
@@ -213,6 +231,16 @@ class NodeGuardianTest {
         @Override
         public Behavior<ServicesActor.Command> services(Consumer<NodeInput> core) {
             return Behaviors.ignore();
+        }
+
+        @Override
+        public Behavior<PolicyActor.Command> policies(Consumer<NodeInput> core) {
+            return forward(policies);
+        }
+
+        @Override
+        public boolean canStartPods() {
+            return hasConflist.get();
         }
 
         @Override

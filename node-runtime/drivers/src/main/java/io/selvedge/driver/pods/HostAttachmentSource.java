@@ -42,6 +42,7 @@ import org.slf4j.LoggerFactory;
 public final class HostAttachmentSource implements AttachmentSource {
     private static final Logger LOG = LoggerFactory.getLogger(HostAttachmentSource.class);
     private static final Path BOOT_ID = Path.of("/proc/sys/kernel/random/boot_id");
+    private static final String MARKER = "enforcing";
     private static final String OPEN = ".open";
     private static final String PENDING = ".pending";
     private static final int MAX_FILE_BYTES = 64 * 1024;
@@ -404,9 +405,9 @@ public final class HostAttachmentSource implements AttachmentSource {
     }
 
     @Override
-    public void setWaiting(boolean waiting) throws IOException {
-        var marker = directory.resolve("enforcing");
-        if (!waiting) {
+    public void setEnforcing(boolean enforcing) throws IOException {
+        var marker = directory.resolve(MARKER);
+        if (!enforcing) {
             Files.deleteIfExists(marker);
         } else {
             Files.createDirectories(directory);

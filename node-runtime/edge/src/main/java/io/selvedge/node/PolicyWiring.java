@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node;
+
+import io.selvedge.driver.AttachmentSource;
+import io.selvedge.driver.CommandRunner;
+import io.selvedge.driver.PolicyTable;
+import io.selvedge.driver.ip.KernelMonitor;
+import io.selvedge.driver.ip.ProbeNamespace;
+import io.selvedge.driver.nft.policy.NftPolicyTable;
+import io.selvedge.driver.pods.HostAttachmentSource;
+import io.selvedge.node.policy.PolicyActor;
+import io.selvedge.node.settings.NodeSettings;
+import io.selvedge.node.status.PolicyState;
+import io.selvedge.node.status.StatusRegistry;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.locks.LockSupport;
+
+/** Provides the host's drivers for network policies. */
+record PolicyWiring(NodeSettings settings, KernelMonitor kernel) implements PolicyActor.Host {
+    private static final Duration DECISION_TIMEOUT = Duration.ofSeconds(5);
+    private static final Duration DECISION_POLL_INTERVAL = Duration.ofMillis(10);
+
+    @Override
+    public PolicyTable openTable(Runnable touched, Runnable portsChanged) throws IOException {
+        var table = new NftPolicyTable(new CommandRunner(List.of()), settings.dataDir());
+        kernel.onTableChange(
+                NftPolicyTable.NAME,
+                sender -> {
+                    if (sender != table.port()) {
+                        touched.run();
+                    }
+                });
+        // The probe pod is attached whenever the bridge is created, and a new bridge needs its
+        // netfilter settings.
+        kernel.onLinkChange(link -> {
+            portsChanged.run();
+            if (link.equals(ProbeNamespace.VETH_NAME) || link.equals(settings.cniBridge())) {
+                touched.run();
+            }
+        });
+        return table;
+    }
+
+    @Override
+    public AttachmentSource openAttachments() {
+        return new HostAttachmentSource(
+                new CommandRunner(List.of()),
+                settings.cniIpamDir(),
+                settings.services().cniResults(),
+                ProbeNamespace.VETH_NAME);
+    }
+
+    /**
+     * Waits until the policy controller has closed the ports or has found that it need not, so that
+     * the first pods of a new node do not run unfiltered.
+     */
+    @SuppressWarnings("ReferenceEquality") // every published state is a new instance
+    static void awaitDecision(StatusRegistry status) {
+        long deadline = System.nanoTime() + DECISION_TIMEOUT.toNanos();
+        while ((status.policyState() == PolicyState.INITIAL
+                        || status.policyState().mode() == PolicyState.Mode.FAILED)
+                && System.nanoTime() - deadline < 0) {
+            LockSupport.parkNanos(DECISION_POLL_INTERVAL.toNanos());
+        }
+    }
+}
