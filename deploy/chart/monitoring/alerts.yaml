@@ -70,7 +70,7 @@ groups:
       summary: "{{ $labels.instance }} is dropping fabric packets that would leave unencrypted"
       description: A route or rule from another program sends the packets outside the tunnels. Check 'ip rule' on the host.
   - alert: SelvedgeSpoofing
-    expr: rate(selvedge_filter_dropped_packets_total{reason="spoof"}[2m]) > 0
+    expr: rate(selvedge_filter_dropped_packets_total{reason="spoof"}[2m]) > 0 or rate(selvedge_policy_denied_packets_total{reason="spoofed"}[2m]) > 0
     for: 5m
     labels: { severity: warning }
     annotations:

@@ -9,6 +9,7 @@ import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.FabricQueryClient;
 import io.selvedge.cli.support.JsonFieldReader;
 import io.selvedge.cli.support.NoWaitOption;
+import io.selvedge.cli.support.PolicyStatusTable;
 import io.selvedge.cli.support.TextTable;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -191,11 +192,15 @@ final class StatusCommand extends PointInTimeQueryCommand {
                         .filter(table -> !table.isEmpty())
                         .collect(Collectors.joining("\n"));
         var clusters = ClusterTable.of(status);
+        var checks = firstChecks.join().objects("nodes");
         return problems
                 + tables
                 + (all.size() > MAX_LISTED_SERVICES
                         ? "%d more services are not shown; use -o json to list all\n"
                                 .formatted(all.size() - MAX_LISTED_SERVICES)
+                        : "")
+                + (checks.stream().anyMatch(PolicyStatusTable::isRelevant)
+                        ? PolicyStatusTable.of(checks)
                         : "")
                 + clusters.table()
                 + clusters.findings()

@@ -7,8 +7,10 @@ import io.selvedge.cli.support.ClusterTable;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.JsonFieldReader;
 import io.selvedge.cli.support.OutputOption;
+import io.selvedge.cli.support.PolicyStatusTable;
 import io.selvedge.cli.support.TextTable;
 import java.io.IOException;
+import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -61,10 +63,7 @@ final class LocalStatusCommand implements Callable<Integer> {
                     fault == null ? "" : fault.text("message"));
         }
         var text = new StringBuilder(node.toCompactString() + "\n" + tunnels.toCompactString());
-        var policy = status.object("networkPolicy");
-        if (policy != null && !policy.text("state").equals("no-pods")) {
-            text.append('\n').append(policyText(policy));
-        }
+        text.append(PolicyStatusTable.of(List.of(status)));
         var clusters = ClusterTable.of(status);
         text.append(clusters.table()).append(clusters.findings());
         var faults = status.object("faults");
@@ -72,25 +71,5 @@ final class LocalStatusCommand implements Callable<Integer> {
             faults.fields().values().forEach(fault -> text.append("! %s\n".formatted(fault)));
         }
         return text.toString();
-    }
-
-    static String policyText(JsonFieldReader policy) {
-        var table =
-                new TextTable(
-                                "NETWORK POLICY",
-                                "POLICIES",
-                                "ISOLATED PODS",
-                                "PUBLISHED",
-                                "OFFLINE SINCE",
-                                "CLOSED PODS")
-                        .row(
-                                policy.text("state"),
-                                policy.text("policies"),
-                                policy.text("isolatedPods"),
-                                policy.time("publishedAt"),
-                                policy.time("offlineSince"),
-                                policy.list("closedPods"));
-        return table.toCompactString()
-                + (policy.text("state").equals("enforcing") ? "" : policy.text("message") + "\n");
     }
 }

@@ -35,6 +35,7 @@ import org.jspecify.annotations.Nullable;
  * @param warnings the warnings about things that work but not as planned, one message each
  * @param problem the reason why the node could not be checked, or null if it was checked
  * @param own the health of the node itself
+ * @param networkPolicy the enforcement of network policies, or null if not reported
  */
 record NodeCheckResult(
         String node,
@@ -47,7 +48,8 @@ record NodeCheckResult(
         List<String> errors,
         List<String> warnings,
         @Nullable String problem,
-        Verdict own) {
+        Verdict own,
+        @Nullable PolicySummary networkPolicy) {
     /**
      * The health of a node without the problems that its peers cause.
      *
@@ -120,7 +122,8 @@ record NodeCheckResult(
                 List.of(),
                 List.of(),
                 reason,
-                Verdict.UNKNOWN);
+                Verdict.UNKNOWN,
+                null);
     }
 
     /**
@@ -180,7 +183,8 @@ record NodeCheckResult(
                 errors,
                 warnings,
                 null,
-                Verdict.of(OwnHealth.of(statusRegistry)));
+                Verdict.of(OwnHealth.of(statusRegistry)),
+                PolicySummary.local(statusRegistry));
     }
 
     /** Returns the error that describes the fault of a component, if the node has that fault. */
@@ -226,7 +230,8 @@ record NodeCheckResult(
                 reply.texts("errors"),
                 reply.texts("warnings"),
                 null,
-                Verdict.of(reply));
+                Verdict.of(reply),
+                PolicySummary.of(reply));
     }
 
     /** Returns the fields of the reply to a cloud node. */
@@ -252,6 +257,7 @@ record NodeCheckResult(
         fields.put("errors", errors);
         fields.put("warnings", warnings);
         fields.put("problem", problem);
+        fields.put("networkPolicy", networkPolicy == null ? null : networkPolicy.fields());
         return fields;
     }
 }

@@ -175,32 +175,9 @@ public final class NodeStatusBuilder {
 
     private Map<String, @Nullable Object> networkPolicy() {
         var state = statusRegistry.policyState();
-        var snapshot = state.policies().snapshot();
-        var published = state.publishedAt();
-        var names = new TreeMap<String, String>();
-        state.attachments().stream()
-                .filter(pod -> !pod.name().isEmpty())
-                .forEach(pod -> names.put(pod.hostInterface(), pod.id()));
-        var policy = new LinkedHashMap<String, @Nullable Object>();
-        policy.put("state", kebab(state.mode()));
-        policy.put("message", state.mode().description());
-        policy.put("policies", snapshot == null ? null : snapshot.policies().size());
-        policy.put("publishedAt", Objects.toString(published, null));
-        policy.put(
-                "ageSeconds",
-                published == null
-                        ? null
-                        : Math.max(0, Duration.between(published, Instant.now()).toSeconds()));
-        policy.put("offlineSince", Objects.toString(statusRegistry.offlineSince(), null));
+        var policy = PolicySummary.local(statusRegistry).fields();
         policy.put("updating", state.policies().updating());
         policy.put("pods", state.attachments().size());
-        policy.put("isolatedPods", state.isolatedPods());
-        policy.put(
-                "closedPods",
-                state.closedPorts().stream()
-                        .map(port -> names.getOrDefault(port, port))
-                        .sorted()
-                        .toList());
         var samples = statusRegistry.policyLatencies().samples();
         policy.put(
                 "changes", Map.of("count", samples.count(), "recentMicros", samples.recentMicros()));

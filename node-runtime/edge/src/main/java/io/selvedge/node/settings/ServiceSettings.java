@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param runtimes the socket paths on which a container runtime may listen
  * @param kubelets the socket paths on which a kubelet may listen
- * @param cniBinDir the CNI plugin directory in which to install a script that lets a recreated pod
- *     reuse its previous IP address, or null to install no script
+ * @param cniBinDir the CNI plugin directory in which to install Selvedge's plugin scripts, or null
+ *     to install no script
  */
 public record ServiceSettings(
         boolean enabled,

@@ -195,7 +195,8 @@ class ConvergenceReportBuilderTest {
                                 faults,
                                 List.of(),
                                 problem,
-                                NodeCheckResult.Verdict.UNKNOWN),
+                                NodeCheckResult.Verdict.UNKNOWN,
+                                null),
                         new ChangeApplyTimings(
                                 HistogramSnapshot.EMPTY.with(0.5).with(2.5),
                                 HistogramSnapshot.EMPTY,

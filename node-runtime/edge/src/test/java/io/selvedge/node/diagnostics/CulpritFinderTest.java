@@ -124,7 +124,8 @@ class CulpritFinderTest {
                         null,
                         reason.equals("none")
                                 ? NodeCheckResult.Verdict.HEALTHY
-                                : new NodeCheckResult.Verdict("down", reason, "a cause")));
+                                : new NodeCheckResult.Verdict("down", reason, "a cause"),
+                        null));
     }
 
     private List<String> unhealthy() {
