@@ -464,9 +464,7 @@ public final class PolicyController {
                         attachments.stream()
                                 .filter(pod -> open.contains(pod.hostInterface()))
                                 .toList(),
-                        // A source without labels, such as the CNI result cache, leaves them
-                        // unknown.
-                        runningPods.stream().filter(pod -> !pod.labels().isEmpty()).toList(),
+                        runningPods,
                         true);
         var change = compiler.update(inputs);
         boolean drifted = synced && now >= checkAt && !deps.table().isUntouched();
