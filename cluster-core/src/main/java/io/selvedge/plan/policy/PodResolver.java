@@ -9,6 +9,7 @@ import io.selvedge.model.PodAddresses;
 import io.selvedge.model.PodIdentity;
 import io.selvedge.model.Subject;
 import io.selvedge.plan.service.RunningPod;
+import io.selvedge.replication.policy.BucketedMap;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -127,14 +128,14 @@ public final class PodResolver {
 
         var snapshot = inputs.policies().snapshot();
         var cloudNow = snapshot == null ? Map.<String, PodIdentity>of() : snapshot.cloudPods();
-        for (var id : MapChanges.changedKeys(cloudPods, cloudNow)) {
+        for (var id : BucketedMap.changedKeys(cloudPods, cloudNow)) {
             claimCloudPod(cloudPods.get(id), false, touched);
             claimCloudPod(cloudNow.get(id), true, touched);
         }
         cloudPods = cloudNow;
 
         var localNow = resolveLocalPods(inputs);
-        touched.addAll(MapChanges.changedKeys(localPods, localNow));
+        touched.addAll(BucketedMap.changedKeys(localPods, localNow));
         localPods = localNow;
 
         var previous = new HashMap<IpAddress, @Nullable PolicyPod>();
@@ -160,7 +161,7 @@ public final class PodResolver {
             }
         });
         boolean cidrsChanged = false;
-        for (var node : MapChanges.changedKeys(nodes, now)) {
+        for (var node : BucketedMap.changedKeys(nodes, now)) {
             var before = nodes.get(node);
             var after = now.get(node);
             cidrsChanged |= before == null || after == null || !before.cidrs().equals(after.cidrs());

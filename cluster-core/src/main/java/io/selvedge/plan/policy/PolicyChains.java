@@ -88,9 +88,8 @@ final class PolicyChains {
      * Returns the first chain for a hook of a pod, or null if everything is allowed.
      *
      * @param selections the policies of the pod, in the order of evaluation
-     * @param exemptClients the clients that ingress policies do not apply to
      */
-    @Nullable String build(List<Selection> selections, Hook hook, List<Cidr> exemptClients) {
+    @Nullable String build(List<Selection> selections, Hook hook) {
         var direction = hook == Hook.INGRESS ? Direction.INGRESS : Direction.EGRESS;
         var isolating = inTier(selections, Tier.NAMESPACE, direction);
         Verdict verdict;
@@ -103,18 +102,12 @@ final class PolicyChains {
             verdict = tier(inTier(selections, Tier.BASELINE, direction), direction, FINAL, ACCEPT);
         }
         verdict = adminTier(inTier(selections, Tier.ADMIN, direction), direction, verdict);
-        if (verdict.equals(ACCEPT)) {
-            return null;
+        if (verdict instanceof Verdict.Goto(var first)) {
+            return first;
         }
-        var rules = new ArrayList<ChainRule>();
-        if (hook == Hook.INGRESS && !exemptClients.isEmpty()) {
-            rules.add(new ChainRule(List.of(new Match.Cidrs(Side.CLIENT, exemptClients)), ACCEPT));
-        }
-        rules.addAll(
-                verdict instanceof Verdict.Goto(var first)
-                        ? Objects.requireNonNull(chains.get(first)).rules()
-                        : List.of(new ChainRule(List.of(), verdict)));
-        return sharedChain(direction, rules);
+        return verdict.equals(ACCEPT)
+                ? null
+                : sharedChain(direction, List.of(new ChainRule(List.of(), verdict)));
     }
 
     /** Rebuilds the existing chains of a NetworkPolicy whose rules changed. */

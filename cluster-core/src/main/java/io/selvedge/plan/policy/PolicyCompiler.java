@@ -2,10 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan.policy;
 
-import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.NetworkPolicy;
 import io.selvedge.model.NetworkPolicy.Tier;
+import io.selvedge.model.NetworkPolicy;
+import io.selvedge.model.PodSelector;
 import io.selvedge.plan.policy.PolicyResource.AddressElement;
 import io.selvedge.plan.policy.PolicyResource.Chain;
 import io.selvedge.plan.policy.PolicyResource.CidrElement;
@@ -13,8 +13,8 @@ import io.selvedge.plan.policy.PolicyResource.Hook;
 import io.selvedge.plan.policy.PolicyResource.OpenPort;
 import io.selvedge.plan.policy.PolicyResource.PodChain;
 import io.selvedge.plan.policy.PolicyResource.PortElement;
+import io.selvedge.replication.policy.BucketedMap;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.HashMap;
@@ -26,6 +26,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -46,8 +47,7 @@ public final class PolicyCompiler {
     private final Map<String, Map<String, PolicySet>> sets = new HashMap<>();
     private final Map<String, Map<String, NetworkPolicy>> policiesByNamespace = new HashMap<>();
 
-    /** The open port and the chain assignments of each local address. */
-    private final Map<IpAddress, List<PolicyResource>> assignments = new HashMap<>();
+    private final Map<IpAddress, Assignment> assignments = new HashMap<>();
 
     /** The net change of the current update: +1 for an added resource, -1 for a removed one. */
     private Map<PolicyResource, Integer> delta = new LinkedHashMap<>();
@@ -56,10 +56,20 @@ public final class PolicyCompiler {
     private PodMatcher matcher = new PodMatcher(Map.of(), false);
     private PodResolver.Networks networks = PodResolver.Networks.NONE;
     private Map<IpAddress, PodResolver.LocalPod> localPods = Map.of();
-    private Settings settings = new Settings(false, true, List.of());
+    private Settings settings = new Settings(false, true);
 
     /** The inputs that affect every local pod. */
-    private record Settings(boolean hasSnapshot, boolean canFilter, List<Cidr> probes) {}
+    private record Settings(boolean hasSnapshot, boolean canFilter) {}
+
+    /**
+     * The chains of the local pods that the same policies select.
+     *
+     * @param id a digest of the names of those policies
+     */
+    private record PodClass(String id, Map<Hook, String> chains) {}
+
+    /** The class of a local address, with its open port and its chain assignments. */
+    private record Assignment(String classId, List<PolicyResource> resources) {}
 
     /** Applies a new state, and returns the change from the previous state's resources. */
     public PolicyChange update(PolicyInputs inputs) {
@@ -71,14 +81,13 @@ public final class PolicyCompiler {
         if (snapshot != null) {
             updateNamespaces(new PodMatcher(snapshot.namespaces(), snapshot.listsAllPods()), stale);
         }
-        updatePolicies(snapshot == null ? Map.of() : snapshot.policies(), stale);
-        var settingsNow = new Settings(snapshot != null, inputs.canFilter(), probes(inputs));
+        var reselecting = updatePolicies(snapshot == null ? Map.of() : snapshot.policies());
+        var settingsNow = new Settings(snapshot != null, inputs.canFilter());
         if (!settingsNow.equals(settings)) {
             settings = settingsNow;
             stale.addAll(localPods.keySet());
         }
-        var built = new HashMap<List<Object>, Map<Hook, String>>();
-        stale.forEach(address -> assign(address, built));
+        reassign(stale, reselecting);
         chains.deleteUnused();
 
         var removed = new ArrayList<PolicyResource>();
@@ -94,29 +103,20 @@ public final class PolicyCompiler {
         for (var group : sets.values()) {
             group.forEach((name, set) -> allElements(name, set, all::add));
         }
-        assignments.values().forEach(all::addAll);
+        assignments.values().forEach(assignment -> all.addAll(assignment.resources()));
         return all;
     }
 
     /** Returns whether a policy restricts the local pod that has this address. */
     public boolean isFiltered(IpAddress address) {
-        return assignments.getOrDefault(address, List.of()).stream()
-                .anyMatch(PodChain.class::isInstance);
+        var assignment = assignments.get(address);
+        return assignment != null
+                && assignment.resources().stream().anyMatch(PodChain.class::isInstance);
     }
 
     /** Returns the resolver with the latest state, which the next update modifies. */
     public PodResolver resolver() {
         return resolver;
-    }
-
-    /** Returns this node's probe addresses. Those of other nodes are not exempt from policies. */
-    private List<Cidr> probes(PolicyInputs inputs) {
-        return Stream.ofNullable(inputs.nodes().get(inputs.self()))
-                .flatMap(node -> node.podCidrs().stream())
-                .flatMap(cidr -> Stream.ofNullable(cidr.probeAddress()))
-                .filter(address -> !localPods.containsKey(address))
-                .map(IpAddress::asCidr)
-                .toList();
     }
 
     private void updateNetworks() {
@@ -136,7 +136,7 @@ public final class PolicyCompiler {
     }
 
     private void updatePods(Map<IpAddress, @Nullable PolicyPod> previous, Set<IpAddress> stale) {
-        stale.addAll(MapChanges.changedKeys(localPods, resolver.localPods()));
+        stale.addAll(BucketedMap.changedKeys(localPods, resolver.localPods()));
         var changed = new TreeSet<>(previous.keySet());
         changed.addAll(stale);
         for (var address : changed) {
@@ -163,15 +163,22 @@ public final class PolicyCompiler {
         var before = matcher;
         var changed =
                 before.listsAllNamespaces() == now.listsAllNamespaces()
-                        ? MapChanges.changedKeys(before.namespaces(), now.namespaces())
+                        ? BucketedMap.changedKeys(before.namespaces(), now.namespaces())
                         : List.copyOf(pods.keySet());
         for (var namespace : changed) {
             var members = group(pods, namespace);
-            localPods.keySet().stream().filter(members::containsKey).forEach(stale::add);
+            Predicate<PodSelector> affected =
+                    selector ->
+                            before.matchNamespace(selector.namespaces(), namespace)
+                                    != now.matchNamespace(selector.namespaces(), namespace);
+            // A selector of one namespace can also have requirements on that namespace's labels.
+            if (Stream.of("", namespace)
+                    .flatMap(key -> group(policiesByNamespace, key).values().stream())
+                    .anyMatch(policy -> affected.test(policy.subject()))) {
+                localPods.keySet().stream().filter(members::containsKey).forEach(stale::add);
+            }
             forEachCandidate(sets, namespace, (name, set) -> {
-                if (set instanceof PolicySet.Selected(var selector, _)
-                        && before.matchNamespace(selector.namespaces(), namespace)
-                                != now.matchNamespace(selector.namespaces(), namespace)) {
+                if (set instanceof PolicySet.Selected(var selector, _) && affected.test(selector)) {
                     members.forEach((address, pod) -> {
                         elements(name, set, before, address, pod, each -> record(each, -1));
                         elements(name, set, now, address, pod, each -> record(each, 1));
@@ -182,8 +189,10 @@ public final class PolicyCompiler {
         matcher = now;
     }
 
-    private void updatePolicies(Map<String, NetworkPolicy> now, Set<IpAddress> stale) {
-        for (var id : MapChanges.changedKeys(policies, now)) {
+    /** Returns the old and new subjects of the changed policies whose pods need other chains. */
+    private List<PodSelector> updatePolicies(Map<String, NetworkPolicy> now) {
+        var subjects = new ArrayList<PodSelector>();
+        for (var id : BucketedMap.changedKeys(policies, now)) {
             var before = policies.get(id);
             var after = now.get(id);
             if (before != null) {
@@ -196,14 +205,12 @@ public final class PolicyCompiler {
                 }
             }
             if (before == null || after == null || !differOnlyInRules(before, after)) {
-                localPods.forEach((address, local) -> {
-                    if (maySelect(before, local.pod()) || maySelect(after, local.pod())) {
-                        stale.add(address);
-                    }
-                });
+                Stream.concat(Stream.ofNullable(before), Stream.ofNullable(after))
+                        .forEach(policy -> subjects.add(policy.subject()));
             }
         }
         policies = now;
+        return subjects;
     }
 
     /** Returns whether a change to a NetworkPolicy affects only the policy's own chains. */
@@ -218,37 +225,62 @@ public final class PolicyCompiler {
                                         == List.of().equals(after.rules().get(entry.getKey())));
     }
 
-    private boolean maySelect(@Nullable NetworkPolicy policy, PolicyPod pod) {
-        return policy != null && matcher.match(policy.subject(), pod) != Certainty.NO;
+    /**
+     * Recomputes the assignments of the stale addresses, and of the pods that a changed policy
+     * selects or selected. Pods of one class that the changed policies select alike stay in one
+     * class, so the other policies are matched against only one of these pods.
+     */
+    private void reassign(Set<IpAddress> stale, List<PodSelector> subjects) {
+        var byId = new HashMap<String, PodClass>();
+        var byTransition = new HashMap<Map.Entry<String, List<Certainty>>, PodClass>();
+        for (var address : subjects.isEmpty() ? Set.<IpAddress>of() : localPods.keySet()) {
+            var before = assignments.get(address);
+            if (before != null && !stale.contains(address)) {
+                var pod = Objects.requireNonNull(localPods.get(address)).pod();
+                var matches = subjects.stream().map(each -> matcher.match(each, pod)).toList();
+                if (matches.stream().anyMatch(match -> match != Certainty.NO)) {
+                    var transition = Map.entry(before.classId(), matches);
+                    assign(
+                            address,
+                            byTransition.computeIfAbsent(transition, _ -> classify(pod, byId)));
+                }
+            }
+        }
+        for (var address : stale) {
+            var local = settings.hasSnapshot() ? localPods.get(address) : null;
+            assign(address, local == null ? null : classify(local.pod(), byId));
+        }
     }
 
-    /**
-     * Recomputes the open port and the chains of an address.
-     *
-     * @param built the chains that this update already built, by the policies that select a pod
-     */
-    private void assign(IpAddress address, Map<List<Object>, Map<Hook, String>> built) {
-        var resources = new ArrayList<PolicyResource>();
+    /** Returns the class of a pod, and builds its chains unless this update already has. */
+    private PodClass classify(PolicyPod pod, Map<String, PodClass> built) {
+        var selections = selections(pod);
+        var parts = new ArrayList<String>();
+        for (var each : selections) {
+            parts.add(each.policy().id());
+            parts.add(Boolean.toString(each.certain()));
+        }
+        return built.computeIfAbsent(
+                PolicySet.uniqueName("class", parts), id -> new PodClass(id, build(selections)));
+    }
+
+    /** Replaces the open port and the chains of an address. A null class removes them. */
+    private void assign(IpAddress address, @Nullable PodClass podClass) {
+        var before = assignments.remove(address);
+        if (before != null) {
+            recordAssignments(before.resources(), -1);
+        }
         var local = localPods.get(address);
-        if (local != null && settings.hasSnapshot()) {
-            var selections = selections(local.pod());
-            var key = new ArrayList<Object>();
-            for (var each : selections) {
-                Collections.addAll(
-                        key, each.policy().namespace(), each.policy().name(), each.certain());
-            }
-            built.computeIfAbsent(key, _ -> build(selections))
+        if (local != null && podClass != null) {
+            var resources = new ArrayList<PolicyResource>();
+            podClass.chains()
                     .forEach((hook, chain) -> resources.add(new PodChain(address, hook, chain)));
             if (settings.canFilter() || resources.isEmpty()) {
                 resources.add(new OpenPort(local.hostInterface(), address));
             }
+            assignments.put(address, new Assignment(podClass.id(), List.copyOf(resources)));
+            recordAssignments(resources, 1);
         }
-        var before =
-                resources.isEmpty()
-                        ? assignments.remove(address)
-                        : assignments.put(address, List.copyOf(resources));
-        recordAssignments(resources, 1);
-        recordAssignments(before == null ? List.of() : before, -1);
     }
 
     private List<PolicyChains.Selection> selections(PolicyPod pod) {
@@ -266,7 +298,7 @@ public final class PolicyCompiler {
     private Map<Hook, String> build(List<PolicyChains.Selection> selections) {
         var byHook = new EnumMap<Hook, String>(Hook.class);
         for (var hook : Hook.values()) {
-            var chain = chains.build(selections, hook, settings.probes());
+            var chain = chains.build(selections, hook);
             if (chain != null) {
                 byHook.put(hook, chain);
             }

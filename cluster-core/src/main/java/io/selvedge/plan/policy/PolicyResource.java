@@ -13,7 +13,8 @@ import java.util.List;
  *
  * <p>Every packet is evaluated with the client, server, protocol and server port of its connection,
  * after destination NAT. It must pass the client's egress chain and the server's ingress chain. An
- * address without a chain passes, and so does a packet that reaches the end of that chain.
+ * address without a chain passes, and so does a packet that reaches the end of that chain. The
+ * table itself exempts a pod's connections to itself and those of this node's probe address.
  */
 public sealed interface PolicyResource {
     /** Allows a bridge port to send and receive packets with one address. Others are dropped. */

@@ -11,18 +11,13 @@ import static io.selvedge.plan.policy.PolicyExamples.policy;
 import static io.selvedge.plan.policy.PolicyExamples.rule;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.NetworkPolicy;
 import io.selvedge.model.NodePods;
 import io.selvedge.model.PodIdentity;
 import io.selvedge.plan.policy.PolicyResource.AddressElement;
 import io.selvedge.plan.policy.PolicyResource.Chain;
-import io.selvedge.plan.policy.PolicyResource.ChainRule;
-import io.selvedge.plan.policy.PolicyResource.Match;
 import io.selvedge.plan.policy.PolicyResource.OpenPort;
-import io.selvedge.plan.policy.PolicyResource.Side;
-import io.selvedge.plan.policy.PolicyResource.Verdict;
 import io.selvedge.replication.policy.TrustedPolicies;
 import io.selvedge.replication.policy.TrustedPolicies.Snapshot;
 import java.util.HashMap;
@@ -63,21 +58,6 @@ class PolicyCompilerTest {
                 .filteredOn(OpenPort.class::isInstance)
                 .containsExactly(new OpenPort("veth-c", other.addresses().getFirst()));
         assertThat(compiler.isFiltered(FIRST)).isTrue();
-    }
-
-    @Test
-    void onlyTheOwnProbeAddressIsExempt() {
-        put(policy("x", "isolate", INGRESS));
-        var probes = List.of(Cidr.parse("10.244.1.254/32"), Cidr.parse("fd00:1::fffe/128"));
-        assertThat(update().added())
-                .filteredOn(Chain.class::isInstance)
-                .map(chain -> ((Chain) chain).rules())
-                .containsExactly(
-                        List.of(
-                                new ChainRule(
-                                        List.of(new Match.Cidrs(Side.CLIENT, probes)),
-                                        new Verdict.Accept()),
-                                new ChainRule(List.of(), new Verdict.Drop())));
     }
 
     @Test
