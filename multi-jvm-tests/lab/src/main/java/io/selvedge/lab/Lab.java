@@ -4,6 +4,7 @@ package io.selvedge.lab;
 
 import io.selvedge.apply.LocalAuthorityPaths;
 import io.selvedge.cli.support.ExitCode;
+import io.selvedge.disk.AtomicFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -164,7 +165,7 @@ public final class Lab {
         if (address.isEmpty()) {
             throw new LabException(
                     "pod %s has no IP address; check the node log %s"
-                            .formatted(pod, paths.log(podNode(pod))));
+                            .formatted(pod, paths.log(topology.pod(pod).node())));
         }
         return address;
     }
@@ -180,12 +181,24 @@ public final class Lab {
         return addresses;
     }
 
-    private String podNode(String pod) {
-        return topology.pods().stream()
-                .filter(one -> one.name().equals(pod))
-                .map(LabTopology.Pod::node)
-                .findFirst()
-                .orElseThrow();
+    /** Returns the IP addresses of a pod, with IPv4 first. */
+    public List<String> podAddresses(String pod) {
+        return new LabPods(paths).addresses(pod);
+    }
+
+    /** Returns the operations that add, label and remove pods, and that inform the authority. */
+    public LabPodManager podManager() {
+        return new LabPodManager(paths, this);
+    }
+
+    /** Replaces the lab's topology file, and returns the lab with that topology. */
+    Lab save(LabTopology updated) {
+        try {
+            AtomicFile.write(paths.labDocument(), LabManifestParser.text(paths.lab(), updated));
+        } catch (IOException e) {
+            throw new LabException("failed to write " + paths.labDocument(), e);
+        }
+        return new Lab(paths, updated, fabric);
     }
 
     /** Returns the faults that can be injected into the kubelet of a host. */
@@ -383,6 +396,31 @@ public final class Lab {
      */
     public void applyManifests(Path path) {
         checkManifests(path).copyInto(paths.intent(), List.of());
+    }
+
+    /**
+     * Applies manifests to the lab's API server, or writes them to a file in the manifest directory
+     * if the lab has no API server. Does not wait for the nodes.
+     */
+    public void applyManifest(String fileName, String text) {
+        if (hasKubernetes()) {
+            ProcessRunner.runOrThrow(kubectl(List.of("apply", "-f", "-")), text);
+            return;
+        }
+        try {
+            AtomicFile.write(paths.intent().resolve(fileName), text);
+        } catch (IOException e) {
+            throw new LabException("failed to write the manifest " + fileName, e);
+        }
+    }
+
+    /** Deletes the objects that {@link #applyManifest} created from the same arguments. */
+    public void deleteManifest(String fileName, String text) {
+        if (hasKubernetes()) {
+            ProcessRunner.runOrThrow(kubectl(List.of("delete", "-f", "-")), text);
+        } else {
+            delete(paths.intent().resolve(fileName));
+        }
     }
 
     /**

@@ -112,6 +112,9 @@ final class LabBuilder {
                     "started a Kubernetes API server on %s and applied the manifests"
                             .formatted(fabric.authority()));
         }
+        if (source != LabNodeConfigWriter.IntentMode.KUBELETS) {
+            topology.pods().forEach(pod -> new LabPodManifests(paths).declare(lab, pod));
+        }
         startNodes(lab, beforeInstall);
         progress.print("nodes started: " + topology.nodeNames());
     }
@@ -194,6 +197,7 @@ final class LabBuilder {
         if (!failures.isEmpty()) {
             throw new LabException(String.join("\n", failures) + "\n" + unhealthyNodeLogs(lab));
         }
+        topology.pods().forEach(pod -> new LabPodManifests(paths).reportAddresses(lab, pod));
         progress.print("created %d pods with the CNI plugins".formatted(topology.pods().size()));
         if (source == LabNodeConfigWriter.IntentMode.OPERATOR) {
             LabKubernetes.of(paths, lab.fabric()).awaitOperator(timeout);

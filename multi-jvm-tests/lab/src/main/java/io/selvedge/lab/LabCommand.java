@@ -32,6 +32,7 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "lab",
         subcommands = {
+            LabPodCommand.class,
             LabFaultCommands.Restart.class,
             LabFaultCommands.Reboot.class,
             LabFaultCommands.Kubelet.class

@@ -3,9 +3,9 @@
 package io.selvedge.lab;
 
 import io.selvedge.cli.support.ExitCode;
-import io.selvedge.disk.AtomicFile;
-import java.io.IOException;
+import io.selvedge.model.IpAddress;
 import java.time.Duration;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,38 +44,33 @@ public final class LabFaultInjector {
     /** Restarts a pod, and runs {@code beforeCreation} between its deletion and its creation. */
     public Lab restart(
             String name, @Nullable String node, boolean newAddress, Runnable beforeCreation) {
-        var before =
-                lab.topology().pods().stream()
-                        .filter(pod -> pod.name().equals(name))
-                        .findFirst()
-                        .orElseThrow(() ->
-                                new LabException(
-                                        ExitCode.NOT_FOUND,
-                                        "pod '%s' not found; available pods: %s"
-                                                .formatted(name, lab.podAddresses().keySet())));
-        var after = new LabTopology.Pod(name, node == null ? before.node() : lab.host(node).name());
+        var before = lab.topology().pod(name);
+        var after = node == null ? before : before.withNode(lab.host(node).name());
         pods.remove(before);
         if (newAddress) {
-            pods.clearPreviousAddresses(after.node());
+            pods.clearPreviousAddresses(after);
         }
-        var topology = lab.topology();
-        try {
-            AtomicFile.write(
-                    paths.labDocument(),
-                    LabManifestParser.text(
-                            paths.lab(),
-                            new LabTopology(
-                                    topology.sites(),
-                                    topology.nodes(),
-                                    topology.pods().stream()
-                                            .map(pod -> pod.equals(before) ? after : pod)
-                                            .toList())));
-        } catch (IOException e) {
-            throw new LabException("failed to write " + paths.labDocument(), e);
-        }
+        lab.save(lab.topology().withPod(after));
         beforeCreation.run();
         pods.add(after);
         return lab.reload();
+    }
+
+    /**
+     * Detaches a pod from the network and attaches it again, and returns its addresses. The node
+     * sees a new sandbox, but the pod's processes continue to run, so they can send from the first
+     * instant. Different pods may be reattached concurrently.
+     *
+     * @param beforeAttachment runs while the pod is detached
+     */
+    public List<IpAddress> reattach(String name, boolean newAddress, Runnable beforeAttachment) {
+        var pod = lab.topology().pod(name);
+        pods.detach(pod);
+        if (newAddress) {
+            pods.clearPreviousAddresses(pod);
+        }
+        beforeAttachment.run();
+        return pods.attach(pod);
     }
 
     /**
@@ -121,7 +116,7 @@ public final class LabFaultInjector {
                         paths.data(node).toString(),
                         paths.addressLeases(node).toString());
         if (newAddresses) {
-            pods.clearPreviousAddresses(node);
+            lab.topology().podsOf(node).forEach(pods::clearPreviousAddresses);
         }
         pods.createOn(node, lab.topology(), CONFLIST_TIMEOUT);
     }

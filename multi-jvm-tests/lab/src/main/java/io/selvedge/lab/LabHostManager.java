@@ -6,7 +6,6 @@ import io.selvedge.apply.LocalAuthorityPaths;
 import io.selvedge.apply.ProposedChange;
 import io.selvedge.apply.Rollout;
 import io.selvedge.apply.RolloutObserver;
-import io.selvedge.disk.AtomicFile;
 import io.selvedge.enrollment.AuthorityDirectory;
 import io.selvedge.enrollment.NodeEnrollment;
 import io.selvedge.enrollment.OnlineGrantAwaiter;
@@ -64,7 +63,7 @@ final class LabHostManager {
         // Write the fabric file before the topology file; remove() uses the opposite order. A
         // concurrent reader then finds every node of the topology in the fabric file too.
         lab.fabric().with(member).write(paths.fabric());
-        write(topology);
+        lab.save(topology);
         progress.print(
                 "declared node %s with Communities %s".formatted(name, member.communities()));
 
@@ -149,8 +148,9 @@ final class LabHostManager {
                         paths.intent(),
                         new OnlineGrantAwaiter(paths.data(authority), REVOKE_TIMEOUT))
                 .revoke(name);
+        lab.topology().podsOf(name).forEach(pod -> new LabPodManifests(paths).delete(lab, pod));
         change(EdgeManifestEditor.of(location).removeNode(name));
-        write(lab.topology().without(name));
+        lab.save(lab.topology().without(name));
         lab.fabric().without(name).write(paths.fabric());
         Lab.delete(paths.node(name));
     }
@@ -165,9 +165,5 @@ final class LabHostManager {
                         Duration.ZERO,
                         new PrintWriter(Writer.nullWriter()))
                 .apply(ProposedChange.of(location, change));
-    }
-
-    private void write(LabTopology topology) throws IOException {
-        AtomicFile.write(paths.labDocument(), LabManifestParser.text(paths.lab(), topology));
     }
 }

@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -20,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  */
 record LabKubelets(LabPaths paths, Lab lab) {
 
+    private static final Map<String, String> DEFAULT_LABELS = Map.of("app", "lab");
     private static final String SCRIPT = "multi-jvm-tests/kubernetes/machine";
 
     /** Returns whether the lab runs real kubelets. */
@@ -76,21 +78,8 @@ record LabKubelets(LabPaths paths, Lab lab) {
      */
     void pods(Duration timeout) {
         for (var pod : lab.topology().pods()) {
-            ProcessRunner.runOrThrow(
-                    lab.kubectl(List.of("apply", "-f", "-")),
-"""
-apiVersion: v1
-kind: Pod
-metadata: { name: %s, namespace: default, labels: { app: lab } }
-spec:
-  nodeName: %s
-  automountServiceAccountToken: false
-  tolerations:
-  - { key: node.kubernetes.io/unreachable, operator: Exists }
-  - { key: node.kubernetes.io/not-ready, operator: Exists }
-  containers: [{ name: idle, image: "localhost/pause:1", args: [%s] }]
-"""
-                            .formatted(pod.name(), pod.node(), paths.netns(pod.name()).name()));
+            new LabPodManifests(paths)
+                    .apply(lab, pod.labels().isEmpty() ? pod.withLabels(DEFAULT_LABELS) : pod);
         }
         for (var pod : lab.topology().pods()) {
             var netns = paths.netns(pod.name()).name();

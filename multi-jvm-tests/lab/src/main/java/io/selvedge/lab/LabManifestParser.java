@@ -10,6 +10,8 @@ import io.selvedge.intent.manifest.ManifestValueParser;
 import io.selvedge.intent.manifest.YamlField;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.PodIdentity.NamedPort;
+import io.selvedge.model.TransportProtocol;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
@@ -18,6 +20,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
@@ -193,10 +196,14 @@ final class LabManifestParser {
     }
 
     private void pod(YamlField entry) {
-        allowOnly(entry, Set.of("name", "node"));
+        allowOnly(entry, Set.of("name", "node", "namespace", "labels", "ports"));
         var name = tryParse(() -> name(entry.get("name", "name: sensor")));
         var node = tryParse(() -> name(entry.get("node", "node: edge1")));
-        if (name == null || node == null) {
+        var namespace = tryParse(() -> namespace(entry.find("namespace")));
+        var labels = tryParse(() -> labels(entry.find("labels")));
+        var ports = new ArrayList<NamedPort>();
+        forEachEntry(entry, "ports", port -> tryParse(() -> ports.add(port(port))));
+        if (name == null || node == null || namespace == null || labels == null) {
             return;
         }
         requireUnusedName(entry, name);
@@ -207,7 +214,48 @@ final class LabManifestParser {
                     "node '%s' not found".formatted(node),
                     "use one of " + nodes.stream().map(LabTopology.Node::name).toList());
         }
-        pods.add(new LabTopology.Pod(name, node));
+        pods.add(new LabTopology.Pod(name, node, namespace, labels, ports));
+    }
+
+    private static String namespace(@Nullable YamlField field) throws ManifestException {
+        return field == null ? LabTopology.Pod.DEFAULT_NAMESPACE : name(field);
+    }
+
+    private static Map<String, String> labels(@Nullable YamlField field) throws ManifestException {
+        var labels = new TreeMap<String, String>();
+        if (field != null) {
+            field.texts().forEach((key, value) -> labels.put(key, value.value()));
+        }
+        return labels;
+    }
+
+    private NamedPort port(YamlField entry) throws ManifestException {
+        allowOnly(entry, Set.of("name", "containerPort", "protocol"));
+        var number = entry.get("containerPort", "containerPort: 8080");
+        if (number.number() < 1 || number.number() > 65_535) {
+            throw number.fault("is not a valid port", "use a number from 1 to 65535");
+        }
+        return new NamedPort(
+                name(entry.get("name", "name: web")),
+                protocol(entry.find("protocol")),
+                number.number());
+    }
+
+    private static TransportProtocol protocol(@Nullable YamlField field) throws ManifestException {
+        if (field == null) {
+            return TransportProtocol.TCP;
+        }
+        for (var protocol : TransportProtocol.values()) {
+            if (protocol.name().equals(field.text())) {
+                return protocol;
+            }
+        }
+        throw field.fault(
+                "'%s' is not a valid protocol".formatted(field.text()), "use TCP, UDP or SCTP");
+    }
+
+    static boolean isValidName(String name) {
+        return NAME.matcher(name).matches();
     }
 
     private void requireUnusedName(YamlField entry, String name) {
@@ -255,7 +303,17 @@ final class LabManifestParser {
                             "address", node.address().toString()));
         }
         var pods = new ArrayList<Map<String, Object>>();
-        topology.pods().forEach(pod -> pods.add(Map.of("name", pod.name(), "node", pod.node())));
+        for (var pod : topology.pods()) {
+            pods.add(
+                    pod.isDeclared()
+                            ? Map.of(
+                                    "name", pod.name(),
+                                    "node", pod.node(),
+                                    "namespace", pod.namespace(),
+                                    "labels", pod.labels(),
+                                    "ports", LabPodManifests.ports(pod))
+                            : Map.of("name", pod.name(), "node", pod.node()));
+        }
         var spec = Map.of("sites", sites, "nodes", nodes, "pods", pods);
         try {
             return JSON.std.asString(

@@ -211,6 +211,11 @@ record LabPaths(Path base, String lab) {
         return root().resolve("etc");
     }
 
+    /** Returns the file that contains the UID that the API server assigned to a pod. */
+    Path podUid(String pod) {
+        return kubernetes().resolve("pod-" + pod + ".uid");
+    }
+
     Path conflists(String node) {
         return node(node).resolve("cni/net.d");
     }

@@ -4,6 +4,7 @@ package io.selvedge.lab;
 
 import com.fasterxml.jackson.jr.ob.JSON;
 import io.selvedge.lab.cni.CniChain;
+import io.selvedge.model.IpAddress;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -71,13 +72,22 @@ options ndots:5
             Files.createDirectories(netns.etc().getParent());
             Files.deleteIfExists(netns.etc());
             Files.createSymbolicLink(netns.etc(), paths.podsEtc());
-            chain(pod).add(sandbox(pod));
+        } catch (IOException failed) {
+            throw new LabException("failed to write the resolv.conf of pod " + pod.name(), failed);
+        }
+        attach(pod);
+        startServers(pod.name());
+    }
+
+    /** Runs the node's CNI plugins on the pod's network namespace, and returns its addresses. */
+    List<IpAddress> attach(LabTopology.Pod pod) {
+        try {
+            return chain(pod).add(sandbox(pod)).addresses();
         } catch (IOException failed) {
             throw new LabException(
                     "CNI failed to attach pod %s: %s".formatted(pod.name(), failed.getMessage()),
                     failed);
         }
-        startServers(pod.name());
     }
 
     /** Starts the TCP and UDP servers that reply with the pod's name. */
@@ -96,6 +106,11 @@ options ndots:5
     }
 
     void remove(LabTopology.Pod pod) {
+        detach(pod);
+        LabNetwork.destroy(List.of(paths.netns(pod.name())));
+    }
+
+    void detach(LabTopology.Pod pod) {
         try {
             chain(pod).del(sandbox(pod));
         } catch (IOException failed) {
@@ -103,14 +118,16 @@ options ndots:5
                     "CNI failed to detach pod %s: %s".formatted(pod.name(), failed.getMessage()),
                     failed);
         }
-        LabNetwork.destroy(List.of(paths.netns(pod.name())));
     }
 
-    /**
-     * Deletes a node's record of previous pod addresses, so that restarted pods get new addresses.
-     */
-    void clearPreviousAddresses(String node) {
-        Lab.delete(paths.addressLeases(node).resolve("selvedge.former"));
+    /** Deletes the node's record of a pod's previous addresses, so that the pod gets new ones. */
+    void clearPreviousAddresses(LabTopology.Pod pod) {
+        ProcessRunner.runOrThrow(
+                "sh",
+                "-c",
+                "rm -f $(grep -lsxF -- \"$1\" \"$0\"/*)",
+                paths.addressLeases(pod.node()).resolve("selvedge.former").toString(),
+                pod.id());
     }
 
     private CniChain chain(LabTopology.Pod pod) {
@@ -130,7 +147,12 @@ options ndots:5
 
     private CniChain.Sandbox sandbox(LabTopology.Pod pod) {
         var netns = paths.netns(pod.name());
-        return new CniChain.Sandbox(pod.name(), netns.name(), netns.path());
+        return new CniChain.Sandbox(
+                pod.namespace(),
+                pod.name(),
+                new LabPodManifests(paths).uid(pod),
+                netns.name(),
+                netns.path());
     }
 
     /**
@@ -138,6 +160,11 @@ options ndots:5
      * pod has no address yet.
      */
     String address(String pod) {
+        return addresses(pod).stream().findFirst().orElse("");
+    }
+
+    /** Returns the IP addresses of a pod with IPv4 first, or an empty list if it has none yet. */
+    List<String> addresses(String pod) {
         var netns = paths.netns(pod).name();
         var show =
                 List.of(
@@ -145,18 +172,22 @@ options ndots:5
                         "global");
         var result = ProcessRunner.run(show, "");
         if (result.code() != 0) {
-            return "";
+            return List.of();
         }
         try {
+            var all = new ArrayList<String>();
             for (var link : JSON.std.listFrom(result.out())) {
                 if (link instanceof Map<?, ?> one
-                        && one.get("addr_info") instanceof List<?> addresses
-                        && !addresses.isEmpty()
-                        && addresses.getFirst() instanceof Map<?, ?> first) {
-                    return String.valueOf(first.get("local"));
+                        && one.get("addr_info") instanceof List<?> addresses) {
+                    for (var address : addresses) {
+                        if (address instanceof Map<?, ?> fields
+                                && fields.get("local") instanceof String local) {
+                            all.add(local);
+                        }
+                    }
                 }
             }
-            return "";
+            return all;
         } catch (IOException e) {
             throw new LabException("failed to parse the JSON output of ip: " + e.getMessage(), e);
         }

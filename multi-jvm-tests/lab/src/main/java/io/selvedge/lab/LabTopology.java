@@ -5,9 +5,13 @@ package io.selvedge.lab;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.PodIdentity.NamedPort;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.NoSuchElementException;
+import java.util.TreeMap;
 import java.util.stream.LongStream;
 
 /**
@@ -65,8 +69,85 @@ public record LabTopology(List<Site> sites, List<Node> nodes, List<Pod> pods) {
     /** A lab host on the LAN of a site. */
     public record Node(String name, String site, IpAddress address) {}
 
-    /** A test pod and the lab node that it runs on. */
-    public record Pod(String name, String node) {}
+    /**
+     * A test pod and the lab node that it runs on.
+     *
+     * @param name the name, which is unique among the pods of all namespaces
+     * @param namespace the Kubernetes namespace
+     * @param ports the named container ports
+     */
+    public record Pod(
+            String name,
+            String node,
+            String namespace,
+            Map<String, String> labels,
+            List<NamedPort> ports) {
+        static final String DEFAULT_NAMESPACE = "default";
+
+        public Pod {
+            labels = Collections.unmodifiableSortedMap(new TreeMap<>(labels));
+            ports = List.copyOf(ports);
+        }
+
+        public Pod(String name, String node) {
+            this(name, node, DEFAULT_NAMESPACE, Map.of(), List.of());
+        }
+
+        /** Returns {@code namespace/name}. */
+        public String id() {
+            return namespace + "/" + name;
+        }
+
+        /**
+         * Returns whether the lab declares the pod to the authority, which it does if the pod has
+         * labels, named ports or a namespace other than the default.
+         */
+        boolean isDeclared() {
+            return !equals(new Pod(name, node));
+        }
+
+        Pod withNode(String newNode) {
+            return new Pod(name, newNode, namespace, labels, ports);
+        }
+
+        Pod withLabels(Map<String, String> newLabels) {
+            return new Pod(name, node, namespace, newLabels, ports);
+        }
+    }
+
+    /**
+     * Returns the pod with this name.
+     *
+     * @throws LabException if there is no such pod
+     */
+    public Pod pod(String name) {
+        return pods.stream()
+                .filter(pod -> pod.name().equals(name))
+                .findFirst()
+                .orElseThrow(() ->
+                        new LabException(
+                                ExitCode.NOT_FOUND,
+                                "pod '%s' not found; available pods: %s"
+                                        .formatted(
+                                                name,
+                                                pods.stream().map(Pod::name).sorted().toList())));
+    }
+
+    /** Returns a copy of the topology with the pod added, or replacing the pod of that name. */
+    LabTopology withPod(Pod pod) {
+        var all = new ArrayList<>(pods);
+        if (hasPod(pod.name())) {
+            all.set(all.indexOf(pod(pod.name())), pod);
+        } else {
+            all.add(pod);
+        }
+        return new LabTopology(sites, nodes, all);
+    }
+
+    LabTopology withoutPod(String name) {
+        return new LabTopology(
+                sites, nodes, pods.stream().filter(pod -> !pod.name().equals(name)).toList());
+    }
 
     public Site site(String name) {
         return sites.stream()

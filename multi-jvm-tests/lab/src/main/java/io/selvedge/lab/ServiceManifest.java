@@ -2,14 +2,12 @@
 // Copyright the Selvedge authors
 package io.selvedge.lab;
 
-import io.selvedge.disk.AtomicFile;
-import java.io.IOException;
 import java.util.List;
 import java.util.stream.Collectors;
 
 /**
  * Generates the manifest of a global Service backed by lab pods, together with the EndpointSlice
- * that a controller would create for the pods' current addresses.
+ * that a controller would create for the pods' current addresses. Both are in the pods' namespace.
  *
  * @param clusterIp the cluster IP, or {@code None} for a headless Service
  * @param annotations the annotations of the Service, as single-line YAML
@@ -29,12 +27,12 @@ public record ServiceManifest(
         return """
         apiVersion: v1
         kind: Service
-        metadata: { name: %1$s, namespace: default, labels: { fabedge.io/global-service: 'true' }, annotations: { %2$s } }
+        metadata: { name: %1$s, namespace: %7$s, labels: { fabedge.io/global-service: 'true' }, annotations: { %2$s } }
         spec: { clusterIP: '%3$s', ports: [{ port: 80, targetPort: 8080 }], %4$s }
         ---
         apiVersion: discovery.k8s.io/v1
         kind: EndpointSlice
-        metadata: { name: %1$s-1, namespace: default, labels: { kubernetes.io/service-name: %1$s } }
+        metadata: { name: %1$s-1, namespace: %7$s, labels: { kubernetes.io/service-name: %1$s } }
         addressType: %5$s
         ports: [{ name: '', port: 8080 }]
         endpoints: [%6$s]
@@ -45,7 +43,8 @@ public record ServiceManifest(
                         clusterIp,
                         spec,
                         lab.podAddress(pods.getFirst()).contains(":") ? "IPv6" : "IPv4",
-                        endpoints);
+                        endpoints,
+                        lab.topology().pod(pods.getFirst()).namespace());
     }
 
     /**
@@ -53,14 +52,6 @@ public record ServiceManifest(
      * lab has no API server. Does not wait for the nodes.
      */
     public void apply(Lab lab) {
-        if (lab.hasKubernetes()) {
-            ProcessRunner.runOrThrow(lab.kubectl(List.of("apply", "-f", "-")), text(lab));
-            return;
-        }
-        try {
-            AtomicFile.write(lab.intentDirectory().resolve("service-" + name + ".yaml"), text(lab));
-        } catch (IOException e) {
-            throw new LabException("failed to write the manifest of Service " + name, e);
-        }
+        lab.applyManifest("service-" + name + ".yaml", text(lab));
     }
 }

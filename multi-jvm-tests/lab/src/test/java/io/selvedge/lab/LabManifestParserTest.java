@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -45,6 +46,24 @@ class LabManifestParserTest {
                     .hasMessageContaining("'%s'".formatted(invalidName))
                     .hasMessageContaining("choose another name");
         }
+    }
+
+    @Test
+    void retainsNamespaceLabelsAndPortsOfPods() throws IOException {
+        var example = LabManifests.read(Path.of("../../examples/network-policy")).topology();
+
+        assertThat(example.pod("db"))
+                .isEqualTo(
+                        new LabTopology.Pod(
+                                "db",
+                                "edge1",
+                                "shop",
+                                LabPodCommand.changeLabels(
+                                        Map.of("old", "1"), List.of("app=db", "old-")),
+                                List.of(LabPodCommand.parsePort("query=8080"))));
+        var moved = example.withPod(example.pod("db").withNode("edge2"));
+        write(LabManifestParser.text("example", moved));
+        assertThat(LabManifests.read(directory).topology()).isEqualTo(moved);
     }
 
     @Test

@@ -31,15 +31,23 @@ public record CniChain(Path conflist, Path plugins, Path results, CommandRunner 
     private static final String DEVICE = "eth0";
 
     /**
-     * A pod in the Kubernetes namespace {@code default}, with the id of its sandbox and the path of
-     * its network namespace.
+     * A pod, with the id of its sandbox and the path of its network namespace.
+     *
+     * @param namespace the pod's Kubernetes namespace
+     * @param uid the pod's UID, or an empty string if it has none
      */
-    public record Sandbox(String pod, String id, Path netns) {
+    public record Sandbox(String namespace, String pod, String uid, String id, Path netns) {
+        /** Creates the sandbox of a pod in the namespace {@code default}, without a UID. */
+        public Sandbox(String pod, String id, Path netns) {
+            this("default", pod, "", id, netns);
+        }
+
         private List<List<String>> arguments() {
             return List.of(
                     List.of("IgnoreUnknown", "1"),
-                    List.of("K8S_POD_NAMESPACE", "default"),
-                    List.of("K8S_POD_NAME", pod));
+                    List.of("K8S_POD_NAMESPACE", namespace),
+                    List.of("K8S_POD_NAME", pod),
+                    List.of("K8S_POD_UID", uid));
         }
     }
 

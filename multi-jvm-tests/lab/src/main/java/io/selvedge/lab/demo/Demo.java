@@ -39,6 +39,7 @@ final class Demo {
                                 new RelayStep(),
                                 new DirectPathStep(),
                                 new PingMatrixStep(),
+                                new NetworkPolicyStep(),
                                 new NearestEndpointStep(),
                                 new NearestDnsStep(false),
                                 new CloudOutageStep(outageDuration),

@@ -217,7 +217,7 @@ public record YamlField(String file, String path, Node node) {
         throw wrongType("text");
     }
 
-    int number() throws ManifestException {
+    public int number() throws ManifestException {
         if (node instanceof ScalarNode scalar && scalar.getTag().equals(Tag.INT)) {
             try {
                 return Integer.parseInt(scalar.getValue());
@@ -242,7 +242,7 @@ public record YamlField(String file, String path, Node node) {
      * Returns this field as a map of strings, such as labels. As in Kubernetes, a null value is
      * read as an empty string.
      */
-    Map<String, ValueWithLocation<String>> texts() throws ManifestException {
+    public Map<String, ValueWithLocation<String>> texts() throws ManifestException {
         var texts = new LinkedHashMap<String, ValueWithLocation<String>>();
         for (var field : fields().entrySet()) {
             var value = field.getValue();
