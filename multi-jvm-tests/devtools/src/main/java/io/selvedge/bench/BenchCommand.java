@@ -23,6 +23,7 @@ import picocli.CommandLine.Command;
             FloodBenchCommand.class,
             ServiceBenchCommand.class,
             DnsBenchCommand.class,
+            PolicyBenchCommand.class,
             JmhCommand.class
         },
         description =

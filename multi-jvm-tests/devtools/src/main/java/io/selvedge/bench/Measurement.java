@@ -14,7 +14,10 @@ public record Measurement(String name, String label, Unit unit, double value) {
     /** The unit of a benchmark measurement. */
     public enum Unit {
         BYTES,
+        MEBIBYTES,
         COUNT,
+        /** A duration in milliseconds. */
+        LATENCY_MILLIS,
         /** Milliseconds of CPU time per second. */
         MILLISECONDS,
         SECONDS,
@@ -41,7 +44,8 @@ public record Measurement(String name, String label, Unit unit, double value) {
     Number rounded() {
         return switch (unit) {
             case BYTES, COUNT -> Math.round(value);
-            case MILLISECONDS, RATE, RATIO -> Math.round(value * 1_000) / 1_000.0;
+            case MEBIBYTES, LATENCY_MILLIS, MILLISECONDS, RATE, RATIO ->
+                    Math.round(value * 1_000) / 1_000.0;
             case SECONDS, SECONDS_AT_LEAST -> Math.round(value * 10_000) / 10_000.0;
         };
     }
@@ -49,6 +53,8 @@ public record Measurement(String name, String label, Unit unit, double value) {
     String text() {
         return switch (unit) {
             case BYTES -> String.format(Locale.ROOT, "%.1f MiB", value / (1 << 20));
+            case MEBIBYTES -> String.format(Locale.ROOT, "%.1f MiB", value);
+            case LATENCY_MILLIS -> String.format(Locale.ROOT, "%.1f ms", value);
             case COUNT -> String.format(Locale.ROOT, "%.0f", value);
             case MILLISECONDS -> String.format(Locale.ROOT, "%.1f ms/s", value);
             case SECONDS ->

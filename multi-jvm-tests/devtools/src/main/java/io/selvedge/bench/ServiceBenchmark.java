@@ -102,16 +102,32 @@ record ServiceBenchmark(ProgressPrinter progress) implements Benchmark {
                         .map(pod ->
                                 "{ name: %s, node: %s }"
                                         .formatted(pod, pod.substring(0, pod.indexOf('-'))));
+        return up(build, "services.yaml", pods, progress, "--kubernetes", "--no-operator");
+    }
+
+    /**
+     * Starts the benchmark lab from a resource whose first document is the Lab document.
+     *
+     * @param pods the entries of the Lab document's list of pods
+     * @param options the options for {@code selvedge lab up}
+     */
+    static Lab up(
+            GitCheckout build,
+            String resource,
+            Stream<String> pods,
+            ProgressPrinter progress,
+            String... options)
+            throws IOException {
         var file = Files.createTempDirectory("selvedge-bench").resolve("all.yaml");
         var labFile = file.resolveSibling("lab.yaml");
         try (var own =
                 Objects.requireNonNull(
-                        ServiceBenchmark.class.getResourceAsStream("services.yaml"))) {
+                        ServiceBenchmark.class.getResourceAsStream(resource))) {
             var texts = new String(own.readAllBytes(), StandardCharsets.UTF_8).split("---\n", 2);
             Files.writeString(labFile, texts[0].formatted(pods.collect(Collectors.joining(", "))));
             Files.writeString(file, texts[1]);
-            build.lab(
-                    "up", "--kubernetes", "--no-operator", "-f", String.valueOf(file.getParent()));
+            var up = Stream.of("up", "-f", String.valueOf(file.getParent()));
+            build.lab(Stream.concat(up, Stream.of(options)).toArray(String[]::new));
             return LabSession.of(GitCheckout.LAB, progress).open();
         } finally {
             Files.deleteIfExists(file);

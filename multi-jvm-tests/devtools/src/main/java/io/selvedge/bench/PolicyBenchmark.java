@@ -1,0 +1,295 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.bench;
+
+import static io.selvedge.bench.SyntheticPolicies.CLIENT;
+import static io.selvedge.bench.SyntheticPolicies.EDGE;
+import static io.selvedge.bench.SyntheticPolicies.OPEN_PORT;
+import static io.selvedge.bench.SyntheticPolicies.PEER_EDGE;
+import static io.selvedge.bench.SyntheticPolicies.SERVER;
+
+import io.selvedge.bench.Measurement.Unit;
+import io.selvedge.lab.Await;
+import io.selvedge.lab.Lab;
+import io.selvedge.lab.LabException;
+import io.selvedge.lab.NetworkPartition;
+import io.selvedge.lab.ProgressPrinter;
+import io.selvedge.lab.ServiceConnectionTester;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.locks.LockSupport;
+import java.util.regex.Pattern;
+import java.util.stream.DoubleStream;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * Measures network policies on an edge, side by side with an equal edge that does not enforce them.
+ * The lab starts with enforcement turned off. A {@link PolicyRecordSender} then turns it on at only
+ * one of the two sites, which do not exchange records.
+ *
+ * @param settleTime the idle time before memory is read, in which the JVMs shrink their heaps
+ */
+record PolicyBenchmark(Size size, Duration settleTime, ProgressPrinter progress)
+        implements Benchmark {
+    private static final String CONTROL_EDGE = "edge2";
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
+    private static final Duration LOAD_TIMEOUT = Duration.ofSeconds(30);
+    private static final int LOAD_ATTEMPTS = 3;
+    private static final int WARM_UP_CHANGES = 20;
+    private static final int CONNECT_TIMEOUT_MILLIS = 5_000;
+    private static final Duration SLICE = Duration.ofMillis(250);
+
+    /** The pause after each change, which stays below the edge's rate limit for gossip. */
+    private static final Duration CHANGE_INTERVAL = Duration.ofMillis(40);
+
+    /** The size of each part of the benchmark, as described by {@link PolicyBenchCommand}. */
+    record Size(
+            int policies,
+            int pods,
+            int localPods,
+            int changes,
+            int starts,
+            int moves,
+            int slices) {}
+
+    @Override
+    public List<Measurement> measure(GitCheckout build) {
+        try {
+            progress.print("starting two edges with %d pods each".formatted(size.localPods()));
+            var lab = ServiceBenchmark.up(build, "policy.yaml", labPods(), progress);
+            Await.require(
+                    TIMEOUT,
+                    "the edges did not establish their direct tunnels before the timeout",
+                    () -> isDirect(lab, EDGE, PEER_EDGE) && isDirect(lab, CONTROL_EDGE, "edge4"));
+            lab.process(PolicyRecordSender.CONNECTOR).kill();
+            try (var sender = new PolicyRecordSender(lab)) {
+                return measure(lab, sender);
+            }
+        } catch (IOException failed) {
+            throw new LabException("the policy benchmark failed: " + failed.getMessage(), failed);
+        } finally {
+            build.removeLab();
+        }
+    }
+
+    private List<Measurement> measure(Lab lab, PolicyRecordSender sender) throws IOException {
+        var results = new ArrayList<Measurement>();
+        var all = load(lab, sender, size.policies(), 0);
+        report(results, memory(lab));
+        report(results, connectionRate(lab));
+        report(results, changes(lab, sender, all, "", size.policies()));
+        int fewer = Math.max(20, size.policies() / 10);
+        var few = load(lab, sender, fewer, all.markerPort());
+        report(results, changes(lab, sender, few, "FewPolicies", fewer));
+        load(lab, sender, size.policies(), few.markerPort());
+        lab.cut(NetworkPartition.of("cloud", null));
+        try (var meter = new PodStartMeter(lab)) {
+            report(results, meter.movePeer(size.moves()));
+            report(results, meter.restartPods(size.starts()));
+        }
+        return results;
+    }
+
+    private void report(List<Measurement> results, List<Measurement> part) {
+        part.forEach(result -> progress.print(result.label() + ": " + result.text()));
+        results.addAll(part);
+    }
+
+    private Stream<String> labPods() {
+        var entry = "{ name: %s, node: %s, namespace: %s }";
+        var local =
+                Stream.of(EDGE, CONTROL_EDGE)
+                        .flatMap(edge ->
+                                IntStream.range(0, size.localPods())
+                                        .mapToObj(pod ->
+                                                entry.formatted(
+                                                        SyntheticPolicies.name(edge, pod),
+                                                        edge,
+                                                        SyntheticPolicies.namespace(pod))));
+        var peer =
+                entry.formatted(SyntheticPolicies.PEER, PEER_EDGE, SyntheticPolicies.namespace(0));
+        return Stream.concat(local, Stream.of(peer));
+    }
+
+    private static boolean isDirect(Lab lab, String node, String peer) {
+        var tunnel = lab.requireStatus(node).tunnel(peer);
+        return tunnel != null && tunnel.isDirect();
+    }
+
+    /** Sends a new set of policies, and waits until the kernel enforces it. */
+    private SyntheticPolicies load(
+            Lab lab, PolicyRecordSender sender, int policies, int previousMarkerPort)
+            throws IOException {
+        progress.print("loading %d policies and %d pods".formatted(policies, size.pods()));
+        var state =
+                new SyntheticPolicies(policies, size.pods(), size.localPods(), previousMarkerPort);
+        for (int attempt = 0; attempt < LOAD_ATTEMPTS; attempt++) {
+            sender.load(state.intent(), List.of(EDGE, PEER_EDGE));
+            if (Await.until(LOAD_TIMEOUT, () -> isEnforced(lab, state))) {
+                return state;
+            }
+        }
+        throw new LabException(
+                "%s did not enforce the policies; last log lines:%n%s"
+                        .formatted(EDGE, String.join("\n", lab.process(EDGE).logTail(12))));
+    }
+
+    /**
+     * Returns whether the server's kernel refuses the current marker port, on which nothing
+     * listens, and the policies drop the previous one.
+     */
+    private static boolean isEnforced(Lab lab, SyntheticPolicies state) {
+        var client = lab.netns(SyntheticPolicies.name(EDGE, CLIENT));
+        var server = lab.podAddress(SyntheticPolicies.name(EDGE, SERVER));
+        return new ServiceConnectionTester(client, server, state.markerPort())
+                        .once()
+                        .equals(ServiceConnectionTester.REFUSED)
+                && new ServiceConnectionTester(client, server, state.markerPort() - 1)
+                        .once()
+                        .isEmpty();
+    }
+
+    private List<Measurement> memory(Lab lab) {
+        Await.sleep(settleTime);
+        var with = NetnsProcesses.of(lab.netns(EDGE)).jvm();
+        var without = NetnsProcesses.of(lab.netns(CONTROL_EDGE)).jvm();
+        var differences =
+                DoubleStream.generate(
+                        () -> {
+                            Await.sleep(Duration.ofSeconds(1));
+                            return (double) (with.bytes("VmRSS") - without.bytes("VmRSS"));
+                        });
+        return List.of(
+                new Measurement(
+                        "rssMiB",
+                        "additional memory of the edge",
+                        Unit.MEBIBYTES,
+                        ServiceBenchmark.median(differences.limit(5)) / (1 << 20)),
+                new Measurement(
+                        "rssWithoutMiB",
+                        "  memory without enforcement",
+                        Unit.MEBIBYTES,
+                        (double) without.bytes("VmRSS") / (1 << 20)));
+    }
+
+    /** Measures the two edges in short alternating slices, so that other load affects both. */
+    private List<Measurement> connectionRate(Lab lab) throws IOException {
+        connectionsPerSecond(lab, EDGE);
+        connectionsPerSecond(lab, CONTROL_EDGE);
+        var rates = DoubleStream.builder();
+        var ratios = DoubleStream.builder();
+        for (int slice = 0; slice < size.slices(); slice++) {
+            boolean withFirst = slice % 2 == 0;
+            double first = connectionsPerSecond(lab, withFirst ? EDGE : CONTROL_EDGE);
+            double second = connectionsPerSecond(lab, withFirst ? CONTROL_EDGE : EDGE);
+            rates.add(withFirst ? first : second);
+            ratios.add(withFirst ? first / second : second / first);
+        }
+        return List.of(
+                new Measurement(
+                        "connectionRate",
+                        "new connections between two pods",
+                        Unit.RATE,
+                        ServiceBenchmark.median(rates.build())),
+                new Measurement(
+                        "connectionRateRatio",
+                        "  relative to an edge without enforcement",
+                        Unit.RATIO,
+                        ServiceBenchmark.median(ratios.build())));
+    }
+
+    /** Opens, accepts and resets connections between two pods of an edge, on one thread. */
+    private static double connectionsPerSecond(Lab lab, String edge) throws IOException {
+        var server = SyntheticPolicies.name(edge, SERVER);
+        var target = new InetSocketAddress(lab.podAddress(server), OPEN_PORT);
+        try (var listener = lab.netns(server).inside(() -> new ServerSocket(OPEN_PORT))) {
+            listener.setSoTimeout(CONNECT_TIMEOUT_MILLIS);
+            return lab.netns(SyntheticPolicies.name(edge, CLIENT))
+                    .inside(() -> {
+                        long start = System.nanoTime();
+                        int connections = 0;
+                        while (System.nanoTime() - start < SLICE.toNanos()) {
+                            connect(target, listener);
+                            connections++;
+                        }
+                        return connections * 1e9 / (System.nanoTime() - start);
+                    });
+        }
+    }
+
+    private static void connect(InetSocketAddress target, ServerSocket listener)
+            throws IOException {
+        Socket accepted;
+        try (var socket = new Socket()) {
+            // A reset leaves no socket in TIME_WAIT, which would exhaust the client's ports.
+            socket.setSoLinger(true, 0);
+            socket.connect(target, CONNECT_TIMEOUT_MILLIS);
+            accepted = listener.accept();
+        }
+        accepted.close();
+    }
+
+    /** Alternates policy and pod changes, and times each until its nftables transaction. */
+    private List<Measurement> changes(
+            Lab lab,
+            PolicyRecordSender sender,
+            SyntheticPolicies state,
+            String suffix,
+            int policies) {
+        var policyMillis = new ArrayList<Double>();
+        var podMillis = new ArrayList<Double>();
+        var lastAddress = "";
+        try (var commits = NftCommitCounter.in(lab.netns(EDGE))) {
+            for (int i = -WARM_UP_CHANGES; i < size.changes(); i++) {
+                state.changePolicy();
+                double policy = timeChange(commits, sender, state);
+                lastAddress = state.changePod().toString();
+                double pod = timeChange(commits, sender, state);
+                if (i >= 0) {
+                    policyMillis.add(policy);
+                    podMillis.add(pod);
+                }
+            }
+        }
+        var ruleset = lab.netns(EDGE).runOrThrow("nft", "list", "ruleset");
+        if (!Pattern.compile(Pattern.quote(lastAddress) + "\\b").matcher(ruleset).find()
+                || !isEnforced(lab, state)) {
+            throw new LabException(
+                    "the measurement is invalid: the kernel lacks the latest policy or pod change");
+        }
+        double policyP99 = ClusterSetBenchmark.percentile(policyMillis, 99);
+        double podP99 = ClusterSetBenchmark.percentile(podMillis, 99);
+        return List.of(
+                millis(
+                        "changeP99Millis" + suffix,
+                        "%d policies: change until it is in the kernel, p99".formatted(policies),
+                        Math.max(policyP99, podP99)),
+                millis("policyChangeP99Millis" + suffix, "  policy change, p99", policyP99),
+                millis(
+                        "policyChangeMedianMillis" + suffix,
+                        "  policy change, median",
+                        ClusterSetBenchmark.percentile(policyMillis, 50)),
+                millis("podChangeP99Millis" + suffix, "  pod change, p99", podP99),
+                millis(
+                        "podChangeMedianMillis" + suffix,
+                        "  pod change, median",
+                        ClusterSetBenchmark.percentile(podMillis, 50)));
+    }
+
+    private static double timeChange(
+            NftCommitCounter commits, PolicyRecordSender sender, SyntheticPolicies state) {
+        var send = sender.prepareChange(state.intent(), EDGE);
+        LockSupport.parkNanos(CHANGE_INTERVAL.toNanos());
+        return commits.untilNext(send) * 1_000;
+    }
+
+    private static Measurement millis(String name, String label, double value) {
+        return new Measurement(name, label, Unit.LATENCY_MILLIS, value);
+    }
+}

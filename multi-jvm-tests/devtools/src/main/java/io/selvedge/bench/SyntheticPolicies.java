@@ -1,0 +1,197 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.bench;
+
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.LabelSelector;
+import io.selvedge.model.NetworkPolicy;
+import io.selvedge.model.NetworkPolicy.Direction;
+import io.selvedge.model.NetworkPolicy.Peer;
+import io.selvedge.model.NetworkPolicy.Port;
+import io.selvedge.model.NetworkPolicy.Rule;
+import io.selvedge.model.PodIdentity;
+import io.selvedge.model.PodSelector;
+import io.selvedge.model.PolicyIntent;
+import io.selvedge.model.TransportProtocol;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * Generates the policies and pods of the policy benchmark. Every policy selects a pod of the
+ * measured edge, and every cloud pod is a peer in some policy, so the edge needs all of them.
+ *
+ * <p>The first local pods have roles: a client, a server, and four pods that restart. Two of those
+ * may send to the server's restricted port, the third is denied by the server's ingress policy, and
+ * the fourth by its own egress policy. Not thread-safe.
+ */
+final class SyntheticPolicies {
+    static final String EDGE = "edge1";
+    static final String PEER_EDGE = "edge3";
+    static final String PEER = "peer";
+
+    /** The node of the cloud pods, which exists only in the generated intent. */
+    static final String CLOUD_NODE = "far";
+
+    static final int CLIENT = 0;
+    static final int SERVER = 1;
+    static final int FIRST_RESTARTING_POD = 2;
+    static final int DENIED_BY_INGRESS = 4;
+    static final int DENIED_BY_EGRESS = 5;
+    static final int FIRST_IDLE_POD = 6;
+
+    /** The UDP port of the server that only some pods may use. */
+    static final int RESTRICTED_PORT = 9000;
+
+    /** The UDP and TCP port of the server that all pods may use. */
+    static final int OPEN_PORT = 9001;
+
+    private static final int NAMESPACES = 20;
+    private static final int FIRST_MARKER_PORT = 10_000;
+
+    private final SortedMap<String, NetworkPolicy> policies = new TreeMap<>();
+    private final SortedMap<String, SortedMap<String, String>> namespaces = new TreeMap<>();
+    private final SortedMap<String, PodIdentity> localPods = new TreeMap<>();
+    private final SortedMap<String, PodIdentity> cloudPods = new TreeMap<>();
+    private final int cloudPodCount;
+    private final int groups;
+    private int markerPort;
+    private int podChanges;
+
+    /**
+     * Generates the given numbers of policies and pods.
+     *
+     * @param previousMarkerPort the {@link #markerPort} of the state that this state replaces, or 0
+     */
+    SyntheticPolicies(int policyCount, int podCount, int localPodCount, int previousMarkerPort) {
+        markerPort = Math.max(FIRST_MARKER_PORT, previousMarkerPort);
+        for (int i = 0; i < NAMESPACES; i++) {
+            namespaces.put(
+                    namespace(i),
+                    new TreeMap<>(Map.of(PodSelector.NAMESPACE_NAME_LABEL, namespace(i))));
+        }
+        for (int i = 0; i < localPodCount; i++) {
+            var role = i == DENIED_BY_INGRESS || i >= FIRST_IDLE_POD ? "other" : "allowed";
+            var pod = pod(i, name(EDGE, i), Map.of("app", "a" + i, "role", role), List.of());
+            localPods.put(pod.id(), pod);
+        }
+        addRolePolicies();
+        groups = policyCount - policies.size();
+        for (int i = 0; i < groups; i++) {
+            var direction = i / localPodCount % 2 == 0 ? Direction.INGRESS : Direction.EGRESS;
+            var port = port(TransportProtocol.TCP, 1_000 + i % 5_000);
+            add("p" + i, i % localPodCount, direction, rule(labeled("group", "g" + i), port));
+        }
+        cloudPodCount = podCount - localPodCount - 1;
+        for (int i = 0; i < cloudPodCount; i++) {
+            putCloudPod(i, address(64, i));
+        }
+    }
+
+    private void addRolePolicies() {
+        var openUdp = port(TransportProtocol.UDP, OPEN_PORT);
+        add(
+                "server",
+                SERVER,
+                Direction.INGRESS,
+                rule(labeled("role", "allowed"), port(TransportProtocol.UDP, RESTRICTED_PORT)),
+                rule(labeled("role", "allowed"), port(TransportProtocol.TCP, OPEN_PORT)),
+                rule(List.of(), openUdp));
+        changePolicy();
+        for (int pod = FIRST_RESTARTING_POD; pod < FIRST_IDLE_POD; pod++) {
+            add("deny-all", pod, Direction.INGRESS);
+        }
+        for (int pod = 0; pod < FIRST_IDLE_POD; pod++) {
+            if (pod == DENIED_BY_EGRESS) {
+                add("to-server", pod, Direction.EGRESS, rule(List.of(), openUdp));
+            } else if (pod != SERVER) {
+                // The client may send to every pod, so that only their ingress policies stop it.
+                var peers = pod == CLIENT ? List.<Peer>of() : labeled("app", "a" + SERVER);
+                add("to-server", pod, Direction.EGRESS, rule(peers));
+            }
+        }
+    }
+
+    static String namespace(int pod) {
+        return "team" + pod % NAMESPACES;
+    }
+
+    static String name(String edge, int pod) {
+        return edge + "-p" + pod;
+    }
+
+    /** Returns the one TCP port above 10,000 on which the server accepts the client. */
+    int markerPort() {
+        return markerPort;
+    }
+
+    /** Changes a policy of the server, so that it allows the next {@link #markerPort}. */
+    void changePolicy() {
+        var port = port(TransportProtocol.TCP, ++markerPort);
+        add("marker", SERVER, Direction.INGRESS, rule(labeled("app", "a" + CLIENT), port));
+    }
+
+    /** Gives one cloud pod a new address, and returns that address. */
+    IpAddress changePod() {
+        var address = address(128, podChanges);
+        putCloudPod(podChanges++ * 7_919 % cloudPodCount, address);
+        return address;
+    }
+
+    PolicyIntent intent() {
+        var peer = pod(0, PEER, Map.of("role", "allowed"), List.of());
+        var pods = new TreeMap<String, SortedMap<String, PodIdentity>>();
+        pods.put(EDGE, new TreeMap<>(localPods));
+        pods.put(PEER_EDGE, new TreeMap<>(Map.of(peer.id(), peer)));
+        pods.put(CLOUD_NODE, new TreeMap<>(cloudPods));
+        return new PolicyIntent(true, true, policies, namespaces, pods);
+    }
+
+    private void putCloudPod(int number, IpAddress address) {
+        var pod =
+                pod(
+                        number,
+                        "till%d-7d9c5b6f48-x2k4p".formatted(number),
+                        Map.of("group", "g" + number % groups, "pod-template-hash", "7d9c5b6f48"),
+                        List.of(address));
+        cloudPods.put(pod.id(), pod);
+    }
+
+    private static PodIdentity pod(
+            int number, String name, Map<String, String> labels, List<IpAddress> addresses) {
+        return new PodIdentity(
+                namespace(number), name, "", new TreeMap<>(labels), List.of(), addresses);
+    }
+
+    private static IpAddress address(int firstBlock, int index) {
+        return IpAddress.parse("10.244.%d.%d".formatted(firstBlock + index / 250, 2 + index % 250));
+    }
+
+    private void add(String name, int pod, Direction direction, Rule... rules) {
+        var namespace = namespace(pod);
+        var policy =
+                new NetworkPolicy(
+                        NetworkPolicy.Tier.NAMESPACE,
+                        namespace,
+                        name,
+                        0,
+                        PodSelector.inNamespace(
+                                namespace, LabelSelector.of(Map.of("app", "a" + pod))),
+                        new TreeMap<>(Map.of(direction, List.of(rules))));
+        policies.put(policy.id(), policy);
+    }
+
+    private static Rule rule(List<Peer> peers, Port... ports) {
+        return new Rule("", NetworkPolicy.Action.ACCEPT, peers, List.of(ports));
+    }
+
+    private static List<Peer> labeled(String key, String value) {
+        var pods = LabelSelector.of(Map.of(key, value));
+        return List.of(new Peer.Pods(new PodSelector(LabelSelector.ALL, pods)));
+    }
+
+    private static Port port(TransportProtocol protocol, int number) {
+        return new Port.Range(protocol, number, number);
+    }
+}
