@@ -4,7 +4,6 @@ package io.selvedge.acceptance;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.driver.nft.policy.NftPolicyTable;
 import io.selvedge.lab.Await;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -400,8 +399,9 @@ class HostileHostIT extends HostileHost {
         fabric.lab().faultInjector().powerOff("edge1");
         fabric.lab().faultInjector().powerOnWithoutNode("edge1", false);
         // The closed bridge ports would drop the pings before they reach the firewall under test.
-        // Remove that filter, which a fabric without policy enforcement does not have either.
-        run("nft delete table bridge " + NftPolicyTable.NAME);
+        // Remove their tables, which a fabric without policy enforcement does not have either.
+        run("nft delete table bridge selvedge-policy");
+        run("nft delete table inet selvedge-policy");
 
         try (var toCloud = fabric.ping("edge1", "cloud1");
                 var toEdge = fabric.ping("edge1", "edge4")) {

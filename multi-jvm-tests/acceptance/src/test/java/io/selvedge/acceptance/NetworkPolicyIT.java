@@ -93,7 +93,7 @@ class NetworkPolicyIT {
     private static String fabricManifest(boolean enforce) throws IOException {
         return Files.readString(LabUnderTest.examples().resolve("fabric.yaml"))
                         .replace("[10.244.0.0/16]", "[10.244.0.0/16, 'fd00:244::/48']")
-                + (enforce ? "" : "  SWITCH_OFF\n");
+                + (enforce ? "" : "  networkPolicy: { enabled: false }\n");
     }
 
     @AfterAll
@@ -217,7 +217,8 @@ class NetworkPolicyIT {
         expect("web2>db", "job2>db job1>web1");
         await().atMost(TIMEOUT)
                 .untilAsserted(() ->
-                        assertThat(selvedge("doctor").text()).containsPattern("to-nodes.*(unsupported|not supported)|(unsupported|not supported).*to-nodes"));
+                        assertThat(selvedge("doctor").text())
+                                .contains("'nodes' is not supported"));
     }
 
     @Test
@@ -396,12 +397,12 @@ class NetworkPolicyIT {
         awaitAbove(NetworkPolicyIT::deniedPackets, before);
         assertThat(fabric.status("edge1").document().get("networkPolicy"))
                 .asString()
-                .contains("STATUS_AGE");
+                .contains("ageSeconds");
     }
 
     private static long deniedPackets() {
         try {
-            return Pattern.compile("(?m)^METRIC_NAME\\{.*ingress.*\\} (\\d+)")
+            return Pattern.compile("(?m)^selvedge_policy_denied_packets_total\\{.*ingress.*\\} (\\d+)")
                     .matcher(fabric.query("edge1", "metrics"))
                     .results()
                     .mapToLong(match -> Long.parseLong(match.group(1)))

@@ -22,7 +22,7 @@ spec:
   clusterCIDRs: [10.244.0.0/16]
   serviceCIDRs: [10.96.0.0/16]
   connectors: [{ node: cloud1, publicAddresses: [10.99.1.2] }]
-  SWITCH_OFF
+  networkPolicy: { enabled: false }
 ---
 apiVersion: v1
 kind: Node
