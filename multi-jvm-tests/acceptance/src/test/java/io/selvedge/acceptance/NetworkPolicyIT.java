@@ -397,7 +397,8 @@ class NetworkPolicyIT {
         awaitAbove(NetworkPolicyIT::deniedPackets, before);
         assertThat(fabric.status("edge1").document().get("networkPolicy"))
                 .asString()
-                .contains("ageSeconds");
+                .contains("state=enforcing", "policies=2")
+                .containsPattern("ageSeconds=\\d+");
     }
 
     private static long deniedPackets() {
