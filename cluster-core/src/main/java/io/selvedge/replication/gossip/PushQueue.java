@@ -143,8 +143,8 @@ final class PushQueue {
             case 4, 12, 13, 18 -> 3; // Endpoint, ActiveConnectors, NatMapping, ClusterRoutes
             case 5 -> 4; // Observation
             case 10, 11 -> 4; // LocalPods, PeerLatencies: ahead of the many services
-            case 19, 20, 21, 22 -> 4; // the records for network policies
-            case 9 -> 5; // ServiceSpec
+            case 21, 22 -> 4; // NodePods, PodAddresses
+            case 9, 19, 20 -> 5; // ServiceSpec, PolicyIndex, PolicyBucket
             default -> LEAST_URGENT;
         };
     }

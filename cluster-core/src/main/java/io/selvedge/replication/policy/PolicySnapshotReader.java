@@ -37,6 +37,12 @@ import org.jspecify.annotations.Nullable;
  * revoked. Only the buckets whose digests changed are read.
  */
 final class PolicySnapshotReader {
+    /**
+     * The number of incomplete snapshots that are assembled at once. If only the latest were, a
+     * node whose buckets lag the index would make no progress during continuous changes.
+     */
+    private static final int MAX_TARGETS = 8;
+
     private final String cluster;
     private final Consumer<String> problems;
 
@@ -49,10 +55,12 @@ final class PolicySnapshotReader {
     /** The hashes of the records of the current snapshot, by bucket and part. */
     private final Map<Integer, List<Bytes>> hashes = new HashMap<>();
 
-    /** The buckets that were read for a snapshot that is still incomplete. */
-    private final Map<Integer, Bucket> pending = new HashMap<>();
+    /** The incomplete snapshots of the preferred writer, newest first. */
+    private final List<Index> targets = new ArrayList<>();
 
-    private @Nullable Index target;
+    /** The buckets that were read for those snapshots. */
+    private final Map<BucketId, Bucket> pending = new HashMap<>();
+
     private boolean updating;
     private boolean indexChanged = true;
     private final Set<Scope> changedScopes = new HashSet<>();
@@ -65,11 +73,14 @@ final class PolicySnapshotReader {
         }
     }
 
-    private record Bucket(
-            RecordPublicKey writer,
-            PolicyIndex.Entry entry,
-            List<SignedRecord> records,
-            PolicyBucket.Content content) {}
+    private record BucketId(RecordPublicKey writer, int number, PolicyIndex.Entry entry) {
+        boolean isIn(Index index) {
+            return index.writer().equals(writer)
+                    && entry.equals(index.payload().buckets().get(number));
+        }
+    }
+
+    private record Bucket(List<SignedRecord> records, PolicyBucket.Content content) {}
 
     PolicySnapshotReader(String cluster, Consumer<String> problems) {
         this.cluster = cluster;
@@ -108,17 +119,27 @@ final class PolicySnapshotReader {
             changedScopes.addAll(Scope.OfService.SHARDS);
             indexChanged = false;
         }
-        if (!changedScopes.isEmpty()) {
-            if (target != null && tryAdopt(stored, target, changedScopes::contains)) {
-                target = null;
-                updating = false;
-            } else if (current == null && updating) {
-                var preferred = target == null ? null : target.writer();
-                adoptFirstComplete(
-                        stored, authorities.stream().filter(k -> !k.equals(preferred)).toList());
-            }
-            changedScopes.clear();
+        if (changedScopes.isEmpty()) {
+            return;
         }
+        for (int i = 0; i < targets.size(); i++) {
+            if (tryAdopt(stored, targets.get(i), changedScopes::contains)) {
+                targets.subList(i, targets.size()).clear();
+                updating = !targets.isEmpty();
+                // A newer target may need a stored bucket that differs from the adopted bucket.
+                indexChanged = updating;
+            }
+        }
+        if (current == null && updating) {
+            adoptFirstComplete(
+                    stored, authorities.stream().filter(key -> !isPreferred(key)).toList());
+        }
+        changedScopes.clear();
+        pending.keySet().removeIf(id -> targets.stream().noneMatch(id::isIn));
+    }
+
+    private boolean isPreferred(RecordPublicKey writer) {
+        return !targets.isEmpty() && targets.getFirst().writer().equals(writer);
     }
 
     /** Returns the difference between the saved records and those of the current snapshot. */
@@ -133,19 +154,24 @@ final class PolicySnapshotReader {
     }
 
     private void selectTarget(RecordSet stored, List<RecordPublicKey> authorities) {
-        target = null;
-        updating = false;
-        for (var writer : authorities) {
-            if (!stored.records(indexSlot(writer)).isEmpty()) {
-                var index = index(stored, writer);
-                updating = index == null || isNew(index);
-                target = updating ? index : null;
-                break;
-            }
+        var writer =
+                authorities.stream()
+                        .filter(key -> !stored.records(indexSlot(key)).isEmpty())
+                        .findFirst()
+                        .orElse(null);
+        var index = writer == null ? null : index(stored, writer);
+        if (index == null || !isNew(index)) {
+            targets.clear();
+            updating = writer != null && index == null;
+            return;
         }
-        if (target == null) {
-            pending.clear();
+        targets.removeIf(each ->
+                !each.writer().equals(writer) || each.record().equals(index.record()));
+        targets.addFirst(index);
+        if (targets.size() > MAX_TARGETS) {
+            targets.removeLast();
         }
+        updating = true;
     }
 
     /** Returns false for an older index, such as the one from the enrollment after a data loss. */
@@ -176,7 +202,6 @@ final class PolicySnapshotReader {
         for (var writer : writers) {
             var index = index(stored, writer);
             if (index != null && tryAdopt(stored, index, _ -> true)) {
-                indexChanged = true; // the pending buckets of the preferred index were discarded
                 return;
             }
         }
@@ -195,19 +220,15 @@ final class PolicySnapshotReader {
             if (entry.equals(inUse.get(number))) {
                 continue;
             }
-            var bucket = pending.get(number);
-            if (bucket == null
-                    || !bucket.entry().equals(entry)
-                    || !bucket.writer().equals(index.writer())) {
-                bucket =
-                        changed.test(PolicyBucket.scope(number))
-                                ? bucket(stored, index.writer(), number, entry)
-                                : null;
+            var id = new BucketId(index.writer(), number, entry);
+            var bucket = pending.get(id);
+            if (bucket == null && changed.test(PolicyBucket.scope(number))) {
+                bucket = bucket(stored, index.writer(), number, entry);
             }
             if (bucket == null) {
                 complete = false;
             } else {
-                pending.put(number, bucket);
+                pending.put(id, bucket);
                 replacements.put(number, bucket);
             }
         }
@@ -232,7 +253,6 @@ final class PolicySnapshotReader {
         added.add(index.record());
         removed.remove(index.record().hash());
         current = index;
-        pending.clear();
         snapshot =
                 new Snapshot(
                         payload.enabled(),
@@ -283,7 +303,7 @@ final class PolicySnapshotReader {
                             content.pods().keySet())
                     .flatMap(Set::stream)
                     .allMatch(key -> PolicyBucket.bucketOf(key) == number)) {
-                return new Bucket(writer, entry, records, content);
+                return new Bucket(records, content);
             }
             problems.accept("policy bucket %d has an object of another bucket".formatted(number));
         } catch (MalformedRecord malformed) {

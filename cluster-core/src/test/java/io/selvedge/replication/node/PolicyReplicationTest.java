@@ -18,6 +18,7 @@ import io.selvedge.model.NetworkPolicy.Peer;
 import io.selvedge.model.Payload;
 import io.selvedge.model.PodAddresses;
 import io.selvedge.model.PodIdentity;
+import io.selvedge.model.PolicyBucket;
 import io.selvedge.model.PolicyIndex;
 import io.selvedge.model.RecordHeader;
 import io.selvedge.model.RecordType;
@@ -113,6 +114,41 @@ class PolicyReplicationTest {
             assertThat(policies.updating()).isFalse();
             assertThat(saved.values()).containsExactlyInAnyOrderElementsOf(next);
         }
+    }
+
+    @Test
+    void makesProgressWhileBucketsLagTheIndex() {
+        var names = new ArrayList<String>();
+        var lagging = List.<SignedRecord>of();
+        for (int round = 0; round < 20; round++) {
+            names.add("p" + round);
+            var next = snapshot(FIRST, "web", names.toArray(String[]::new));
+            store(List.of(next.removeLast()));
+            store(lagging);
+            lagging = next;
+        }
+        assertThat(known()).hasSize(19);
+        assertThat(policies.updating()).isTrue();
+
+        store(lagging);
+        assertThat(known()).hasSize(20);
+        assertThat(policies.updating()).isFalse();
+    }
+
+    @Test
+    void followsChangeThatIsRevertedBeforeItsBucketArrives() {
+        store(snapshot(FIRST, "web", "a"));
+        var changed = snapshot(FIRST, "db", "a", "b");
+        var reverted = snapshot(FIRST, "web", "a", "c");
+        store(List.of(bucketOf("a", changed), changed.getLast()));
+        store(List.of(bucketOf("a", reverted), reverted.getLast()));
+        store(List.of(bucketOf("b", changed)));
+        assertThat(known().values())
+                .containsExactlyInAnyOrder(allowing("a", "db"), allowing("b", "db"));
+
+        store(List.of(bucketOf("c", reverted)));
+        assertThat(known().values())
+                .containsExactlyInAnyOrder(allowing("a", "web"), allowing("c", "web"));
     }
 
     @Test
@@ -285,6 +321,14 @@ class PolicyReplicationTest {
                                         pod(i, "").uid(),
                                         pod(i == 0 ? 300 + restarts : i, "").addresses()))
                         .toList());
+    }
+
+    private static SignedRecord bucketOf(String policy, List<SignedRecord> snapshot) {
+        var bucket = new PolicyBucket(PolicyBucket.bucketOf("shop/" + policy), 0, Bytes.EMPTY);
+        return snapshot.stream()
+                .filter(each -> each.header().subject().equals(bucket.subject("beijing")))
+                .findFirst()
+                .orElseThrow();
     }
 
     private static Payload roster(long publication, Set<Bytes> live) {
