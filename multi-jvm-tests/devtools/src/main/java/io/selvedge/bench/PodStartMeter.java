@@ -40,8 +40,8 @@ final class PodStartMeter implements AutoCloseable {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final Duration POLL_INTERVAL = Duration.ofMillis(2);
 
-    /** The pause between two new addresses of the peer, which is below its record rate limit. */
-    private static final Duration MOVE_INTERVAL = Duration.ofSeconds(1);
+    /** The pause after a restart of the peer, whose node publishes one change per second. */
+    private static final Duration MOVE_INTERVAL = Duration.ofSeconds(2);
 
     private static final String INTRUSION = "intrusion";
 
