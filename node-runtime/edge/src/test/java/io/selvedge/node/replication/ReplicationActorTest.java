@@ -8,19 +8,26 @@ import static org.awaitility.Awaitility.await;
 import akka.actor.testkit.typed.javadsl.ActorTestKit;
 import akka.actor.typed.ActorRef;
 import com.typesafe.config.ConfigFactory;
+import io.selvedge.model.PolicyIntent;
 import io.selvedge.model.Subject;
 import io.selvedge.node.core.NodeInput;
 import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.testing.SmallFabric;
+import io.selvedge.replication.policy.TrustedPolicies;
+import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.View;
 import java.io.IOException;
 import java.net.DatagramSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.SortedMap;
 import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
@@ -48,6 +55,7 @@ class ReplicationActorTest {
     private record RunningNode(
             ActorRef<ReplicationActor.Command> actor,
             AtomicReference<@Nullable View> view,
+            AtomicReference<TrustedPolicies> policies,
             StatusRegistry statusRegistry) {
         boolean hasCommunity(String community) {
             var current = view.get();
@@ -79,6 +87,33 @@ class ReplicationActorTest {
         assertThat(startNode(1))
                 .satisfies(restarted ->
                         await().atMost(TIMEOUT).until(() -> restarted.hasCommunity("line")));
+    }
+
+    @Test
+    void replicatesPolicySnapshotAndRestoresItAfterInterruptedUpdate() {
+        var connector = startNode(0);
+        var edge = startNode(1);
+        connect(connector, edge);
+        connector.actor().tell(new ReplicationActor.Publish(fabric.records()));
+        connector.actor().tell(new ReplicationActor.Publish(policySnapshot("old")));
+        await().atMost(TIMEOUT).until(() -> edge.policies().get().snapshot() != null);
+        var complete = edge.policies().get().snapshot();
+
+        var index = policySnapshot("new").getLast();
+        connector.actor().tell(new ReplicationActor.Publish(List.of(index)));
+        await().atMost(TIMEOUT).until(() -> edge.policies().get().updating());
+        kit.stop(edge.actor());
+        var restarted = startNode(1);
+        await().atMost(TIMEOUT).until(() -> restarted.policies().get().updating());
+
+        assertThat(restarted.policies().get().snapshot()).isEqualTo(complete);
+    }
+
+    private List<SignedRecord> policySnapshot(String label) {
+        var namespaces = new TreeMap<String, SortedMap<String, String>>();
+        namespaces.put("shop", new TreeMap<>(Map.of("stage", label)));
+        return fabric.policySnapshot(
+                new PolicyIntent(true, false, new TreeMap<>(), namespaces, new TreeMap<>()));
     }
 
     @Test
@@ -116,6 +151,7 @@ class ReplicationActorTest {
 
     private RunningNode spawn(SmallFabric nodeFabric, int node, String name) {
         var view = new AtomicReference<@Nullable View>();
+        var policies = new AtomicReference<>(TrustedPolicies.NONE);
         var statusRegistry = new StatusRegistry();
         var behavior =
                 ReplicationActor.create(
@@ -126,10 +162,12 @@ class ReplicationActorTest {
                         input -> {
                             if (input instanceof NodeInput.ViewUpdated update) {
                                 view.set(update.view());
+                            } else if (input instanceof NodeInput.PoliciesUpdated update) {
+                                policies.set(update.policies());
                             }
                         },
                         (_, _) -> {});
-        return new RunningNode(kit.spawn(behavior), view, statusRegistry);
+        return new RunningNode(kit.spawn(behavior), view, policies, statusRegistry);
     }
 
     private NodeSettings settings(String name) {

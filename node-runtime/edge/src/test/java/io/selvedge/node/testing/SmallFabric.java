@@ -6,6 +6,8 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.NodeGrant;
+import io.selvedge.model.PolicyIndex;
+import io.selvedge.model.PolicyIntent;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Role;
 import io.selvedge.model.Scope;
@@ -16,6 +18,7 @@ import io.selvedge.pki.RecordKeyPair;
 import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.Plan;
 import io.selvedge.plan.Planner;
+import io.selvedge.replication.policy.PolicyPacker;
 import io.selvedge.replication.record.RecordSigner;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.View;
@@ -24,6 +27,7 @@ import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -190,6 +194,21 @@ public final class SmallFabric {
                 new TreeSet<>(),
                 keys.get(node).recordKey(),
                 ikeKeys.get(node).ikeKey());
+    }
+
+    /** Returns the records of a policy snapshot with the index last, without adding them. */
+    public List<SignedRecord> policySnapshot(PolicyIntent intent) {
+        var cluster = subject(0).cluster();
+        var packed = new PolicyPacker().pack(intent, Set.of());
+        var version = new RecordVersion(1, ++sequence);
+        var signed = new ArrayList<SignedRecord>();
+        for (var bucket : packed.buckets().values()) {
+            signed.add(authority.sign(bucket.subject(cluster), bucket.scope(), version, bucket));
+        }
+        signed.add(
+                authority.sign(
+                        PolicyIndex.subject(cluster), PolicyIndex.SCOPE, version, packed.index()));
+        return signed;
     }
 
     private void publish(Subject subject, Scope scope, Payload payload) {
