@@ -52,12 +52,17 @@ class KubernetesIntentSourceIT extends IntentSourceContract {
 
     private static final String POLICY =
             """
-            --- { apiVersion: networking.k8s.io/v1, kind: NetworkPolicy, metadata: { name: %s }, spec: { podSelector: {} } }
+            apiVersion: networking.k8s.io/v1
+            kind: NetworkPolicy
+            metadata: { name: %s }
+            spec: { podSelector: {} }
             """;
 
     private static final String POD =
             """
-            --- { apiVersion: v1, kind: ServiceAccount, metadata: { name: till } }
+            apiVersion: v1
+            kind: ServiceAccount
+            metadata: { name: till }
             ---
             apiVersion: v1
             kind: Pod

@@ -14,11 +14,11 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * Estimates the encoded size of policies, labels and ports, each of which must fit into one record.
- * The estimates are upper bounds, in bytes.
+ * Estimates the encoded size of policies, labels and ports, in bytes. Every node stores every
+ * policy, and the labels and ports of a pod must fit into one record.
  */
 public final class PolicySizeLimit {
-    public static final int MAX_POLICY_BYTES = 12_000;
+    public static final int MAX_POLICY_BYTES = 128_000;
 
     /** The limit for the labels and named ports of one pod, or the labels of one namespace. */
     static final int MAX_LABEL_BYTES = 4_000;

@@ -101,7 +101,7 @@ public final class KubernetesIntentSource implements IntentSource {
         // The versions describe the stored objects, so they are useless if those were lost.
         boolean hasStored = before.stream().anyMatch(each -> IntentKind.isPolicyKey(each.key()));
         for (var kind : kinds) {
-            if (kind.isPolicy() || kind == IntentKind.NAMESPACE) {
+            if (kind.isPolicy() || kind == IntentKind.NAMESPACE || kind == IntentKind.FABRIC) {
                 long version = hasStored ? versionFile.of(kind).read() : 0;
                 storedVersions.put(kind, version);
                 cache.acceptedUpTo(kind, version);

@@ -246,6 +246,11 @@ final class ObjectCache {
                 || object.declared().declarations().isEmpty()) {
             return false;
         }
+        if (object.declared().declarations().getFirst() instanceof DeclaredObject.OfFabric fabric
+                && fabric.enforcesPolicies()) {
+            // A Fabric may also differ because it was rejected, and this Fabric lifts no isolation.
+            return false;
+        }
         var before = objects.get(object.name());
         return before == null || !contents(object.declared()).equals(contents(before.declared()));
     }

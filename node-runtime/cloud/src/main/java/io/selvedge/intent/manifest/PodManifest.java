@@ -21,6 +21,9 @@ import org.jspecify.annotations.Nullable;
  * fields are ignored.
  */
 public final class PodManifest {
+    /** The annotation of a static pod that contains the UID by which its node identifies it. */
+    public static final String MIRROR_ANNOTATION = "kubernetes.io/config.mirror";
+
     private static final List<String> CONTAINER_LISTS = List.of("containers", "initContainers");
     private static final Set<String> FINISHED_PHASES = Set.of("Succeeded", "Failed");
 
@@ -48,8 +51,7 @@ public final class PodManifest {
                 new PodIdentity(
                         ManifestObject.namespace(metadata).intern(),
                         ManifestValueParser.name(name),
-                        ManifestValueParser.labelValue(
-                                new ValueWithLocation<>(metadata.text("uid"), metadata.location())),
+                        uid(metadata),
                         LabelManifest.labels(metadata, "labels"),
                         ports(spec),
                         status == null ? List.of() : addresses(status)),
@@ -57,6 +59,14 @@ public final class PodManifest {
                 isIgnored || node == null || node.text().isEmpty()
                         ? ""
                         : ManifestValueParser.name(node).intern());
+    }
+
+    private static String uid(YamlField metadata) throws ManifestException {
+        var annotations = metadata.find("annotations");
+        var mirror = annotations == null ? "" : annotations.text(MIRROR_ANNOTATION);
+        return ManifestValueParser.labelValue(
+                new ValueWithLocation<>(
+                        mirror.isEmpty() ? metadata.text("uid") : mirror, metadata.location()));
     }
 
     /** Returns the named ports of the containers and of the sidecars. */

@@ -109,7 +109,7 @@ final class PolicyManifestParser {
         int size = PolicySizeLimit.size(policy);
         if (size > PolicySizeLimit.MAX_POLICY_BYTES) {
             throw parser.name.fault(
-                    "the policy needs about %d bytes in a record, and the limit is %d"
+                    "the policy needs about %d bytes on each node, and the limit is %d"
                             .formatted(size, PolicySizeLimit.MAX_POLICY_BYTES),
                     "split its rules or peers into several policies");
         }

@@ -18,6 +18,7 @@ import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
@@ -417,6 +418,21 @@ class IntentCacheTest {
 
         restartWithPolicies(stored, policy("a", 150, "Egress"), policy("b", 151, "Ingress"));
         assertThat(errors()).as("changes while the authority was down").isEmpty();
+    }
+
+    @Test
+    void restoredFabricDoesNotDisablePolicies() {
+        var manifest = new HashMap<>(ManifestWriter.write(fabric(1, "").declared().declarations().getFirst()));
+        var spec = new HashMap<Object, Object>((Map<?, ?>) Objects.requireNonNull(manifest.get("spec")));
+        spec.put("networkPolicy", Map.of("enabled", false));
+        manifest.put("spec", spec);
+
+        for (long version : List.of(50L, 150L)) {
+            cache = restartedCache(5, fabric(90, ""));
+            cache.acceptedUpTo(IntentKind.FABRIC, 100);
+            cache.apply(IntentKind.FABRIC, list(200, cachedObject("beijing", version, "", manifest)), now);
+            assertThat(cache.needsPods()).as("at version %d", version).isEqualTo(version < 100);
+        }
     }
 
     /** Restarts with policies that were accepted at version 100, and lists at version 200. */

@@ -220,7 +220,7 @@ class PolicyManifestTest {
 
     @Test
     void oversizedPolicyIsolatesItsPods() throws IOException {
-        var ports = repeat(2_000, "{ port: 1%d }");
+        var ports = repeat(9_999, "{ port: 1%d }");
 
         assertThat(only(policy("ingress: [{ ports: [%s] }]".formatted(ports))).rules())
                 .isEqualTo(Map.of(Direction.INGRESS, List.of()));
@@ -263,6 +263,14 @@ class PolicyManifestTest {
         assertThat(loaded.namespaces().get("shop"))
                 .isEqualTo(Map.of(PodSelector.NAMESPACE_NAME_LABEL, "shop"));
         assertThat(storedAfterRestart()).isEqualTo(loaded);
+    }
+
+    @Test
+    void staticPodHasTheUidThatItsNodeReports() throws IOException {
+        var metadata = "uid: api, annotations: { kubernetes.io/config.mirror: local }, labels";
+        write("pod.yaml", pod("till", "").replace("labels", metadata));
+
+        assertThat(pods(load()).getFirst().uid()).isEqualTo("local");
     }
 
     @Test
