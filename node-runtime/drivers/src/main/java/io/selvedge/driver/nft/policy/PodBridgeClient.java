@@ -21,6 +21,8 @@ record PodBridgeClient(Netlink netlink) {
     private static final int LINK_INFO = 18;
     private static final int CALL_IPTABLES = 36;
     private static final int CALL_IP6TABLES = 37;
+    private static final int BOOLEAN_OPTIONS = 46;
+    private static final int NO_LINK_LOCAL_LEARNING = 1;
     private static final int AF_INET = 2;
     private static final int AF_INET6 = 10;
 
@@ -29,7 +31,8 @@ record PodBridgeClient(Netlink netlink) {
 
     /**
      * Makes the packets between the bridge's ports pass the inet hooks, regardless of the host's
-     * sysctls. Does nothing if the bridge does not exist yet.
+     * sysctls. Also stops the bridge from learning MAC addresses from link-local frames, which do
+     * not pass the port filter. Does nothing if the bridge does not exist yet.
      *
      * @param opened addresses whose neighbor entries may have the MAC address of a previous pod
      */
@@ -45,6 +48,9 @@ record PodBridgeClient(Netlink netlink) {
                     enabled[0] =
                             options.get(CALL_IPTABLES).number() == 1
                                     && options.get(CALL_IP6TABLES).number() == 1;
+                    var flags = options.get(BOOLEAN_OPTIONS).body();
+                    enabled[0] &=
+                            flags.limit() > 0 && (flags.getInt(0) & NO_LINK_LOCAL_LEARNING) != 0;
                 });
         if (index[0] == 0) {
             return;
@@ -52,18 +58,22 @@ record PodBridgeClient(Netlink netlink) {
         if (!enabled[0]) {
             var request = link(NEW_LINK, bridge).begin(LINK_INFO).text(1, "bridge").begin(2);
             request.put(CALL_IPTABLES, new byte[] {1}).put(CALL_IP6TABLES, new byte[] {1});
+            request.put(BOOLEAN_OPTIONS, pair(NO_LINK_LOCAL_LEARNING, NO_LINK_LOCAL_LEARNING));
             execute(request.end().end(), _ -> {});
         }
-        var header = ByteBuffer.allocate(8).order(ByteOrder.nativeOrder()).putInt(index[0]).array();
         for (var address : opened) {
             int family = address.isV6() ? AF_INET6 : AF_INET;
             execute(
                     new NetlinkRequest()
                             .message(DELETE_NEIGHBOR, NetlinkRequest.ACK, family, 0)
-                            .extendHeader(header)
+                            .extendHeader(pair(index[0], 0))
                             .put(1, address.bytes().toArray()),
                     _ -> {});
         }
+    }
+
+    private static byte[] pair(int first, int second) {
+        return ByteBuffer.allocate(8).order(ByteOrder.nativeOrder()).putInt(first).putInt(second).array();
     }
 
     private static NetlinkRequest link(int type, String name) {

@@ -82,7 +82,7 @@ record PolicyFixedRules(
             hooks.put("output", "output priority 4");
         } else {
             // These chains run before br_netfilter, and therefore before connection tracking.
-            Stream.of("prerouting", "input", "forward", "output")
+            Stream.of("prerouting", "forward", "output")
                     .forEach(hook -> hooks.put(hook, hook + " priority -200"));
         }
         return hooks;
@@ -109,8 +109,9 @@ record PolicyFixedRules(
                 sets.put(hook + "_pods" + version, "type %s . %1$s".formatted(type));
             }
         }
+        sets.put("open_ports", "typeof iifname");
         if (family == Family.BRIDGE) {
-            Stream.of("open_ports", "ingress_ports", "isolated_ports")
+            Stream.of("ingress_ports", "isolated_ports")
                     .forEach(name -> sets.put(name, "typeof iifname"));
             sets.put("open_targets", "typeof iifname . " + TARGET);
             sets.put("used_targets", "typeof " + TARGET);
@@ -242,6 +243,8 @@ record PolicyFixedRules(
         chains.put(
                 "input_rules",
                 expand(
+                        // Frames to 01:80:c2:00:00:0x reach the host without passing the bridge.
+                        "meta pkttype multicast iifname @open_ports goto drop_closed",
                         "iifname != \"%s\" accept".formatted(bridge),
                         "jump check_source",
                         STATELESS + " goto input_stateless",
@@ -270,13 +273,6 @@ record PolicyFixedRules(
                         "iifname @open_ports goto from_open",
                         "iifname " + PROBE + " accept",
                         "goto from_other"));
-        // The bridge delivers frames to these addresses without the prerouting hook.
-        var reserved = "ether daddr & ff:ff:ff:ff:ff:f0 == 01:80:c2:00:00:00";
-        chains.put(
-                "input_rules",
-                expand(
-                        reserved + " iifname @open_ports goto drop_closed",
-                        reserved + " goto from_other"));
         chains.put(
                 "from_open",
                 expand(
@@ -359,7 +355,8 @@ record PolicyFixedRules(
                 "output_rules",
                 expand(
                         "oifname @open_ports goto to_open",
-                        "oifname " + PROBE + " accept",
+                        "oifname " + PROBE + " IP daddr PROBES accept",
+                        "oifname " + PROBE + " IP daddr PODS drop",
                         GROUP + " IP daddr PODS drop",
                         "IP daddr PODS goto drop_closed"));
         chains.put(

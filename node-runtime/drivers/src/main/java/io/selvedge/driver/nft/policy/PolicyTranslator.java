@@ -82,7 +82,10 @@ final class PolicyTranslator {
             for (var name : PolicyFixedRules.baseChains(family).keySet()) {
                 table.chains().put(name, List.of(jump(PolicyFixedRules.rulesOf(name))));
             }
-            ports.forEach(port -> add(table, "used", port.address(), port.address().bytes()));
+            for (var port : ports) {
+                add(table, "used", port.address(), port.address().bytes());
+                add(table, "open_ports", Element.of(PolicyTableState.device(port.hostInterface())));
+            }
             if (family == Family.INET) {
                 addChains(table);
                 addPods(table);
@@ -197,7 +200,6 @@ final class PolicyTranslator {
         for (var port : ports) {
             var device = PolicyTableState.device(port.hostInterface());
             var address = port.address();
-            add(table, "open_ports", Element.of(device));
             add(table, "open", address, device, address.bytes());
             if (address.isV6()) {
                 add(table, "open_targets", Element.of(device, address.bytes()));

@@ -21,15 +21,28 @@ import static org.awaitility.Awaitility.await;
 import io.selvedge.driver.ServiceTable;
 import io.selvedge.driver.ServiceTableContract;
 import io.selvedge.driver.nft.NodeAddressNatRules;
+import io.selvedge.driver.nft.policy.NftPolicyTable;
 import io.selvedge.driver.testing.EchoServer;
 import io.selvedge.driver.testing.NetworkNamespace;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Subject;
+import io.selvedge.model.TransportProtocol;
 import io.selvedge.plan.CloudPlan;
 import io.selvedge.plan.HostNat;
 import io.selvedge.plan.Plan;
+import io.selvedge.plan.policy.PolicyChange;
+import io.selvedge.plan.policy.PolicyResource;
+import io.selvedge.plan.policy.PolicyResource.AddressElement;
+import io.selvedge.plan.policy.PolicyResource.Chain;
+import io.selvedge.plan.policy.PolicyResource.ChainRule;
+import io.selvedge.plan.policy.PolicyResource.Hook;
+import io.selvedge.plan.policy.PolicyResource.Match;
+import io.selvedge.plan.policy.PolicyResource.OpenPort;
+import io.selvedge.plan.policy.PolicyResource.PodChain;
+import io.selvedge.plan.policy.PolicyResource.Side;
+import io.selvedge.plan.policy.PolicyResource.Verdict;
 import io.selvedge.plan.service.DnsFallbackPlan;
 import io.selvedge.plan.service.ServiceFrontend;
 import java.io.IOException;
@@ -149,6 +162,66 @@ class ServiceTableNetnsIT extends ServiceTableContract {
         syncAll(tcp(VIP, "10.244.1.10", "10.244.1.11"));
         assertThat(calls(host.pod, VIP, 80, 40))
                 .containsOnlyKeys("10.244.1.10 sees 10.244.1.1", "10.244.1.11 sees 10.244.1.1");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "10.96.0.5, 10.244.1.1, 10.244.1.10, 10.244.1.11, 10.244.2.10, 192.0.2.1",
+        "fd96::5, fd44:0:0:1::1, fd44:0:0:1::10, fd44:0:0:1::11, fd44:0:0:2::10, 2001:db8::1"
+    })
+    void networkPoliciesSeeTheRealClientAndBackend(
+            String vip, String gateway, String client, String server, String peer, String uplink)
+            throws IOException {
+        host.node.exec(
+                "sysctl -q -w net.bridge.bridge-nf-call-iptables=0"
+                        + " net.bridge.bridge-nf-call-ip6tables=0");
+        syncAll(tcp(vip, server), frontend(NODE_PORT, gateway, TCP, 30080, 0, server));
+        var allow =
+                List.<Match>of(
+                        new Match.Address(Side.CLIENT, "clients", false),
+                        new Match.PortRange(TransportProtocol.TCP, 8080, 8080));
+        var drop = new ChainRule(List.of(), new Verdict.Drop());
+        var backend = IpAddress.parse(server);
+        List<PolicyResource> clients =
+                List.of(
+                        new AddressElement("clients", IpAddress.parse(client)),
+                        new AddressElement("clients", IpAddress.parse(peer)));
+        var all = new ArrayList<>(clients);
+        all.addAll(
+                List.of(
+                        new OpenPort("veth10", IpAddress.parse(client)),
+                        new OpenPort("veth11", backend),
+                        new Chain("in", List.of(new ChainRule(allow, new Verdict.Accept()), drop)),
+                        new Chain("out", List.of(drop)),
+                        new PodChain(backend, Hook.INGRESS, "in"),
+                        new PodChain(backend, Hook.EGRESS, "out")));
+        try (var policies = host.node.inside(this::openPolicyTable)) {
+            policies.sync("cni0", BASE_CONFIG.pods(), all);
+
+            assertThat(calls(host.pod, vip, 80, 3)).containsOnlyKeys(server + " sees " + client);
+            assertThat(calls(host.pod, server, 8080, 1)).containsOnlyKeys(server + " sees " + client);
+            assertThat(calls(host.peer, server, 8080, 1)).containsOnlyKeys(server + " sees " + peer);
+            for (var exempt : List.of(host.secondPod, host.node)) {
+                assertThat(calls(exempt, vip, 80, 1)).containsOnlyKeys(server + " sees " + gateway);
+            }
+            assertThat(calls(host.pod, uplink, 30080, 1))
+                    .as("a masqueraded client")
+                    .containsOnlyKeys(server + " sees " + gateway);
+            assertThat(policies.droppedPackets()).allSatisfy((_, count) -> assertThat(count).isZero());
+
+            policies.change(new PolicyChange(clients, List.of()));
+            var denied = CompletableFuture.supplyAsync(() -> calls(host.lan, uplink, 30080, 1));
+            assertThat(calls(host.pod, vip, 80, 1)).containsOnlyKeys(TIMED_OUT);
+            assertThat(denied.join()).containsOnlyKeys(TIMED_OUT);
+        }
+    }
+
+    private NftPolicyTable openPolicyTable() {
+        try {
+            return new NftPolicyTable(host.node.commands(), state);
+        } catch (IOException failed) {
+            throw new UncheckedIOException(failed);
+        }
     }
 
     @Test
