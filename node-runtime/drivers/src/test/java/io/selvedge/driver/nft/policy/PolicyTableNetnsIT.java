@@ -463,8 +463,6 @@ class PolicyTableNetnsIT {
             assertThat(table.change(new PolicyChange(List.of(), added))).isLessThan(20);
             nanos[i] = threads.getCurrentThreadCpuTime() - start;
         }
-        System.out.println("TIMES " + Arrays.toString(nanos));
-        { long s = threads.getCurrentThreadCpuTime(); table.forgetConnections(List.of(pod(2, false))); long t = threads.getCurrentThreadCpuTime(); table.sync("cni0", CIDRS, all); long u = threads.getCurrentThreadCpuTime(); node.exec("nft add chain inet selvedge-policy x; add rule inet selvedge-policy x accept"); System.out.println("TIMES forget " + (t - s) + " sync " + (u - t) + " nft " + (System.nanoTime() - u)); }
         Arrays.sort(nanos);
         assertThat(Duration.ofNanos(nanos[nanos.length / 2])).isLessThan(Duration.ofMillis(50));
     }
