@@ -56,10 +56,7 @@ public final class PolicyCompiler {
     private PodMatcher matcher = new PodMatcher(Map.of(), false);
     private PodResolver.Networks networks = PodResolver.Networks.NONE;
     private Map<IpAddress, PodResolver.LocalPod> localPods = Map.of();
-    private Settings settings = new Settings(false, true);
-
-    /** The inputs that affect every local pod. */
-    private record Settings(boolean hasSnapshot, boolean canFilter) {}
+    private boolean hasSnapshot;
 
     /**
      * The chains of the local pods that the same policies select.
@@ -82,9 +79,8 @@ public final class PolicyCompiler {
             updateNamespaces(new PodMatcher(snapshot.namespaces(), snapshot.listsAllPods()), stale);
         }
         var reselecting = updatePolicies(snapshot == null ? Map.of() : snapshot.policies());
-        var settingsNow = new Settings(snapshot != null, inputs.canFilter());
-        if (!settingsNow.equals(settings)) {
-            settings = settingsNow;
+        if (hasSnapshot != (snapshot != null)) {
+            hasSnapshot = snapshot != null;
             stale.addAll(localPods.keySet());
         }
         reassign(stale, reselecting);
@@ -247,7 +243,7 @@ public final class PolicyCompiler {
             }
         }
         for (var address : stale) {
-            var local = settings.hasSnapshot() ? localPods.get(address) : null;
+            var local = hasSnapshot ? localPods.get(address) : null;
             assign(address, local == null ? null : classify(local.pod(), byId));
         }
     }
@@ -275,9 +271,7 @@ public final class PolicyCompiler {
             var resources = new ArrayList<PolicyResource>();
             podClass.chains()
                     .forEach((hook, chain) -> resources.add(new PodChain(address, hook, chain)));
-            if (settings.canFilter() || resources.isEmpty()) {
-                resources.add(new OpenPort(local.hostInterface(), address));
-            }
+            resources.add(new OpenPort(local.hostInterface(), address));
             assignments.put(address, new Assignment(podClass.id(), List.copyOf(resources)));
             recordAssignments(resources, 1);
         }

@@ -21,16 +21,13 @@ import java.util.SortedSet;
  * @param attachments the local pods whose ports are to be open. If two have the same address, the
  *     later one in the list gets it.
  * @param runningPods the local pods according to the container runtime
- * @param canFilter whether the kernel filters traffic between the pods of the bridge. If it does
- *     not, the ports of pods that a policy selects stay closed.
  */
 public record PolicyInputs(
         Subject self,
         Map<Subject, NodeCidrs> nodes,
         TrustedPolicies policies,
         List<PodAttachment> attachments,
-        List<RunningPod> runningPods,
-        boolean canFilter) {
+        List<RunningPod> runningPods) {
     public PolicyInputs {
         attachments = List.copyOf(attachments);
         runningPods = List.copyOf(runningPods);
@@ -39,14 +36,14 @@ public record PolicyInputs(
     /** The pod CIDRs in a node's grant, and whether the node is an edge. */
     public record NodeCidrs(boolean edge, SortedSet<Cidr> podCidrs) {}
 
-    /** Returns the inputs for a node whose kernel can filter, with the grants of a view. */
+    /** Returns the inputs with the grants of a view. */
     public static PolicyInputs of(
             Subject self,
             View view,
             TrustedPolicies policies,
             List<PodAttachment> attachments,
             List<RunningPod> runningPods) {
-        return new PolicyInputs(self, nodes(self, view), policies, attachments, runningPods, true);
+        return new PolicyInputs(self, nodes(self, view), policies, attachments, runningPods);
     }
 
     /** Returns the nodes of a view that belong to the same cluster as {@code self}. */
@@ -59,9 +56,5 @@ public record PolicyInputs(
             }
         });
         return nodes;
-    }
-
-    public PolicyInputs withCanFilter(boolean value) {
-        return new PolicyInputs(self, nodes, policies, attachments, runningPods, value);
     }
 }

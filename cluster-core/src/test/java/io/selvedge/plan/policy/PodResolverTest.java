@@ -116,7 +116,7 @@ class PodResolverTest {
         var snapshot = new Snapshot(true, true, 0, Map.of(), Map.of(), cloudPods);
         var policies = new TrustedPolicies(snapshot, false, nodePods, reported);
         var inputs =
-                new PolicyInputs(RandomPolicyWorld.SELF, nodes, policies, attachments, running, true);
+                new PolicyInputs(RandomPolicyWorld.SELF, nodes, policies, attachments, running);
         return PodResolver.of(inputs).end(IpAddress.parse(address)).pod();
     }
 }

@@ -50,13 +50,12 @@ class PolicyCompilerTest {
     }
 
     @Test
-    void selectedPodStaysClosedIfTheKernelCannotFilter() {
+    void onlySelectedPodsAreFiltered() {
         var other = pod("y", "c", "10.244.1.4", 80);
         localPods.put(other.id(), other);
         put(policy("x", "isolate", INGRESS));
-        assertThat(compiler.update(inputs(snapshot()).withCanFilter(false)).added())
-                .filteredOn(OpenPort.class::isInstance)
-                .containsExactly(new OpenPort("veth-c", other.addresses().getFirst()));
+        update();
+        assertThat(compiler.isFiltered(other.addresses().getFirst())).isFalse();
         assertThat(compiler.isFiltered(FIRST)).isTrue();
     }
 
@@ -118,7 +117,6 @@ class PolicyCompilerTest {
                 Map.of(self, RandomPolicyWorld.cidrs(1)),
                 new TrustedPolicies(snapshot, false, Map.of(self, new NodePods(localPods)), Map.of()),
                 attachments,
-                List.of(),
-                true);
+                List.of());
     }
 }

@@ -24,7 +24,7 @@ class PolicyProperties {
             for (int i = random.nextInt(4); i >= 0; i--) {
                 world.mutate();
             }
-            var inputs = world.inputs().withCanFilter(random.nextInt(10) > 0);
+            var inputs = world.inputs();
             var change = compiler.update(inputs);
             assertThat(Collections.disjoint(change.removed(), change.added())).isTrue();
             change.removed().forEach(resource -> assertThat(table.remove(resource)).isTrue());

@@ -127,8 +127,7 @@ public final class RandomPolicyWorld {
                 new TrustedPolicies(
                         snapshot(), false, new TreeMap<>(nodePods), new TreeMap<>(podAddresses)),
                 List.copyOf(attachments.values()),
-                List.copyOf(running.values()),
-                true);
+                List.copyOf(running.values()));
     }
 
     /** Changes one policy, pod, namespace or node at random. */

@@ -464,8 +464,7 @@ public final class PolicyController {
                         attachments.stream()
                                 .filter(pod -> open.contains(pod.hostInterface()))
                                 .toList(),
-                        runningPods,
-                        true);
+                        runningPods);
         var change = compiler.update(inputs);
         boolean drifted = synced && now >= checkAt && !deps.table().isUntouched();
         if (!synced || drifted || !tryApply(change)) {
