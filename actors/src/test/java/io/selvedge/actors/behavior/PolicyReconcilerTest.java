@@ -3,6 +3,7 @@
 package io.selvedge.actors.behavior;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.selvedge.actors.authority.EntityFactory;
 import io.selvedge.actors.authority.FabricFixture;
@@ -215,6 +216,19 @@ class PolicyReconcilerTest {
     }
 
     @Test
+    void signsThePodsOfAReturnedNodeAgainAfterItsGrantHasSpread() throws Exception {
+        apply(PolicyIntent.EMPTY);
+        apply(reconciler, FabricFixture.of(0, 3), PolicyIntent.EMPTY);
+        var returned = FABRIC.key(1, 1);
+
+        assertThat(apply(reconciler, returned, PolicyIntent.EMPTY)).hasSize(1);
+        now = now.plusSeconds(60);
+        assertThat(apply(reconciler, returned, PolicyIntent.EMPTY)).hasSize(1);
+        now = now.plusSeconds(60);
+        assertThat(apply(reconciler, returned, PolicyIntent.EMPTY)).isEmpty();
+    }
+
+    @Test
     void supersedesLostRecordsAfterARestoreOrRebuild() throws Exception {
         apply(intent(3, "a", EDGE, "web"));
         var backup = authority.history();
@@ -294,8 +308,14 @@ class PolicyReconcilerTest {
             var events = "FROM event_journal WHERE persistence_id = 'Policy|snapshot'";
             assertThat(ReconcilerFixtures.count(journal, "SELECT max(sequence_number) " + events))
                     .isGreaterThan(800);
-            assertThat(ReconcilerFixtures.count(journal, "SELECT count(*) " + events))
-                    .isLessThan(500);
+            var snapshots = "FROM snapshot WHERE persistence_id = 'Policy|snapshot'";
+            await().atMost(Duration.ofSeconds(20))
+                    .untilAsserted(() -> {
+                        assertThat(ReconcilerFixtures.count(journal, "SELECT count(*) " + events))
+                                .isLessThan(500);
+                        assertThat(ReconcilerFixtures.count(journal, "SELECT count(*) " + snapshots))
+                                .isLessThanOrEqualTo(4);
+                    });
         }
         try (var journal = Journal.open(settings, TestJournals.singleNode("cloud"));
                 var local = new LocalEntityClient(journal, factory)) {

@@ -3,6 +3,7 @@
 package io.selvedge.authority;
 
 import io.selvedge.actors.behavior.IntentReconciler;
+import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.model.RecordPublicKey;
@@ -11,13 +12,13 @@ import io.selvedge.node.RecordLookup;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.SignedRecord;
 import java.time.Duration;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
+import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,7 +39,10 @@ final class JournalLossCheck {
     private final IntentReconciler reconciler;
     private final RecordLookup storedRecords;
     private final RecordPublicKey authority;
-    private final Set<SignedRecord> checked = ConcurrentHashMap.newKeySet();
+
+    /** The hash of the last checked version of each record, by the hash of its slot. */
+    private final Map<Bytes, Bytes> checked = new ConcurrentHashMap<>();
+
     private final long started = System.nanoTime();
     private @Nullable Long lastRunNanos;
     private volatile @Nullable Cidr fabricCidr;
@@ -55,7 +59,7 @@ final class JournalLossCheck {
      * cannot have lost them.
      */
     void onPublished(List<SignedRecord> records) {
-        checked.addAll(records);
+        records.forEach(record -> checked.put(record.slotHash(), record.hash()));
         noteSettings(records);
     }
 
@@ -117,9 +121,14 @@ final class JournalLossCheck {
             checked.clear();
         }
         var records = storedRecords();
-        var unchecked = records.stream().filter(record -> !checked.contains(record)).toList();
+        var unchecked =
+                records.stream()
+                        .filter(record -> !record.hash().equals(checked.get(record.slotHash())))
+                        .toList();
         reconciler.recoverRecords(unchecked);
-        checked.retainAll(new HashSet<>(records));
+        checked.keySet()
+                .retainAll(
+                        records.stream().map(SignedRecord::slotHash).collect(Collectors.toSet()));
         onPublished(unchecked);
         lastRunNanos = now;
     }

@@ -45,9 +45,9 @@ class OfflineAuthorityRunnerTest {
         assertThat(enrolled.problems()).isEmpty();
         assertThat(enrolled.published())
                 .as(
-                        "the fabric settings, five grants, two Communities, and one roster"
-                                + " per scope")
-                .hasSize(16)
+                        "the fabric settings, five grants, two Communities, one roster"
+                                + " per scope, the policy index and the pods of five nodes")
+                .hasSize(22)
                 .allMatch(new RecordVerifier());
         assertThat(enrolled.grants())
                 .extracting(NodeGrant::name)
@@ -57,8 +57,20 @@ class OfflineAuthorityRunnerTest {
                 file, OfflineAuthorityRunner.recordsFor("edge1", enrolled.published()));
         assertThat(RecordBundleFile.read(file))
                 .extracting(OfflineAuthorityRunnerTest::grantee)
-                .containsExactlyInAnyOrder("FabricSettings", "cloud1", "edge1");
+                .containsExactlyInAnyOrder(
+                        "FabricSettings", "cloud1", "edge1", "PolicyIndex", "NodePods");
         assertThat(RecordBundleFile.read(file)).allMatch(new RecordVerifier());
+    }
+
+    @Test
+    void publishesNoPoliciesFromAnExcerptOfTheManifests() throws IOException {
+        var journal = JournalSettings.parse("h2", "", temp.resolve("excerpt"));
+
+        var result = OfflineAuthorityRunner.run(directories, journal, new TreeSet<>(), false);
+
+        assertThat(((OfflineAuthorityRunner.Result.Enrolled) result).published())
+                .isNotEmpty()
+                .noneMatch(record -> record.slot().type().isPolicy());
     }
 
     @Test
