@@ -118,8 +118,8 @@ public final class MemoryPolicyTable implements PolicyTable {
     }
 
     @Override
-    public boolean isUntouched() {
-        return true;
+    public synchronized boolean isUntouched() {
+        return installed;
     }
 
     @Override

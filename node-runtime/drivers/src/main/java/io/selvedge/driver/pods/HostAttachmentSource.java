@@ -11,6 +11,7 @@ import io.selvedge.plan.Conflist;
 import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.policy.PodAttachment;
 import java.io.IOException;
+import java.nio.file.DirectoryIteratorException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -171,12 +172,19 @@ public final class HostAttachmentSource implements AttachmentSource {
 
     /** Returns the ID of the sandbox that leases an address, or an empty string. */
     private String leaseOwner(IpAddress address) {
-        try {
-            var lease = BoundedFileReader.head(leases.resolve(address.toString()), MAX_FILE_BYTES);
-            return lease.lines().findFirst().orElse("");
-        } catch (IOException none) {
-            return "";
+        // The name of an IPv6 lease is abbreviated, unlike the text of an IpAddress.
+        var text = address.toString();
+        var names = address.isV6() ? "*:{%s,}".formatted(text.replaceFirst(".*:", "")) : text;
+        try (var files = Files.newDirectoryStream(leases, names)) {
+            for (var file : files) {
+                if (PodSandboxes.address(file.getFileName().toString()).anyMatch(address::equals)) {
+                    return BoundedFileReader.head(file, MAX_FILE_BYTES).lines().findFirst().orElse("");
+                }
+            }
+        } catch (IOException | DirectoryIteratorException none) {
+            LOG.debug("failed to read the address leases", none);
         }
+        return "";
     }
 
     /** Returns the attachment files that were not read before, those of open ports first. */

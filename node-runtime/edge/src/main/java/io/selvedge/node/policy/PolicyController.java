@@ -94,8 +94,8 @@ public final class PolicyController {
     /** The ports that are open, or that open with the next transaction. */
     private final Set<String> open = new HashSet<>();
 
-    /** The time at which each identified port that is still closed was first seen. */
-    private final Map<String, Long> waitingSince = new HashMap<>();
+    /** The time at which each port was identified. */
+    private final Map<String, Long> firstSeen = new HashMap<>();
 
     /** The ports that this process opened for new pods. */
     private final Set<String> started = new HashSet<>();
@@ -120,6 +120,7 @@ public final class PolicyController {
     private boolean marked;
     private boolean removed;
     private boolean podsRead;
+    private boolean runningPodLacksLabels;
     private boolean synced;
     private long errors;
     private long needsPodsSince = NEVER;
@@ -299,7 +300,8 @@ public final class PolicyController {
         attachments = List.of();
         runningPods = List.of();
         open.clear();
-        waitingSince.clear();
+        firstSeen.clear();
+        started.clear();
         unacknowledged.clear();
         needsPodsSince = NEVER;
         enablingSince = NEVER;
@@ -328,18 +330,21 @@ public final class PolicyController {
         boolean hasPolicies = snapshot != null && !snapshot.policies().isEmpty();
         var ports = new HashSet<String>();
         var named = new ArrayList<PodAttachment>();
+        runningPodLacksLabels = false;
         for (var pod : tracker.ports().attachments()) {
             ports.add(pod.hostInterface());
+            firstSeen.putIfAbsent(pod.hostInterface(), now);
             named.add(pod.name().isEmpty() ? withName(pod, own) : pod);
             if (pod.name().isEmpty() || (hasPolicies && PodResolver.listed(own, pod) == null)) {
                 needsPodsSince = Math.min(needsPodsSince, now);
+                runningPodLacksLabels |= !active || open.contains(pod.hostInterface());
             }
         }
         attachments = named;
         open.retainAll(ports);
         started.retainAll(ports);
         unacknowledged.retainAll(ports);
-        waitingSince.keySet().retainAll(ports);
+        firstSeen.keySet().retainAll(ports);
     }
 
     /**
@@ -377,7 +382,7 @@ public final class PolicyController {
      * running pod whose labels are unknown would be isolated by policies that do not select it.
      */
     private boolean awaitsLabels(long now) {
-        if (podsRead || !needsPods()) {
+        if (podsRead || !runningPodLacksLabels) {
             return false;
         }
         return isBefore(now, needsPodsSince + (active ? RUNTIME_CHANGE_MILLIS : RUNTIME_MILLIS));
@@ -424,7 +429,7 @@ public final class PolicyController {
         var ready = new ArrayList<PodAttachment>();
         for (var pod : attachments) {
             if (!open.contains(pod.hostInterface())) {
-                long since = waitingSince.computeIfAbsent(pod.hostInterface(), _ -> now);
+                long since = firstSeen.getOrDefault(pod.hostInterface(), now);
                 boolean known =
                         PodResolver.listed(own, pod) != null
                                 || (!snapshot.listsAllPods() && own != null);
@@ -447,7 +452,6 @@ public final class PolicyController {
             return;
         }
         for (var pod : ready) {
-            waitingSince.remove(pod.hostInterface());
             open.add(pod.hostInterface());
             started.add(pod.hostInterface());
             unacknowledged.add(pod.hostInterface());
