@@ -280,7 +280,7 @@ record PolicyFixedRules(
                         "ether type != { ip, ip6, arp } goto drop_closed",
                         "iifname . ip saddr @open4 accept",
                         "iifname . arp saddr ip @open4 accept",
-                        ADVERT + " iifname . " + TARGET + " != @open_targets goto foreign_target",
+                        ADVERT + " jump check_target",
                         "iifname . ip6 saddr @open6 accept",
                         "ip6 saddr fe80::/10 " + DISCOVERY + " accept",
                         "ip6 saddr { ::, fe80::/10 } " + LISTENER_REPORT + " accept",
@@ -290,7 +290,20 @@ record PolicyFixedRules(
                         "ip saddr 0.0.0.0 drop",
                         "arp saddr ip 0.0.0.0 drop",
                         "goto drop_spoofed"));
-        chains.put("foreign_target", expand("@th,64,16 0xfe80 drop", "goto drop_spoofed"));
+        // A rule that reads the target must not test the ICMP type. Otherwise nft 1.1 lists it in a
+        // form that it cannot load.
+        chains.put(
+                "check_target",
+                expand(
+                        "iifname . " + TARGET + " @open_targets return",
+                        "@th,64,16 0xfe80 drop",
+                        "goto drop_spoofed"));
+        chains.put(
+                "other_advert",
+                expand(
+                        TARGET + " @used_targets goto drop_closed",
+                        TARGET + " TARGETS goto drop_closed",
+                        "accept"));
         chains.put(
                 "first_frame",
                 expand(
@@ -307,9 +320,7 @@ record PolicyFixedRules(
                         "arp saddr ip RESERVED4 goto drop_closed",
                         "IP saddr @usedN goto drop_closed",
                         "IP saddr RESERVEDN goto drop_closed",
-                        ADVERT + " " + TARGET + " @used_targets goto drop_closed",
-                        ADVERT + " " + TARGET + " TARGETS goto drop_closed",
-                        ADVERT + " accept",
+                        ADVERT + " goto other_advert",
                         "IP saddr PODS goto drop_closed"));
     }
 
