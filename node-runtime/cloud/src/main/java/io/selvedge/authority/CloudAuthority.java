@@ -315,6 +315,7 @@ public final class CloudAuthority implements NodeAuthority {
      * Returns the intent in effect, or null if the manifests have not been read yet or this node
      * does not read them.
      */
+    @Override
     public @Nullable Intent intent() {
         return controller == null ? null : controller.intent();
     }

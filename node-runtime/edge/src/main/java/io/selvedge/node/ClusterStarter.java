@@ -339,6 +339,7 @@ final class ClusterStarter implements AutoCloseable {
         } else {
             authority = opened;
             statusRegistry.setIntentSource(opened::intentSource);
+            statusRegistry.setIntent(opened::intent);
             component = opened.component().and(new RemoteQueryService(this::handleRemoteQuery));
             start(component);
         }

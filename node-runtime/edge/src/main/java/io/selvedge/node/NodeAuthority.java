@@ -4,6 +4,7 @@ package io.selvedge.node;
 
 import io.selvedge.membership.ClusterComponent;
 import io.selvedge.membership.ClusterSettings;
+import io.selvedge.model.Intent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
 import io.selvedge.node.report.ReportSink;
@@ -56,6 +57,9 @@ public interface NodeAuthority extends AutoCloseable {
 
     /** Returns the state of the manifest source, or empty if this node reads no manifests. */
     Optional<IntentSourceState> intentSource();
+
+    /** Returns the intent in effect, or null if this node has not read any manifests. */
+    @Nullable Intent intent();
 
     /** Closes the authority. Must be called after the Akka cluster member has stopped. */
     @Override

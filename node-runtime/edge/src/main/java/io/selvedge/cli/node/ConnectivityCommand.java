@@ -2,17 +2,21 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.node;
 
+import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.FabricQueryClient;
 import io.selvedge.cli.support.JsonFieldReader;
 import io.selvedge.cli.support.NoWaitOption;
 import io.selvedge.cli.support.OutputOption;
+import io.selvedge.node.diagnostics.ConnectionTarget;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.LinkedHashMap;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
@@ -28,15 +32,23 @@ abstract class ConnectivityCommand implements Callable<Integer> {
             index = "0",
             paramLabel = "A",
             description =
-                    "Source node, given by name, by fabric address or by the address of one"
-                            + " of its pods. For another cluster, use CLUSTER.NODE, CLUSTER.connector or a pod address.")
+                    "Source: a pod as NAMESPACE/NAME, a node name or an IP address."
+                            + " For another cluster, use CLUSTER.NODE, CLUSTER.connector or a pod address.")
     private String from = "";
 
     @Parameters(
             index = "1",
             paramLabel = "B",
-            description = "Destination node, given in the same way as A.")
+            description = "Destination, given in the same way as A. B:PORT is short for --port.")
     private String to = "";
+
+    @Option(
+            names = "--port",
+            paramLabel = "PORT",
+            description =
+                    "Check the network policies for this port of B: a number or the name of a"
+                            + " container port, optionally followed by /tcp, /udp or /sctp.")
+    private @Nullable String port;
 
     @Mixin private OutputOption output = new OutputOption();
     @Mixin private NoWaitOption waitOption = new NoWaitOption();
@@ -74,7 +86,7 @@ abstract class ConnectivityCommand implements Callable<Integer> {
     private ExitCode print(PrintWriter out) throws IOException {
         var parameters = new LinkedHashMap<String, String>();
         parameters.put("from", from);
-        parameters.put("to", to);
+        parameters.put("to", target());
         var first =
                 output.isJson() && waitOption.waits()
                         ? new JsonFieldReader(api.query("explain", parameters))
@@ -93,6 +105,64 @@ abstract class ConnectivityCommand implements Callable<Integer> {
         return code(last);
     }
 
+    private String target() {
+        try {
+            return port == null ? to : ConnectionTarget.parse(to).withPort(port).toString();
+        } catch (IllegalArgumentException invalid) {
+            throw new CommandException(
+                    ExitCode.USAGE, String.valueOf(invalid.getMessage()), invalid);
+        }
+    }
+
+    /**
+     * Formats the decisions of the network policies, or returns an empty string if the response has
+     * none.
+     */
+    static String policyText(JsonFieldReader answer) {
+        var policy = answer.object("policy");
+        if (policy == null) {
+            return "";
+        }
+        var summary =
+                switch (policy.text("verdict")) {
+                    case "denied" -> "network policies deny %s";
+                    case "allowed" -> "no network policy blocks %s";
+                    case "partial" -> "network policies restrict %s; use --port to check one port";
+                    default -> "cannot determine whether network policies allow %s";
+                };
+        var port = policy.text("port");
+        var connection =
+                "%s from %s to %s%s"
+                        .formatted(
+                                port.isEmpty() ? "connections" : "the connection",
+                                policy.text("client"),
+                                policy.text("server"),
+                                port.isEmpty() ? "" : " on " + port);
+        var text = new StringBuilder(summary.formatted(connection)).append('\n');
+        for (var check : policy.objects("checks")) {
+            text.append(
+                    "  %s on %s: %s: %s%s\n"
+                            .formatted(
+                                    check.text("direction"),
+                                    check.text("node"),
+                                    check.text("state"),
+                                    check.text("message"),
+                                    check.text("ageSeconds").isEmpty()
+                                            ? ""
+                                            : " (policies published %s ago)"
+                                                    .formatted(age(check.number("ageSeconds")))));
+            var fix = check.text("fix");
+            text.append(fix.isEmpty() ? "" : "    - %s\n".formatted(fix));
+        }
+        return text.toString();
+    }
+
+    private static String age(long seconds) {
+        return seconds < 120
+                ? seconds + " s"
+                : seconds < 7200 ? seconds / 60 + " min" : seconds / 3600 + " h";
+    }
+
     /**
      * Returns the exit code for a response. If a node did not respond, the result is unknown and
      * the command does not report success.
@@ -101,7 +171,10 @@ abstract class ConnectivityCommand implements Callable<Integer> {
         if (answer.object("broken") != null) {
             return ExitCode.FAILED;
         }
-        return isComplete(answer) ? ExitCode.DONE : ExitCode.UNREACHABLE;
+        var policy = answer.object("policy");
+        return isComplete(answer) && (policy == null || !policy.text("verdict").equals("unknown"))
+                ? ExitCode.DONE
+                : ExitCode.UNREACHABLE;
     }
 
     static boolean isComplete(JsonFieldReader answer) {

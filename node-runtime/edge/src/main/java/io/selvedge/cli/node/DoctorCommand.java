@@ -46,8 +46,11 @@ public final class DoctorCommand implements Callable<Integer> {
         var problems = answer.texts("problems");
         var clusters = ClusterTable.of(answer);
         output.print(
-                spec.commandLine().getOut(), () -> text(nodes, clusters, problems), answer::fields);
+                spec.commandLine().getOut(),
+                () -> text(nodes, clusters, policyFindings(answer), problems),
+                answer::fields);
         return (problems.isEmpty()
+                                && answer.texts("policyErrors").isEmpty()
                                 && !clusters.hasFailure()
                                 && nodes.stream().allMatch(DoctorCommand::isHealthy)
                                 && nodes.stream().allMatch(DoctorCommand::hasOnlyHealthyTunnels)
@@ -64,8 +67,18 @@ public final class DoctorCommand implements Callable<Integer> {
         return node.number("healthy") == node.number("tunnels");
     }
 
+    private static String policyFindings(JsonFieldReader answer) {
+        var findings = new StringBuilder();
+        answer.texts("policyErrors").forEach(each -> findings.append("! %s%n".formatted(each)));
+        answer.texts("policyWarnings").forEach(each -> findings.append("- %s%n".formatted(each)));
+        return findings.toString();
+    }
+
     private static String text(
-            List<JsonFieldReader> nodes, ClusterTable clusters, List<String> problems) {
+            List<JsonFieldReader> nodes,
+            ClusterTable clusters,
+            String policyFindings,
+            List<String> problems) {
         var table = new TextTable("NODE", "HEALTH", "TUNNELS", "RECORDS");
         var findings = new StringBuilder();
         for (var node : nodes) {
@@ -100,7 +113,7 @@ public final class DoctorCommand implements Callable<Integer> {
                 && !nodes.stream().allMatch(DoctorCommand::hasOnlyHealthyTunnels)) {
             findings.append("! not all tunnels are healthy; run 'selvedge doctor' on the peers\n");
         }
-        findings.append(clusters.findings());
+        findings.append(clusters.findings()).append(policyFindings);
         problems.forEach(each -> findings.append("! %s%n".formatted(each)));
         return "%s%s%d of %d nodes are healthy%s%n"
                 .formatted(

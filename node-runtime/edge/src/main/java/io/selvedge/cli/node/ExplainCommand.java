@@ -54,6 +54,10 @@ public final class ExplainCommand extends ConnectivityCommand {
                 text.append(problem.isEmpty() ? "" : "! " + problem + "\n");
             }
         }
+        var policy = policyText(last);
+        if (!policy.equals(policyText(first))) {
+            text.append(text.isEmpty() ? "" : "\n").append(policy);
+        }
         return text.toString();
     }
 

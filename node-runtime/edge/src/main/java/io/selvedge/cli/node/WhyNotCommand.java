@@ -9,7 +9,7 @@ import picocli.CommandLine.Command;
 
 /**
  * Implements {@code selvedge why-not}, which shows the first broken link on the path between the
- * pods of two nodes, and how to fix it.
+ * pods of two nodes, the network policies that decide about a connection, and how to fix a failure.
  */
 @Command(
         name = "why-not",
@@ -17,9 +17,15 @@ import picocli.CommandLine.Command;
             "Find out why pods on nodes A and B cannot reach each other. Shows the"
                     + " first broken step (link) of the path, such as the route, the tunnel"
                     + " or the firewall, and how to fix it.",
+            "For two pods and a port, also shows the network policy and rule that allow or"
+                    + " deny the connection at each end.",
             "Exits with 1 if a check fails, and with 3 if a node does not respond."
         },
-        footer = {"  selvedge why-not edge1 edge2", "  selvedge why-not 10.244.1.9 10.244.2.7"})
+        footer = {
+            "  selvedge why-not edge1 edge2",
+            "  selvedge why-not 10.244.1.9 10.244.2.7",
+            "  selvedge why-not shop/web-0 shop/db-0 --port 5432"
+        })
 public final class WhyNotCommand extends ConnectivityCommand {
     /**
      * The steps of a path (firewall and route) whose failures must be fixed on the node that
@@ -40,15 +46,25 @@ public final class WhyNotCommand extends ConnectivityCommand {
 
     @Override
     String text(JsonFieldReader answer) {
-        var text = new StringBuilder();
+        var text = new StringBuilder(policyText(answer));
         var broken = answer.object("broken");
-        if (broken == null) {
-
+        boolean hasPolicy = answer.object("policy") != null;
+        if (hasPolicy
+                && answer.objects("paths").stream()
+                        .allMatch(path ->
+                                path.objects("links").isEmpty()
+                                        && path.text("problem").isEmpty())) {
+            // The connection stays on one node or leaves the fabric, so it has no tunnel.
+            return text.toString();
+        }
+        if (broken == null || broken.text("link").equals("policy")) {
             var both = title(answer).replace(" to ", " and ");
             text.append(
                     isComplete(answer)
-                            ? ("no failed check was found between %s; the probes do not"
-                                            + " test rules for individual pods or ports\n")
+                            ? (hasPolicy
+                                            ? "no failed check was found on the path between %s\n"
+                                            : "no failed check was found between %s; the probes do not"
+                                                    + " test rules for individual pods or ports\n")
                                     .formatted(both)
                             : (answer.texts("pending").isEmpty()
                                             ? "cannot determine yet what is wrong between %s\n"

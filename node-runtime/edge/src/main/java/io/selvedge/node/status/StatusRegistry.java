@@ -3,6 +3,7 @@
 package io.selvedge.node.status;
 
 import io.selvedge.model.Cidr;
+import io.selvedge.model.Intent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Scope;
@@ -172,6 +173,7 @@ public final class StatusRegistry {
     private final ApplyHistory applyHistory = new ApplyHistory();
     private volatile Supplier<@Nullable Long> dropped = () -> null;
     private volatile Supplier<Optional<IntentSourceState>> intentSource = Optional::empty;
+    private volatile Supplier<@Nullable Intent> intent = () -> null;
     private final ConcurrentSkipListMap<String, Supplier<QueueStats>> queues =
             new ConcurrentSkipListMap<>();
     private volatile Reports reports = new Reports(null, null);
@@ -343,6 +345,16 @@ public final class StatusRegistry {
 
     public @Nullable Long dropped() {
         return dropped.get();
+    }
+
+    /** Sets the supplier of {@link #intent}. */
+    public void setIntent(Supplier<@Nullable Intent> supplier) {
+        intent = supplier;
+    }
+
+    /** Returns the intent in effect, or null if this node has not read any manifests. */
+    public @Nullable Intent intent() {
+        return intent.get();
     }
 
     /** Sets the supplier of {@link #intentSource}. */
