@@ -7,6 +7,7 @@ import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.OutputOption;
 import io.selvedge.cli.support.TextTable;
 import io.selvedge.dryrun.DryRunResult;
+import io.selvedge.dryrun.PolicyDiff;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -29,12 +30,16 @@ import picocli.CommandLine.Spec;
         name = "diff",
         description =
                 "Preview which nodes, tunnels and pod firewall rules a manifest"
-                        + " change would add or remove.",
+                        + " change would add or remove, and which connections its network policies"
+                        + " would block or allow.",
         footer = {
             "  selvedge diff communities.yaml",
             "  selvedge diff --delete community/line-1 -o json"
         })
 final class DiffCommand implements Callable<Integer> {
+    private static final int MAX_PRINTED_CHANGES = 100;
+    private static final int MAX_PRINTED_GROUPS = 8;
+
     @Spec private CommandSpec spec = CommandSpec.create();
     @Mixin private ManifestSourceOptions manifests = new ManifestSourceOptions();
 
@@ -93,7 +98,48 @@ final class DiffCommand implements Callable<Integer> {
                         && forecast.pairs().isEmpty());
         var problems = new StringBuilder();
         forecast.problems().forEach(each -> problems.append("! %s\n".formatted(each)));
-        return "%s%s%s\n".formatted(problems, hasChanges ? table : "", forecast.summary());
+        forecast.policies().notes().forEach(each -> problems.append("! %s\n".formatted(each)));
+        return "%s%s%s%s\n"
+                .formatted(
+                        problems,
+                        hasChanges ? table : "",
+                        connections(forecast.policies().changes()),
+                        forecast.summary());
+    }
+
+    private static String connections(List<PolicyDiff.ConnectionChange> changes) {
+        var text = new StringBuilder();
+        for (var change : changes.subList(0, Math.min(changes.size(), MAX_PRINTED_CHANGES))) {
+            text.append(
+                    "%s %s on %s\n    from    %s\n    to      %s\n    reason  %s\n"
+                            .formatted(
+                                    change.action().sign(),
+                                    change.action() == DryRunResult.Action.ADD
+                                            ? "allowed"
+                                            : "blocked",
+                                    change.ports(),
+                                    groups(change.clients()),
+                                    groups(change.servers()),
+                                    change.reason()));
+        }
+        if (changes.size() > MAX_PRINTED_CHANGES) {
+            text.append(
+                    "%d more groups of connections change; use -o json to list them\n"
+                            .formatted(changes.size() - MAX_PRINTED_CHANGES));
+        }
+        return text.toString();
+    }
+
+    /** Shortens a long list in the middle, because it has pods first and addresses last. */
+    private static String groups(List<String> names) {
+        int half = MAX_PRINTED_GROUPS / 2;
+        return names.size() <= MAX_PRINTED_GROUPS
+                ? String.join("; ", names)
+                : "%s; ... (%d more); %s"
+                        .formatted(
+                                groups(names.subList(0, half)),
+                                names.size() - MAX_PRINTED_GROUPS,
+                                groups(names.subList(names.size() - half, names.size())));
     }
 
     private static Map<String, Object> document(DryRunResult forecast) {
@@ -124,6 +170,18 @@ final class DiffCommand implements Callable<Integer> {
             pairs.add(fields);
         }
         document.put("filterPairs", pairs);
+        var connections = new ArrayList<Map<String, Object>>();
+        for (var change : forecast.policies().changes()) {
+            var fields = fields(change.action());
+            fields.put("from", change.clients());
+            fields.put("to", change.servers());
+            fields.put("ports", change.ports());
+            fields.put("why", change.reason());
+            connections.add(fields);
+        }
+        document.put("connections", connections);
+        document.put("connectionsComplete", forecast.policies().complete());
+        document.put("policyNotes", forecast.policies().notes());
         document.put("problems", forecast.problems());
         return document;
     }

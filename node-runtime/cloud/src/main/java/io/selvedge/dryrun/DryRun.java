@@ -6,6 +6,7 @@ import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.Intent;
+import io.selvedge.model.PolicyIntent;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.Role;
 import io.selvedge.plan.HostNetworkSettings;
@@ -52,8 +53,13 @@ public final class DryRun {
         var problems = new TreeSet<>(after.problems());
         problems.removeAll(before.problems());
         unenrolled.retainAll(proposed.nodes().keySet());
+        var policies =
+                PolicyDiffCalculator.compare(
+                        current == null ? PolicyIntent.EMPTY : current.policies(),
+                        proposed,
+                        after.view());
         return new PlanDiffCalculator(before.view(), after.view(), hostConfigs)
-                .forecast(unenrolled, problems);
+                .forecast(unenrolled, problems, policies);
     }
 
     /**

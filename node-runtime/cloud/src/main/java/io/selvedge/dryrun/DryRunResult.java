@@ -19,6 +19,7 @@ import java.util.function.Function;
  * @param resourceChanges the resource changes on each node whose host configuration would change
  * @param unenrolled the nodes that have no keys yet; their changes take effect after they enroll
  * @param problems the new reasons why parts of the desired state cannot be fulfilled
+ * @param policies the connections that network policies would block or newly allow
  */
 public record DryRunResult(
         List<NodeChange> nodes,
@@ -26,7 +27,8 @@ public record DryRunResult(
         List<PairChange> pairs,
         SortedMap<String, List<ResourceChange>> resourceChanges,
         SortedSet<String> unenrolled,
-        SortedSet<String> problems) {
+        SortedSet<String> problems,
+        PolicyDiff policies) {
     public DryRunResult {
         nodes = List.copyOf(nodes);
         tunnels = List.copyOf(tunnels);
@@ -120,6 +122,7 @@ public record DryRunResult(
         add(summary, "nodes", nodes, NodeChange::action);
         add(summary, "tunnels", tunnels, TunnelChange::action);
         add(summary, "filter pairs", pairs, PairChange::action);
+        add(summary, "groups of connections", policies.changes(), PolicyDiff.ConnectionChange::action);
         return summary.isEmpty()
                 ? "no changes to nodes, tunnels or filter pairs (firewall rules that allow"
                         + " traffic between two CIDRs)"

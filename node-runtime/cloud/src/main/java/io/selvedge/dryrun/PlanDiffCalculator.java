@@ -62,7 +62,8 @@ final class PlanDiffCalculator {
         this.changedScopes = changedScopes(before, after);
     }
 
-    DryRunResult forecast(SortedSet<String> unenrolled, SortedSet<String> problems) {
+    DryRunResult forecast(
+            SortedSet<String> unenrolled, SortedSet<String> problems, PolicyDiff policies) {
         var all = new TreeMap<>(before.grants());
         all.putAll(after.grants());
         all.forEach((node, grant) -> {
@@ -76,7 +77,8 @@ final class PlanDiffCalculator {
                 List.copyOf(pairs.values()),
                 resources,
                 unenrolled,
-                problems);
+                problems,
+                policies);
     }
 
     private void compare(Subject node, NodeGrant grant) {

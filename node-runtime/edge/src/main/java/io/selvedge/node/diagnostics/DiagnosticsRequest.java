@@ -15,8 +15,10 @@ public sealed interface DiagnosticsRequest {
     int MAX_PING_COUNT = 20;
 
     /**
-     * Explains the path between two nodes or pods, in both directions.
+     * Explains the path between two nodes or pods, in both directions, and the decisions of the
+     * network policies.
      *
+     * @param to a {@link ConnectionTarget}
      * @param within the time after which a partial answer is returned; null to wait for all nodes
      */
     record Explain(String from, String to, @Nullable Duration within)

@@ -57,6 +57,7 @@ public final class DiagnosticsService {
     private final PingService pings;
     private final ChangeLog changes;
     private final NodePairDiagnostics pairs;
+    private final PodConnectionDiagnostics connections;
     private final Supplier<List<String>> problems;
     private final NodeQueryRouter queryRouter;
 
@@ -83,6 +84,8 @@ public final class DiagnosticsService {
         this.queryRouter = new NodeQueryRouter(statusRegistry, this.remoteNodes, nodeResolver);
         this.pings = new PingService(this.remoteNodes, echoSender, nodeResolver);
         this.pairs = new NodePairDiagnostics(statusRegistry, this.remoteNodes, pings, nodeResolver);
+        this.connections =
+                new PodConnectionDiagnostics(statusRegistry, this.remoteNodes, nodeResolver, pairs);
     }
 
     /** The transport for queries to other nodes, which answer them with {@link #answerRemote}. */
@@ -138,7 +141,7 @@ public final class DiagnosticsService {
             var body =
                     switch (request) {
                         case Explain(var from, var to, var within) ->
-                                pairs.explain(state, from, to, new QueryDeadline(within));
+                                connections.explain(state, from, to, new QueryDeadline(within));
                         case Checks(var within) -> checks(state, new QueryDeadline(within));
                         case Clusters() ->
                                 Map.of("clusters", RemoteClusterReport.ofFabric(statusRegistry));
@@ -168,12 +171,15 @@ public final class DiagnosticsService {
         if (state == null || senderNode == null) {
             return "";
         }
-        // An edge may query only its own tunnel to this node. Its other queries are not even
-        // parsed.
+        // An edge may query only its own tunnel to this node, and the connections of its own pods.
+        // Its other queries are not even parsed.
         boolean allowed =
                 isCloud(state, senderNode)
                         || query.equals(new FlightRecord().line())
-                        || query.equals(new Path(senderNode.toString()).line());
+                        || query.equals(new Path(senderNode.toString()).line())
+                        || (query.startsWith(PeerRequest.Policy.PREFIX)
+                                && PeerRequest.parse(query) instanceof PeerRequest.Policy policy
+                                && policy.concerns(grant(state, senderNode)));
         var request = allowed ? PeerRequest.parse(query) : null;
         if (request == null) {
             return "";
@@ -198,6 +204,11 @@ public final class DiagnosticsService {
                     json(ServiceDiagnostics.local(statusRegistry, state.view(), service));
             case Lookup(var name, var type) -> json(queryRouter.resolveLocally(state, name, type));
             case Echo echo -> json(pings.echo(state, echo));
+            case PeerRequest.Policy policy ->
+                    json(
+                            new LocalPolicyExplainer(state, statusRegistry.policyState())
+                                    .explain(policy)
+                                    .fields(policy.direction(), name(state, self)));
         };
     }
 
@@ -251,6 +262,9 @@ public final class DiagnosticsService {
         body.put("communities", communities);
         body.put("clusters", RemoteClusterReport.ofFabric(statusRegistry));
         body.put("problems", problems.get());
+        var policies = PolicyFindings.of(statusRegistry, view, results);
+        body.put("policyErrors", policies.errors());
+        body.put("policyWarnings", policies.warnings());
         body.put("pending", deadline.pending());
         return body;
     }

@@ -223,7 +223,7 @@ record NodePairDiagnostics(
                                 + target.cluster());
     }
 
-    private static Map<String, @Nullable Object> body(
+    static Map<String, @Nullable Object> body(
             List<String> names,
             List<String> subjects,
             List<PathExplanation> directions,

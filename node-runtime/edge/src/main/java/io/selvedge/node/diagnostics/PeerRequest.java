@@ -3,7 +3,10 @@
 package io.selvedge.node.diagnostics;
 
 import io.selvedge.explain.ConnectivityExplainer;
+import io.selvedge.explain.PortSpan;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.NetworkPolicy.Direction;
+import io.selvedge.model.Payload.NodeGrant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -33,6 +36,46 @@ sealed interface PeerRequest {
     /** Requests that the receiver send 1 to 99 echo requests to an address. */
     record Echo(IpAddress to, int count) implements PeerRequest {}
 
+    /**
+     * Requests the receiver's network policy decision for a connection of one of its pods.
+     *
+     * @param port one port, or null for all ports
+     */
+    record Policy(Direction direction, IpAddress client, IpAddress server, @Nullable PortSpan port)
+            implements PeerRequest {
+        static final String PREFIX = "policy ";
+
+        /** Returns the address of the pod whose policies apply. */
+        IpAddress pod() {
+            return direction == Direction.EGRESS ? client : server;
+        }
+
+        /** Returns the address of the other end. */
+        IpAddress peer() {
+            return direction == Direction.EGRESS ? server : client;
+        }
+
+        /** Returns whether the other end is on the given node, which may then send this request. */
+        boolean concerns(NodeGrant node) {
+            return node.fabricAddress().equals(peer())
+                    || node.podCidrs().stream().anyMatch(cidr -> cidr.contains(peer()));
+        }
+
+        private static @Nullable Policy parse(String direction, String client, String server) {
+            try {
+                var target = ConnectionTarget.parse(server);
+                int port = target.port().isEmpty() ? 0 : Integer.parseInt(target.port());
+                return new Policy(
+                        Direction.valueOf(direction),
+                        IpAddress.parse(client),
+                        IpAddress.parse(target.server()),
+                        port == 0 ? null : new PortSpan(target.protocol(), port, port));
+            } catch (IllegalArgumentException malformed) {
+                return null;
+            }
+        }
+    }
+
     /** Returns the line that is transmitted. */
     default String line() {
         return switch (this) {
@@ -43,13 +86,20 @@ sealed interface PeerRequest {
             case Endpoints(var service) -> "service " + service;
             case Lookup(var name, var type) -> "resolve " + name + " " + type;
             case Echo(var to, var count) -> "echo " + to + " " + count;
+            case Policy(var direction, var client, var server, var port) ->
+                    Policy.PREFIX
+                            + "%s %s %s"
+                                    .formatted(
+                                            direction,
+                                            client,
+                                            port == null ? server : "[" + server + "]:" + port);
         };
     }
 
     /** Parses an untrusted line from another node, and returns null if the line is malformed. */
     static @Nullable PeerRequest parse(String line) {
-        // No request has more than three words, so the rest of a longer line is not split.
-        var words = List.of(line.split(" ", 4));
+        // No request has more than four words, so the rest of a longer line is not split.
+        var words = List.of(line.split(" ", 5));
         var last = words.getLast();
         return switch (words.getFirst() + "/" + (words.size() - 1)) {
             case "way/1" -> new Path(last);
@@ -58,6 +108,7 @@ sealed interface PeerRequest {
             case "flight/0" -> new FlightRecord();
             case "service/1" -> new Endpoints(last);
             case "resolve/2" -> new Lookup(words.get(1), last);
+            case "policy/3" -> Policy.parse(words.get(1), words.get(2), last);
             case "echo/2" -> {
                 var to = ConnectivityExplainer.address(words.get(1));
                 yield to != null && last.matches("[1-9]\\d?")

@@ -1,0 +1,363 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.dryrun;
+
+import io.selvedge.dryrun.DryRunResult.Action;
+import io.selvedge.dryrun.PolicyDiff.ConnectionChange;
+import io.selvedge.dryrun.PolicyPeerGrouper.Group;
+import io.selvedge.explain.PolicyDecisionText;
+import io.selvedge.explain.PortSpan;
+import io.selvedge.model.CloudNetwork.Cni;
+import io.selvedge.model.Intent;
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.NetworkPolicy;
+import io.selvedge.model.NetworkPolicy.Direction;
+import io.selvedge.model.Payload.NodeGrant;
+import io.selvedge.model.PodIdentity.NamedPort;
+import io.selvedge.model.PolicyIntent;
+import io.selvedge.plan.policy.PolicyConnection;
+import io.selvedge.plan.policy.PolicyConnection.End;
+import io.selvedge.plan.policy.PolicyDecision;
+import io.selvedge.plan.policy.PolicyEvaluator;
+import io.selvedge.plan.policy.PolicyPod;
+import io.selvedge.replication.trust.View;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Computes which connections a change to network policies or labels would block or newly allow.
+ * Compares only the pairs of groups that the change affects and that Communities allow after the
+ * change. Each instance can be used only once.
+ */
+final class PolicyDiffCalculator {
+    /** The number of evaluated port ranges after which the comparison stops, in a few seconds. */
+    private static final int MAX_EVALUATIONS = 1_000_000;
+
+    private static final int MAX_NAMED_GROUPS = 5;
+
+    private final PolicyIntent before;
+    private final PolicyIntent after;
+    private final Map<String, NodeGrant> grants = new TreeMap<>();
+    private final Map<String, BitSet> reachableNodes = new HashMap<>();
+    private final Map<String, Integer> nodeIndexes = new HashMap<>();
+    private final Map<Effect, Map<String, List<String>>> clientsByServer = new LinkedHashMap<>();
+    private int evaluations;
+
+    /** A pod before or after the change, with the policies that select it in one direction. */
+    private record Selection(
+            @Nullable PolicyPod pod, List<NetworkPolicy> policies, PolicyEvaluator evaluator) {}
+
+    /** The selections of a group in one direction. */
+    private record Side(Selection before, Selection after, boolean changed) {}
+
+    /**
+     * A group with everything that its comparisons need.
+     *
+     * @param relabelled whether the group may match other peers or named ports after the change
+     */
+    private record Member(
+            Group group,
+            Side egress,
+            Side ingress,
+            boolean relabelled,
+            BitSet nodes,
+            BitSet reachable) {}
+
+    private record Effect(Action action, String ports, String reason) {}
+
+    private PolicyDiffCalculator(PolicyIntent before, PolicyIntent after, View view) {
+        this.before = before;
+        this.after = after;
+        view.grants().values().forEach(each -> grants.put(each.payload().name(), each.payload()));
+        grants.keySet().forEach(node -> nodeIndexes.put(node, nodeIndexes.size()));
+    }
+
+    /**
+     * Compares the current policies with those of the proposed intent.
+     *
+     * @param view the records after the change
+     */
+    static PolicyDiff compare(PolicyIntent current, Intent proposed, View view) {
+        var after = proposed.policies();
+        return current.equals(after) || (current.policies().isEmpty() && after.policies().isEmpty())
+                ? PolicyDiff.NONE
+                : new PolicyDiffCalculator(current, after, view).compare(proposed);
+    }
+
+    private PolicyDiff compare(Intent proposed) {
+        var grouper = new PolicyPeerGrouper(before, proposed, grants);
+        var pods = grouper.podGroups();
+        var old = evaluators(before);
+        var current = evaluators(after);
+        var members =
+                Stream.of(pods, grouper.undeclaredGroups(pods), grouper.addressGroups())
+                        .flatMap(List::stream)
+                        .map(group -> member(group, old, current))
+                        .toList();
+        boolean complete = true;
+        for (var server : members) {
+            for (var client : members) {
+                if (isAffected(client, server)) {
+                    complete &= evaluations < MAX_EVALUATIONS;
+                    if (complete) {
+                        compare(client, server);
+                    }
+                }
+            }
+        }
+        var changes = new ArrayList<ConnectionChange>();
+        clientsByServer.forEach((effect, byServer) -> {
+            var servers = new LinkedHashMap<List<String>, List<String>>();
+            byServer.forEach((server, clients) ->
+                    servers.computeIfAbsent(clients, _ -> new ArrayList<>()).add(server));
+            servers.forEach((clients, names) ->
+                    changes.add(
+                            new ConnectionChange(
+                                    effect.action(), clients, names, effect.ports(), effect.reason())));
+        });
+        changes.sort(Comparator.comparing(change -> change.action() != Action.REMOVE));
+        return new PolicyDiff(changes, notes(members, old, current, complete), complete);
+    }
+
+    /** Returns the evaluator for the pods of each CNI plugin. The switch does not affect Calico. */
+    private static Map<Cni, PolicyEvaluator> evaluators(PolicyIntent intent) {
+        var enabled =
+                new PolicyIntent(
+                        true,
+                        intent.listsAllPods(),
+                        intent.policies(),
+                        intent.namespaces(),
+                        new TreeMap<>());
+        return Map.of(
+                Cni.SELVEDGE, PolicyEvaluator.of(intent),
+                Cni.CALICO, PolicyEvaluator.of(enabled),
+                Cni.FLANNEL, PolicyEvaluator.of(PolicyIntent.DISABLED));
+    }
+
+    private Member member(
+            Group group, Map<Cni, PolicyEvaluator> old, Map<Cni, PolicyEvaluator> current) {
+        var nodes = new BitSet();
+        var reachable = new BitSet();
+        for (var node : group.nodes()) {
+            nodes.set(Objects.requireNonNull(nodeIndexes.get(node)));
+            reachable.or(reachableNodes.computeIfAbsent(node, this::reachableFrom));
+        }
+        var namespace = group.after() == null ? "" : group.after().namespace();
+        return new Member(
+                group,
+                side(group, group.cni(), Direction.EGRESS, old, current),
+                side(group, group.cni(), Direction.INGRESS, old, current),
+                !Objects.equals(group.before(), group.after())
+                        || !Objects.equals(
+                                before.namespaces().get(namespace), after.namespaces().get(namespace)),
+                nodes,
+                reachable);
+    }
+
+    private static Side side(
+            Group group,
+            Cni cni,
+            Direction direction,
+            Map<Cni, PolicyEvaluator> old,
+            Map<Cni, PolicyEvaluator> current) {
+        var first = selection(group.before(), direction, Objects.requireNonNull(old.get(cni)));
+        var second = selection(group.after(), direction, Objects.requireNonNull(current.get(cni)));
+        return new Side(first, second, !first.policies().equals(second.policies()));
+    }
+
+    private static Selection selection(
+            @Nullable PolicyPod pod, Direction direction, PolicyEvaluator all) {
+        if (pod == null) {
+            return new Selection(null, List.of(), all);
+        }
+        var evaluator = all.restrictedTo(pod, direction);
+        return new Selection(pod, evaluator.selecting(pod, direction), evaluator);
+    }
+
+    private BitSet reachableFrom(String node) {
+        var own = Objects.requireNonNull(grants.get(node));
+        var reachable = new BitSet();
+        int index = 0;
+        for (var other : grants.values()) {
+            reachable.set(
+                    index++,
+                    other.name().equals(node)
+                            || (own.isEdge() && other.isEdge()
+                                    ? !Collections.disjoint(own.communities(), other.communities())
+                                    : !own.isIsolatedFrom(other)));
+        }
+        return reachable;
+    }
+
+    @SuppressWarnings("ReferenceEquality") // each group has one instance
+    private static boolean isAffected(Member client, Member server) {
+        return (client.egress().changed()
+                        || server.ingress().changed()
+                        || client.relabelled()
+                        || server.relabelled())
+                && !(client == server && client.group().single())
+                && (client.nodes().isEmpty()
+                        || server.nodes().isEmpty()
+                        || client.reachable().intersects(server.nodes()));
+    }
+
+    private void compare(Member client, Member server) {
+        var policies = new ArrayList<NetworkPolicy>();
+        var ports = new ArrayList<NamedPort>();
+        for (var side : List.of(client.egress(), server.ingress())) {
+            policies.addAll(side.before().policies());
+            policies.addAll(side.after().policies());
+        }
+        for (var selection : List.of(server.ingress().before(), server.ingress().after())) {
+            var pod = selection.pod();
+            if (pod != null && pod.ports() != null) {
+                ports.addAll(pod.ports());
+            }
+        }
+        var spans = PortSpan.split(policies, ports);
+        var byFamily = new TreeMap<String, List<Effect>>();
+        for (var source : client.group().addresses()) {
+            for (var destination : server.group().addresses()) {
+                if (source.isV6() == destination.isV6()) {
+                    byFamily.put(
+                            source.isV6() ? "IPv6" : "IPv4",
+                            effects(client, source, server, destination, spans));
+                }
+            }
+        }
+        boolean differs = byFamily.values().stream().distinct().count() > 1;
+        byFamily.forEach((family, effects) -> {
+            if (differs || family.equals(byFamily.firstKey())) {
+                for (var effect : effects) {
+                    var key =
+                            differs
+                                    ? new Effect(
+                                            effect.action(),
+                                            effect.ports() + " over " + family,
+                                            effect.reason())
+                                    : effect;
+                    clientsByServer
+                            .computeIfAbsent(key, _ -> new LinkedHashMap<>())
+                            .computeIfAbsent(server.group().name(), _ -> new ArrayList<>())
+                            .add(client.group().name());
+                }
+            }
+        });
+    }
+
+    private List<Effect> effects(
+            Member client,
+            IpAddress source,
+            Member server,
+            IpAddress destination,
+            List<PortSpan> spans) {
+        var changed = new LinkedHashMap<Effect, List<PortSpan>>();
+        for (var span : spans) {
+            evaluations++;
+            var old = decide(client.egress().before(), source, server.ingress().before(), destination, span);
+            var current = decide(client.egress().after(), source, server.ingress().after(), destination, span);
+            boolean allowed = allows(current);
+            if (allows(old) != allowed) {
+                // The reason comes from the first direction that denies, before or after the change.
+                int index = (allowed ? old : current).getFirst().allowed() ? 1 : 0;
+                var reason =
+                        PolicyDecisionText.reason(
+                                current.get(index),
+                                index == 0 ? Direction.EGRESS : Direction.INGRESS,
+                                index == 0 ? "the client" : "the server");
+                changed.computeIfAbsent(
+                                new Effect(allowed ? Action.ADD : Action.REMOVE, "", reason),
+                                _ -> new ArrayList<>())
+                        .add(span);
+            }
+        }
+        var effects = new ArrayList<Effect>();
+        changed.forEach((effect, ports) ->
+                effects.add(
+                        new Effect(effect.action(), PortSpan.describe(ports, spans), effect.reason())));
+        return effects;
+    }
+
+    /** Returns the egress decision and the ingress decision. */
+    private static List<PolicyDecision> decide(
+            Selection client,
+            IpAddress source,
+            Selection server,
+            IpAddress destination,
+            PortSpan span) {
+        var connection =
+                new PolicyConnection(
+                        new End(client.pod(), source),
+                        new End(server.pod(), destination),
+                        span.protocol(),
+                        span.first());
+        return List.of(
+                client.evaluator().evaluate(connection, Direction.EGRESS),
+                server.evaluator().evaluate(connection, Direction.INGRESS));
+    }
+
+    private static boolean allows(List<PolicyDecision> decisions) {
+        return decisions.getFirst().allowed() && decisions.getLast().allowed();
+    }
+
+    private List<String> notes(
+            List<Member> members,
+            Map<Cni, PolicyEvaluator> old,
+            Map<Cni, PolicyEvaluator> current,
+            boolean complete) {
+        var notes = new ArrayList<String>();
+        if (!complete) {
+            notes.add(
+                    "the change affects too many groups of pods, so the list of connections is"
+                            + " incomplete: preview fewer policies at a time");
+        }
+        if (!after.enabled()) {
+            notes.add("network policies are disabled in the Fabric, so Selvedge enforces none");
+        }
+        for (var cni : List.of(Cni.FLANNEL, Cni.CALICO)) {
+            // Calico's evaluators show which policies select a pod, even if they are not enforced.
+            var selected =
+                    members.stream()
+                            .map(Member::group)
+                            .filter(group -> group.cni() == cni)
+                            .filter(group ->
+                                    Stream.of(Direction.values())
+                                            .anyMatch(each ->
+                                                    side(group, Cni.CALICO, each, old, current).changed()))
+                            .map(Group::name)
+                            .toList();
+            if (!selected.isEmpty()) {
+                notes.add(
+                        "%s: %s%s"
+                                .formatted(
+                                        cni == Cni.FLANNEL
+                                                ? "the change is not enforced on these cloud pods, because they use Flannel"
+                                                : "Calico, not Selvedge, enforces the change on these cloud pods",
+                                        selected.stream()
+                                                .limit(MAX_NAMED_GROUPS)
+                                                .collect(Collectors.joining("; ")),
+                                        selected.size() > MAX_NAMED_GROUPS ? "; and others" : ""));
+            }
+        }
+        if (clientsByServer.values().stream()
+                .flatMap(byServer -> byServer.values().stream())
+                .flatMap(List::stream)
+                .anyMatch(name -> name.endsWith("(undeclared)"))) {
+            notes.add(
+                    "no Pod manifest declares the pods that are marked as undeclared: other nodes do"
+                            + " not know their labels, so no pod selector allows them there");
+        }
+        return notes;
+    }
+}

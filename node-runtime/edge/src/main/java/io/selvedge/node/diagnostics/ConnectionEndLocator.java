@@ -1,0 +1,245 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.diagnostics;
+
+import io.selvedge.explain.ConnectivityExplainer;
+import io.selvedge.model.Cidr;
+import io.selvedge.model.CloudNetwork;
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.PodIdentity;
+import io.selvedge.model.Subject;
+import io.selvedge.node.diagnostics.DiagnosticsService.QueryException;
+import io.selvedge.node.status.PolicyState;
+import io.selvedge.node.status.StatusRegistry;
+import io.selvedge.node.status.StatusRegistry.ViewAndPlan;
+import io.selvedge.plan.policy.PodResolver;
+import io.selvedge.plan.policy.PolicyPod;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Finds the pod, node or address that a user names as one end of a connection. */
+record ConnectionEndLocator(
+        StatusRegistry statusRegistry,
+        ViewAndPlan state,
+        NodeNameResolver nodeResolver,
+        PodResolver pods) {
+    /**
+     * One end of a connection.
+     *
+     * @param node null outside this cluster, and for a cloud pod whose node is not known here
+     * @param pod null unless the end is a pod of this cluster
+     * @param addresses empty for a node of another cluster
+     */
+    record Located(
+            String name,
+            @Nullable Subject node,
+            @Nullable PolicyPod pod,
+            List<IpAddress> addresses) {}
+
+    /** Returns whether the text has the form {@code namespace/name} and is not a node's subject. */
+    static boolean isPodName(ViewAndPlan state, String text) {
+        return text.contains("/") && ConnectivityExplainer.find(state.view(), text) == null;
+    }
+
+    /**
+     * Returns the end that the text refers to.
+     *
+     * @throws QueryException if there is no such pod or node, or if the text refers to a Service
+     */
+    Located locate(String text) {
+        var address = ConnectivityExplainer.address(text);
+        if (address != null) {
+            return at(address);
+        }
+        if (isPodName(state, text)) {
+            return pod(text);
+        }
+        if (nodeResolver.remote(state, text) != null) {
+            return new Located(text, null, null, List.of());
+        }
+        var node = nodeResolver.node(state, text);
+        var grant = DiagnosticsService.grant(state, node);
+        return new Located(
+                grant.name(),
+                node,
+                null,
+                Stream.concat(
+                                grant.podCidrs().stream().map(Cidr::gateway),
+                                Stream.of(grant.fabricAddress()))
+                        .toList());
+    }
+
+    CloudNetwork cloud() {
+        var settings = state.view().settings();
+        return settings == null ? CloudNetwork.NONE : settings.payload().cloud();
+    }
+
+    private Located at(IpAddress address) {
+        var text = address.toString();
+        var node = ConnectivityExplainer.find(state.view(), text);
+        var settings = state.view().settings();
+        if (node == null && settings != null && !contains(cloud().pods(), address)) {
+            if (contains(settings.payload().serviceCidrs(), address)) {
+                throw isService(text, "NAME");
+            }
+            if (contains(settings.payload().clusterCidrs(), address)
+                    && nodeResolver.remote(state, text) == null) {
+                node = nodeResolver.node(state, text);
+            }
+        }
+        var pod = pods.end(address).pod();
+        var grant = node == null ? null : DiagnosticsService.grant(state, node);
+        boolean foreign =
+                grant == null
+                        ? contains(cloud().pods(), address)
+                        : cloud().usesForeignCni(grant)
+                                && !grant.fabricAddress().equals(address)
+                                && grant.podCidrs().stream()
+                                        .noneMatch(cidr -> cidr.gateway().equals(address));
+        if (foreign && (pod == null || pod.name().isEmpty())) {
+            pod =
+                    declared(each -> each.addresses().contains(address))
+                            .map(Located::pod)
+                            .orElse(PolicyPod.UNKNOWN);
+        }
+        return new Located(
+                pod == null || pod.name().isEmpty() ? text : pod.id(), node, pod, List.of(address));
+    }
+
+    private Located pod(String id) {
+        var addresses = pods.addressesOf(id);
+        if (addresses.isEmpty()) {
+            addresses = reportedAddresses(id);
+        }
+        var declared = declared(each -> each.id().equals(id));
+        if (addresses.isEmpty() && declared.isPresent() && !isAttached(declared.get().node())) {
+            addresses = declared.get().addresses();
+        }
+        if (addresses.isEmpty()) {
+            throw notFound(id, declared.isPresent());
+        }
+        var found = at(addresses.getFirst());
+        var parts = id.split("/", 2);
+        var pod =
+                found.pod() != null && found.pod().id().equals(id)
+                        ? found.pod()
+                        : declared.map(Located::pod)
+                                .orElseGet(() -> new PolicyPod(parts[0], parts[1], null, null));
+        return new Located(id, found.node(), pod, addresses);
+    }
+
+    private boolean isAttached(@Nullable Subject node) {
+        return node != null && statusRegistry.policyState().policies().podAddresses().containsKey(node);
+    }
+
+    /**
+     * Returns the addresses of a pod without an identity: an undeclared pod that its node reports,
+     * or a cloud pod that only a Service lists.
+     */
+    private List<IpAddress> reportedAddresses(String id) {
+        var addresses = new ArrayList<IpAddress>();
+        var policies = statusRegistry.policyState().policies();
+        if (policies.nodePods().values().stream().anyMatch(each -> each.pods().containsKey(id))) {
+            return addresses;
+        }
+        policies.podAddresses()
+                .forEach((node, reported) -> {
+                    var grant = state.view().grant(node);
+                    reported.entries().stream()
+                            .filter(entry -> grant != null && entry.pod().equals(id))
+                            .flatMap(entry -> entry.addresses().stream())
+                            .filter(each ->
+                                    contains(DiagnosticsService.grant(state, node).podCidrs(), each))
+                            .forEach(addresses::add);
+                });
+        if (!addresses.isEmpty()) {
+            return addresses;
+        }
+        var services = statusRegistry.serviceState().services();
+        var parts = id.split("/", 2);
+        return services.namesWithPrefix(parts[0] + "/")
+                .flatMap(name -> Stream.ofNullable(services.get(name)))
+                .flatMap(service -> service.spec().pods().stream())
+                .filter(pod -> pod.name().equals(parts[1]))
+                .flatMap(pod -> Stream.ofNullable(pod.address()))
+                .distinct()
+                .toList();
+    }
+
+    /** Searches the intent, which only a node with the authority has, and then the records. */
+    private Optional<Located> declared(Predicate<PodIdentity> matches) {
+        var intent = statusRegistry.intent();
+        var found = new ArrayList<Located>();
+        if (intent != null) {
+            intent.policies()
+                    .podsByNode()
+                    .forEach((node, listed) ->
+                            listed.values().stream()
+                                    .filter(matches)
+                                    .forEach(pod ->
+                                            found.add(
+                                                    located(
+                                                            ConnectivityExplainer.find(state.view(), node),
+                                                            pod))));
+        }
+        var policies = statusRegistry.policyState().policies();
+        policies.nodePods()
+                .forEach((node, listed) ->
+                        listed.pods().values().stream()
+                                .filter(matches)
+                                .forEach(pod -> found.add(located(node, pod))));
+        var snapshot = policies.snapshot();
+        if (snapshot != null) {
+            snapshot.cloudPods().values().stream()
+                    .filter(matches)
+                    .forEach(pod -> found.add(located(null, pod)));
+        }
+        return found.stream().findFirst();
+    }
+
+    private static Located located(@Nullable Subject node, PodIdentity pod) {
+        return new Located(pod.id(), node, PolicyPod.of(pod), pod.addresses());
+    }
+
+    private QueryException notFound(String id, boolean declared) {
+        if (declared) {
+            return new QueryException(
+                    404, "pod %s has no address: check that it is running".formatted(id));
+        }
+        if (statusRegistry.serviceState().services().get(id) != null) {
+            return isService(id, id);
+        }
+        var mode = statusRegistry.policyState().mode();
+        return new QueryException(
+                404,
+                "pod '%s' not found%s"
+                        .formatted(
+                                id,
+                                statusRegistry.intent() != null
+                                        ? ": check its namespace and name; for a pod in the host"
+                                                + " network, name its node"
+                                        : ("%s: check its namespace and name, give its address, or run"
+                                                        + " the command on a cloud node, which knows all pods")
+                                                .formatted(
+                                                        mode == PolicyState.Mode.ENFORCING
+                                                                ? " on this node"
+                                                                : " (" + mode.description() + ")")));
+    }
+
+    private static QueryException isService(String text, String name) {
+        return new QueryException(
+                400,
+                ("%s is a Service, but network policies apply to pods: name one of its pods,"
+                                + " which 'selvedge service %s' lists, and that pod's port")
+                        .formatted(text, name));
+    }
+
+    private static boolean contains(Collection<Cidr> cidrs, IpAddress address) {
+        return cidrs.stream().anyMatch(cidr -> cidr.contains(address));
+    }
+}

@@ -1,0 +1,238 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.diagnostics;
+
+import io.selvedge.explain.PolicyDecisionText;
+import io.selvedge.explain.PortSpan;
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.NetworkPolicy.Direction;
+import io.selvedge.model.Subject;
+import io.selvedge.node.diagnostics.PolicyCheck.Outcome;
+import io.selvedge.node.status.PolicyState;
+import io.selvedge.node.status.StatusRegistry.ViewAndPlan;
+import io.selvedge.plan.policy.PodResolver;
+import io.selvedge.plan.policy.PolicyConnection;
+import io.selvedge.plan.policy.PolicyConnection.End;
+import io.selvedge.plan.policy.PolicyConnection.Relation;
+import io.selvedge.plan.policy.PolicyDecision;
+import io.selvedge.plan.policy.PolicyEvaluator;
+import io.selvedge.plan.policy.PolicyInputs;
+import io.selvedge.plan.policy.PolicyPod;
+import io.selvedge.plan.service.RunningPod;
+import io.selvedge.replication.trust.View;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** Explains connections with the network policies and pods that the local node knows. */
+final class LocalPolicyExplainer {
+    static final String ENABLE_FIX = "remove SWITCHNAME from the Fabric";
+    static final String WAITING_FIX =
+            "check that the authority is running and up to date, and that the node is connected";
+
+    /** The address of each node's DNS server. */
+    private static final IpAddress NODE_DNS = IpAddress.parse("169.254.25.10");
+
+    private final ViewAndPlan state;
+    private final PolicyState policyState;
+    private final PodResolver resolver;
+
+    LocalPolicyExplainer(ViewAndPlan state, PolicyState policyState) {
+        this.state = state;
+        this.policyState = policyState;
+        var running = new ArrayList<RunningPod>();
+        for (var pod : policyState.attachments()) {
+            var labels = policyState.runtimeLabels().get(pod.id());
+            if (labels != null) {
+                running.add(
+                        new RunningPod(
+                                pod.namespace(),
+                                pod.name(),
+                                pod.addresses(),
+                                labels,
+                                RunningPod.Readiness.UNKNOWN));
+            }
+        }
+        resolver =
+                PodResolver.of(
+                        PolicyInputs.of(
+                                state.plan().self(),
+                                state.view(),
+                                policyState.policies(),
+                                policyState.attachments(),
+                                running));
+    }
+
+    PodResolver resolver() {
+        return resolver;
+    }
+
+    /** Returns what this node does with a connection of one of its own pods. */
+    PolicyCheck explain(PeerRequest.Policy request) {
+        var decided =
+                evaluate(
+                        request,
+                        state.plan().self(),
+                        resolver.end(request.client()),
+                        resolver.end(request.server()));
+        var mode = policyState.mode();
+        var attachment =
+                policyState.attachments().stream()
+                        .filter(each -> each.addresses().contains(request.pod()))
+                        .reduce((_, later) -> later);
+        if (attachment.isPresent()
+                && policyState.closedPorts().contains(attachment.get().hostInterface())) {
+            return decided.asExpected(
+                    Outcome.CLOSED,
+                    "the bridge port of %s is still closed, so all its packets are dropped"
+                            .formatted(attachment.get().id()),
+                    "try again in a few seconds; if the port stays closed, run 'selvedge doctor'");
+        }
+        return switch (mode) {
+            case ENFORCING ->
+                    attachment.isPresent()
+                            ? decided
+                            : new PolicyCheck(
+                                    Outcome.CLOSED,
+                                    "the node has no open bridge port for the address "
+                                            + request.pod(),
+                                    "check that the pod is running and still has this address");
+            case FAILED ->
+                    decided.asExpected(
+                            Outcome.UNKNOWN,
+                            mode.description() + ", so earlier rules may be in effect",
+                            "run 'selvedge doctor' to see the cause");
+            case WAITING -> decided.asExpected(Outcome.UNENFORCED, mode.description(), WAITING_FIX);
+            case CLOSED -> new PolicyCheck(Outcome.CLOSED, mode.description(), WAITING_FIX);
+            case DISABLED ->
+                    new PolicyCheck(
+                            Outcome.UNENFORCED, mode.description(), "to enable them, " + ENABLE_FIX);
+            case NO_PODS -> decided.asExpected(Outcome.UNENFORCED, mode.description(), "");
+        };
+    }
+
+    /**
+     * Evaluates this node's policies for a connection, regardless of whether they are enforced.
+     *
+     * @param node the node of the pod whose policies apply, or null if it is unknown
+     */
+    PolicyCheck evaluate(
+            PeerRequest.Policy request, @Nullable Subject node, End client, End server) {
+        var snapshot = policyState.policies().snapshot();
+        if (snapshot == null || !snapshot.enabled()) {
+            return new PolicyCheck(Outcome.UNKNOWN, "the network policies are not known here", "");
+        }
+        var direction = request.direction();
+        var own = direction == Direction.EGRESS ? client : server;
+        var pod = Objects.requireNonNullElse(own.pod(), PolicyPod.UNKNOWN);
+        var evaluator = PolicyEvaluator.of(snapshot).restrictedTo(pod, direction);
+        var serverPorts = server.pod() == null ? null : server.pod().ports();
+        var spans =
+                request.port() == null
+                        ? PortSpan.split(
+                                evaluator.selecting(pod, direction),
+                                Objects.requireNonNullElse(serverPorts, List.of()))
+                        : List.of(request.port());
+        var relation = relation(request, node);
+        var allowed = new ArrayList<PortSpan>();
+        PolicyDecision decision = new PolicyDecision.NoPolicy();
+        for (var span : spans) {
+            var next =
+                    evaluator.evaluate(
+                            new PolicyConnection(
+                                    client, server, span.protocol(), span.first(), relation),
+                            direction);
+            if (next.allowed()) {
+                allowed.add(span);
+            }
+            decision = decision.allowed() ? next : decision;
+        }
+        var name = name(own);
+        var message = PolicyDecisionText.reason(decision, direction, name);
+        var fix = PolicyDecisionText.fix(decision, direction, name);
+        for (var end : List.of(client, server)) {
+            var unknown = unknownLabels(end);
+            if (unknown != null && (isAssumed(decision) || end.equals(own))) {
+                message += "; %s, so policies treat it restrictively".formatted(unknown);
+                if (isAssumed(decision)) {
+                    fix =
+                            snapshot.listsAllPods()
+                                    ? "wait until the node has the pod's record: " + WAITING_FIX
+                                    : "declare the pod, with its labels and spec.nodeName, in a Pod manifest";
+                }
+            }
+        }
+        boolean partial = !decision.allowed() && !allowed.isEmpty();
+        return new PolicyCheck(
+                partial ? Outcome.PARTIAL : decision.allowed() ? Outcome.ALLOWED : Outcome.DENIED,
+                partial
+                        ? "allowed on %s; otherwise, %s"
+                                .formatted(PortSpan.describe(allowed, spans), message)
+                        : message,
+                fix,
+                PolicyDecisionText.tier(decision),
+                PolicyDecisionText.policies(decision),
+                decision instanceof PolicyDecision.ByRule by ? Long.valueOf(by.index()) : null,
+                Math.max(0, Instant.now().getEpochSecond() - snapshot.publishedAt()));
+    }
+
+    /** Returns whether a policy may drop the pings that a diagnosis sends to a pod. */
+    boolean mayDropPings(PolicyPod pod) {
+        var snapshot = policyState.policies().snapshot();
+        return snapshot != null
+                && !PolicyEvaluator.of(snapshot).selecting(pod, Direction.INGRESS).isEmpty();
+    }
+
+    private Relation relation(PeerRequest.Policy request, @Nullable Subject node) {
+        if (request.client().equals(request.server())) {
+            return Relation.SAME_POD;
+        }
+        if (node == null || !isNodeAddress(state.view(), node, request.peer())) {
+            return Relation.NONE;
+        }
+        return request.direction() == Direction.EGRESS
+                ? Relation.TO_OWN_NODE
+                : Relation.FROM_OWN_NODE;
+    }
+
+    private static boolean isNodeAddress(View view, Subject node, IpAddress address) {
+        var grant = view.grant(node);
+        var endpoint = view.endpoint(node);
+        return address.equals(NODE_DNS)
+                || (endpoint != null && endpoint.payload().addresses().contains(address))
+                || (grant != null
+                        && (grant.payload().fabricAddress().equals(address)
+                                || grant.payload().podCidrs().stream()
+                                        .anyMatch(cidr -> cidr.gateway().equals(address))));
+    }
+
+    private static boolean isAssumed(PolicyDecision decision) {
+        return (decision instanceof PolicyDecision.ByRule by && by.assumed())
+                || (decision instanceof PolicyDecision.Isolated isolated && isolated.assumed());
+    }
+
+    /** Describes what is unknown about a pod, or returns null if everything is known. */
+    private @Nullable String unknownLabels(End end) {
+        var pod = end.pod();
+        var snapshot = policyState.policies().snapshot();
+        if (pod == null || snapshot == null) {
+            return null;
+        }
+        if (pod.labels() == null) {
+            return "the labels of %s are unknown".formatted(name(end));
+        }
+        if (snapshot.listsAllPods() && !snapshot.namespaces().containsKey(pod.namespace())) {
+            return "the labels of the namespace %s are unknown".formatted(pod.namespace());
+        }
+        return pod.ports() == null
+                ? "the named ports of %s are unknown".formatted(name(end))
+                : null;
+    }
+
+    private static String name(End end) {
+        var pod = end.pod();
+        return pod == null || pod.name().isEmpty() ? "the pod at " + end.address() : pod.id();
+    }
+}

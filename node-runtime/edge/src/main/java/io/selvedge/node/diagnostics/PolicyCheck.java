@@ -1,0 +1,107 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.diagnostics;
+
+import io.selvedge.explain.PolicyDecisionText;
+import io.selvedge.model.NetworkPolicy.Direction;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The decision of the network policies at one end of a connection.
+ *
+ * @param fix empty if there is nothing to fix
+ * @param tier empty if no policy decides
+ * @param policies the deciding policy, or the policies that isolate the pod
+ * @param rule the index of the deciding rule, or null
+ * @param ageSeconds the time since the policies were published, or null if none were evaluated
+ */
+record PolicyCheck(
+        Outcome state,
+        String message,
+        String fix,
+        String tier,
+        List<String> policies,
+        @Nullable Long rule,
+        @Nullable Long ageSeconds) {
+    private static final int MAX_POLICIES = 10;
+
+    /** The effect of the policies on a connection, from the least to the most severe. */
+    enum Outcome {
+        ALLOWED,
+        UNENFORCED,
+        /** Only some ports are allowed. This occurs only if no port was given. */
+        PARTIAL,
+        UNKNOWN,
+        /** The pod's bridge port is closed, so the pod has no connectivity at all. */
+        CLOSED,
+        DENIED;
+
+        boolean blocks() {
+            return this == CLOSED || this == DENIED;
+        }
+
+        @Override
+        public String toString() {
+            return name().toLowerCase(Locale.ROOT);
+        }
+    }
+
+    /** Creates a result for which no policy was evaluated. */
+    PolicyCheck(Outcome state, String message, String fix) {
+        this(state, message, fix, "", List.of(), null, null);
+    }
+
+    /**
+     * Parses the reply of another node.
+     *
+     * @throws IllegalArgumentException if the reply has no valid state
+     */
+    static PolicyCheck of(UntrustedReply reply) {
+        return new PolicyCheck(
+                Outcome.valueOf(reply.text("state").toUpperCase(Locale.ROOT)),
+                reply.text("message"),
+                reply.text("fix"),
+                reply.text("tier"),
+                reply.texts("policies").stream().limit(MAX_POLICIES).toList(),
+                reply.count("rule"),
+                reply.count("ageSeconds"));
+    }
+
+    /** Returns a result that reports this decision only as the expected decision. */
+    PolicyCheck asExpected(Outcome actual, String reason, String otherFix) {
+        return new PolicyCheck(
+                actual,
+                ageSeconds == null
+                        ? reason
+                        : "%s; by the policies, the result would be '%s': %s"
+                                .formatted(reason, state, message),
+                otherFix,
+                tier,
+                policies,
+                rule,
+                ageSeconds);
+    }
+
+    PolicyCheck withMessage(String other) {
+        return new PolicyCheck(state, other, fix, tier, policies, rule, ageSeconds);
+    }
+
+    /** Returns the fields of a check in {@code explain.schema.json}. */
+    Map<String, @Nullable Object> fields(Direction direction, String node) {
+        var fields = new LinkedHashMap<String, @Nullable Object>();
+        fields.put("direction", PolicyDecisionText.name(direction));
+        fields.put("node", node);
+        fields.put("state", state.toString());
+        fields.put("message", message);
+        fields.put("fix", fix);
+        fields.put("tier", tier);
+        fields.put("policies", policies);
+        fields.put("rule", rule);
+        fields.put("ageSeconds", ageSeconds);
+        return fields;
+    }
+}

@@ -1,0 +1,145 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.diagnostics;
+
+import io.selvedge.explain.PolicyDecisionText;
+import io.selvedge.model.CloudNetwork;
+import io.selvedge.model.NetworkPolicy;
+import io.selvedge.node.status.PolicyState;
+import io.selvedge.node.status.StatusRegistry;
+import io.selvedge.replication.trust.View;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * The places where network policies are not enforced as written, for {@code selvedge doctor}. There
+ * are no findings while no policy exists. Findings do not change a node's health, so that a node
+ * with an older version does not block a rolling update.
+ */
+record PolicyFindings(List<String> errors, List<String> warnings) {
+    static final String FLANNEL_FIX =
+            "run the pods that need protection on edges, or use Calico or Selvedge as the cloud's"
+                    + " CNI plugin";
+    private static final int MAX_LISTED = 10;
+
+    static PolicyFindings of(
+            StatusRegistry statusRegistry, View view, List<NodeCheckResult> nodes) {
+        var findings = new PolicyFindings(new ArrayList<>(), new ArrayList<>());
+        var intent = statusRegistry.intent();
+        var snapshot = statusRegistry.policyState().policies().snapshot();
+        Collection<NetworkPolicy> policies =
+                intent != null && !intent.policies().policies().isEmpty()
+                        ? intent.policies().policies().values()
+                        : snapshot == null ? List.of() : snapshot.policies().values();
+        if (policies.isEmpty()) {
+            return findings;
+        }
+        if (intent != null && !intent.policies().enabled()) {
+            findings.warnings.add(
+                    "network policies exist (%s), but Selvedge does not enforce them: %s, or delete the policies"
+                            .formatted(
+                                    list(policies.stream().map(NetworkPolicy::id).toList()),
+                                    LocalPolicyExplainer.ENABLE_FIX));
+            return findings;
+        }
+        var settings = view.settings();
+        var cloud = settings == null ? CloudNetwork.NONE : settings.payload().cloud();
+        var attaching =
+                view.grants().values().stream()
+                        .map(grant -> grant.payload())
+                        .filter(grant -> !cloud.usesForeignCni(grant) && !grant.podCidrs().isEmpty())
+                        .map(grant -> grant.name())
+                        .collect(Collectors.toSet());
+        findings.addNodes(
+                nodes,
+                attaching,
+                "",
+                "an older version of Selvedge runs there; upgrade it");
+        for (var mode : List.of(PolicyState.Mode.WAITING, PolicyState.Mode.CLOSED, PolicyState.Mode.DISABLED)) {
+            findings.addNodes(
+                    nodes,
+                    attaching,
+                    state(mode),
+                    "the current policies have not arrived there; "
+                            + LocalPolicyExplainer.WAITING_FIX);
+        }
+        findings.addNodes(
+                nodes,
+                attaching,
+                state(PolicyState.Mode.FAILED),
+                "the rules could not be applied, and earlier rules may be in effect; fix the error"
+                        + " that the node reports");
+        switch (cloud.cni()) {
+            case FLANNEL ->
+                    findings.warnings.add(
+                            "network policies are not enforced on cloud pods, because they use Flannel: "
+                                    + FLANNEL_FIX);
+            case CALICO ->
+                    findings.warnings.add(
+                            "Calico, not Selvedge, enforces network policies on cloud pods: if you use"
+                                    + " ClusterNetworkPolicy, check that your version of Calico supports it");
+            case SELVEDGE -> {}
+        }
+        policies.stream()
+                .sorted(NetworkPolicy.ORDER)
+                .flatMap(policy -> unsupportedPeers(policy).stream())
+                .limit(MAX_LISTED)
+                .forEach(findings.warnings::add);
+        return findings;
+    }
+
+    /** Returns the text by which a node reports its mode to a cloud node. */
+    static String state(PolicyState.Mode mode) {
+        return mode.name().toLowerCase(Locale.ROOT);
+    }
+
+    private void addNodes(
+            List<NodeCheckResult> nodes, Set<String> attaching, String state, String reason) {
+        var names =
+                nodes.stream()
+                        .filter(node -> node.problem() == null && node.policies().equals(state))
+                        .map(NodeCheckResult::node)
+                        .filter(attaching::contains)
+                        .sorted()
+                        .toList();
+        if (!names.isEmpty()) {
+            errors.add("network policies are not enforced on %s: %s".formatted(list(names), reason));
+        }
+    }
+
+    private static List<String> unsupportedPeers(NetworkPolicy policy) {
+        var messages = new ArrayList<String>();
+        policy.rules().forEach((direction, rules) -> {
+            for (int index = 0; index < rules.size(); index++) {
+                var rule = rules.get(index);
+                var fields = PolicyDecisionText.unsupportedPeers(rule);
+                if (!fields.isEmpty()) {
+                    messages.add(
+                            "rule %s[%d] of %s has the unsupported peer %s, so %s: use networks, pods or namespaces instead"
+                                    .formatted(
+                                            PolicyDecisionText.name(direction),
+                                            index,
+                                            PolicyDecisionText.name(policy),
+                                            fields.getFirst(),
+                                            rule.action() == NetworkPolicy.Action.ACCEPT
+                                                    ? "that peer allows nothing"
+                                                    : "the rule denies everything"));
+                }
+            }
+        });
+        return messages;
+    }
+
+    private static String list(List<String> names) {
+        return names.size() <= MAX_LISTED
+                ? String.join(", ", names)
+                : "%s and %d more"
+                        .formatted(
+                                String.join(", ", names.subList(0, MAX_LISTED)),
+                                names.size() - MAX_LISTED);
+    }
+}
