@@ -73,6 +73,11 @@ public final class PolicyEvaluator {
         return decision == null ? new PolicyDecision.NoPolicy() : decision;
     }
 
+    /** Returns a faster evaluator that is valid only for one direction of one pod. */
+    public PolicyEvaluator restrictedTo(PolicyPod pod, Direction direction) {
+        return new PolicyEvaluator(selecting(pod, direction), matcher);
+    }
+
     /** Returns the policies that select, or may select, a pod in one direction, in their order. */
     public List<NetworkPolicy> selecting(PolicyPod pod, Direction direction) {
         return policies.stream()

@@ -67,7 +67,13 @@ final class PolicyPeerGrouper {
             List<IpAddress> addresses,
             Set<String> nodes,
             CloudNetwork.Cni cni,
-            boolean single) {}
+            boolean single) {
+        /** Adds the representative pod to the name, to distinguish groups with the same labels. */
+        Group withExample() {
+            var example = name + " such as " + Objects.requireNonNull(after).name();
+            return new Group(example, before, after, addresses, nodes, cni, single);
+        }
+    }
 
     private record Placed(String node, PodIdentity pod) {}
 
@@ -133,6 +139,7 @@ final class PolicyPeerGrouper {
                             matches(pod.labels()),
                             pod.ports(),
                             addresses.stream().map(this::networks).toList(),
+                            grant == null ? null : reach(grant),
                             cni);
             members.computeIfAbsent(key, _ -> new ArrayList<>())
                     .add(
@@ -145,7 +152,11 @@ final class PolicyPeerGrouper {
                                     cni,
                                     true));
         });
-        return members.values().stream().map(this::merge).toList();
+        var groups = members.values().stream().map(this::merge).toList();
+        var counts = groups.stream().collect(Collectors.groupingBy(Group::name, Collectors.counting()));
+        return groups.stream()
+                .map(group -> counts.getOrDefault(group.name(), 0L) > 1 ? group.withExample() : group)
+                .toList();
     }
 
     /**
@@ -238,6 +249,11 @@ final class PolicyPeerGrouper {
                 nodes,
                 first.cni(),
                 false);
+    }
+
+    /** Returns a key that is equal for nodes with the same access to other nodes. */
+    private static List<?> reach(NodeGrant grant) {
+        return List.of(grant.isEdge(), grant.access().denied(), grant.communities());
     }
 
     /** Returns the pod selectors that match the labels, by their position. */

@@ -15,13 +15,20 @@ import io.selvedge.dryrun.DryRunResult.ResourceChange;
 import io.selvedge.dryrun.DryRunResult.TunnelChange;
 import io.selvedge.model.AuthorityConstraints;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Intent.CommunityIntent;
 import io.selvedge.model.Intent.FabricIntent;
 import io.selvedge.model.Intent.NodeIntent;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.LabelSelector;
+import io.selvedge.model.NetworkPolicy;
 import io.selvedge.model.Payload.TrustBundle;
+import io.selvedge.model.PodIdentity;
+import io.selvedge.model.PodSelector;
+import io.selvedge.model.PolicyIntent;
 import io.selvedge.model.Role;
+import io.selvedge.model.TransportProtocol;
 import io.selvedge.pki.IkeKeys;
 import io.selvedge.pki.RecordKeyPair;
 import io.selvedge.plan.HostNetworkSettings;
@@ -29,12 +36,15 @@ import io.selvedge.plan.Plan;
 import io.selvedge.plan.Planner;
 import io.selvedge.replication.record.RecordSigner;
 import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.record.SignedRecords;
 import io.selvedge.replication.trust.View;
 import java.lang.management.ManagementFactory;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.SplittableRandom;
@@ -42,11 +52,15 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 /** Checks that a dry run predicts the changes that applying the new desired state causes. */
 class DryRunTest {
     private static final SecureRandom RANDOM = new SecureRandom();
     private static final String CLUSTER = "beijing";
+    private static final NetworkPolicy.Peer WEB = new NetworkPolicy.Peer.Pods(app("web"));
+    private static final SortedMap<String, SortedMap<String, String>> SHOP =
+            new TreeMap<>(Map.of("shop", new TreeMap<>()));
     private static final HostNetworkSettings HOST =
             new HostNetworkSettings(
                     "ipsec0",
@@ -222,6 +236,156 @@ class DryRunTest {
                 .forEach((node, grant) ->
                         plans.put(grant.payload().name(), keys(Planner.plan(node, view, HOST))));
         return plans;
+    }
+
+    @Test
+    void predictsBlockedAndAllowedConnectionsWithinCommunities() throws Exception {
+        var open = shop(true, "web");
+        var isolated = shop(true, "web", dbPolicy(WEB));
+
+        // The pod shop/remote is not listed, because its node shares no Community with the server.
+        assertThat(connections(open, isolated))
+                .containsExactlyInAnyOrder(
+                        "- [shop/{app=web} (2 pods)] to [shop/db] on all ports except 5432/tcp",
+                        "- [shop/batch, other addresses] to [shop/db] on all ports");
+        assertThat(connections(isolated, open)).hasSize(2).allMatch(each -> each.startsWith("+"));
+        assertThat(connections(isolated, isolated)).isEmpty();
+        assertThat(forecast(open, isolated).policies().changes())
+                .allMatch(change -> change.reason().contains("NetworkPolicy shop/db"));
+    }
+
+    @Test
+    void predictsEffectOfLabelsAndOfSwitch() throws Exception {
+        var isolated = shop(true, "web", dbPolicy(WEB));
+
+        assertThat(connections(isolated, shop(true, "old", dbPolicy(WEB))))
+                .containsExactly("- [shop/{app=old} (2 pods)] to [shop/db] on 5432/tcp");
+        var disabled = shop(false, "web", dbPolicy(WEB));
+        assertThat(connections(isolated, disabled)).isEqualTo(connections(isolated, shop(true, "web")));
+        assertThat(forecast(isolated, disabled).policies().notes()).singleElement().asString().contains("disabled");
+    }
+
+    @Test
+    void predictsEffectOnAddressesOutsideCluster() throws Exception {
+        var office =
+                new NetworkPolicy.Peer.Network(
+                        Cidr.parse("192.0.2.0/24"), new TreeSet<>(Set.of(Cidr.parse("192.0.2.0/25"))));
+
+        assertThat(connections(shop(true, "web", dbPolicy(WEB)), shop(true, "web", dbPolicy(WEB, office))))
+                .containsExactly("+ [the rest of 192.0.2.0/24] to [shop/db] on 5432/tcp");
+    }
+
+    @Test
+    void predictsEffectOnUndeclaredPods() throws Exception {
+        var policies = new TreeMap<>(Map.of("shop/db", dbPolicy(WEB)));
+        var proposed = new PolicyIntent(true, false, policies, new TreeMap<>(), new TreeMap<>());
+
+        assertThat(connections(intent(), intent().withPolicies(proposed)))
+                .contains(
+                        "- [shop/{app=web} (undeclared)] to [shop/{app=db} (undeclared)] on all ports except 5432/tcp");
+    }
+
+    @Test
+    void notesThatFlannelEnforcesNothing() throws Exception {
+        var isolated = shop(true, "web", dbPolicy(WEB));
+        var pods = new TreeMap<>(isolated.policies().podsByNode());
+        pods.put("n0", Objects.requireNonNull(pods.remove("n2")));
+        var old = isolated.fabric();
+        var flannel = new CloudNetwork(CloudNetwork.Cni.FLANNEL, new TreeSet<>(), new TreeMap<>());
+        var fabric =
+                new FabricIntent(
+                        CLUSTER, old.clusterCidrs(), old.serviceCidrs(), old.connectors(), old.podPools(), null, flannel, null);
+        var proposed =
+                new Intent(fabric, nodes, communities)
+                        .withPolicies(
+                                new PolicyIntent(true, true, isolated.policies().policies(), isolated.policies().namespaces(), pods));
+
+        var diff =
+                PolicyDiffCalculator.compare(
+                        PolicyIntent.EMPTY, proposed, View.of(SignedRecords.decoded(records()), root.key()));
+
+        assertThat(diff.changes()).isEmpty();
+        assertThat(diff.notes()).singleElement().asString().contains("Flannel: shop/db");
+    }
+
+    @Test
+    @Timeout(60)
+    void groupsThousandsOfPods() throws Exception {
+        var pods = new TreeMap<String, PodIdentity>();
+        var policies = new TreeMap<String, NetworkPolicy>();
+        for (int i = 0; i < 5_000; i++) {
+            var pod = pod("p" + i, "a" + i % 1_000);
+            pods.put(pod.id(), pod);
+        }
+        for (int i = 0; i < 1_000; i++) {
+            var policy = policy("a" + i, new NetworkPolicy.Peer.Pods(app("a" + (i + 1) % 1_000)));
+            policies.put(policy.id(), policy);
+        }
+        var byNode = new TreeMap<String, SortedMap<String, PodIdentity>>(Map.of("n1", pods));
+        var before = intent().withPolicies(new PolicyIntent(true, true, policies, SHOP, byNode));
+        policies.put("shop/a0", policy("a0", new NetworkPolicy.Peer.Pods(app("a2"))));
+        var after = intent().withPolicies(new PolicyIntent(true, true, policies, SHOP, byNode));
+
+        assertThat(connections(before, after))
+                .containsExactly(
+                        "- [shop/{app=a1} (5 pods)] to [shop/{app=a0} (5 pods)] on 5432/tcp",
+                        "+ [shop/{app=a2} (5 pods)] to [shop/{app=a0} (5 pods)] on 5432/tcp");
+        var all = forecast(intent(), after).policies();
+        assertThat(all.complete()).isFalse();
+        assertThat(all.notes()).singleElement().asString().contains("incomplete");
+    }
+
+    private List<String> connections(Intent now, Intent then) throws Exception {
+        return forecast(now, then).policies().changes().stream()
+                .map(change ->
+                        "%s %s to %s on %s"
+                                .formatted(
+                                        change.action().sign(),
+                                        change.clients(),
+                                        change.servers(),
+                                        change.ports()))
+                .toList();
+    }
+
+    /** Returns an intent with three clients on n1, a database on n2, and a client on n3. */
+    private Intent shop(boolean enabled, String webLabel, NetworkPolicy... policies) {
+        var byId = new TreeMap<String, NetworkPolicy>();
+        List.of(policies).forEach(policy -> byId.put(policy.id(), policy));
+        var byNode = new TreeMap<String, SortedMap<String, PodIdentity>>();
+        Map.of(
+                        pod("web-0", webLabel), "n1",
+                        pod("web-1", webLabel), "n1",
+                        pod("batch", "batch"), "n1",
+                        pod("db", "db"), "n2")
+                .forEach((pod, node) ->
+                        byNode.computeIfAbsent(node, _ -> new TreeMap<>()).put(pod.id(), pod));
+        var remote = new PodIdentity("shop", "remote", "", new TreeMap<>(), List.of(), List.of());
+        byNode.put("n3", new TreeMap<>(Map.of(remote.id(), remote)));
+        return intent().withPolicies(new PolicyIntent(enabled, true, byId, SHOP, byNode));
+    }
+
+    private static PodIdentity pod(String name, String app) {
+        return new PodIdentity("shop", name, "", new TreeMap<>(Map.of("app", app)), List.of(), List.of());
+    }
+
+    private static PodSelector app(String name) {
+        return PodSelector.inNamespace("shop", LabelSelector.of(Map.of("app", name)));
+    }
+
+    private static NetworkPolicy dbPolicy(NetworkPolicy.Peer... clients) {
+        return policy("db", clients);
+    }
+
+    private static NetworkPolicy policy(String app, NetworkPolicy.Peer... clients) {
+        var port = new NetworkPolicy.Port.Range(TransportProtocol.TCP, 5432, 5432);
+        var rule = new NetworkPolicy.Rule("", NetworkPolicy.Action.ACCEPT, List.of(clients), List.of(port));
+        return new NetworkPolicy(
+                NetworkPolicy.Tier.NAMESPACE,
+                "shop",
+                app,
+                0,
+                app(app),
+                new TreeMap<>(Map.of(NetworkPolicy.Direction.INGRESS, List.of(rule))));
     }
 
     private static Set<String> keys(Plan plan) {

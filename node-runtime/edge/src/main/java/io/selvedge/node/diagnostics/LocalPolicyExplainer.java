@@ -28,7 +28,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Explains connections with the network policies and pods that the local node knows. */
 final class LocalPolicyExplainer {
-    static final String ENABLE_FIX = "remove SWITCHNAME from the Fabric";
     static final String WAITING_FIX =
             "check that the authority is running and up to date, and that the node is connected";
 
@@ -108,7 +107,7 @@ final class LocalPolicyExplainer {
             case CLOSED -> new PolicyCheck(Outcome.CLOSED, mode.description(), WAITING_FIX);
             case DISABLED ->
                     new PolicyCheck(
-                            Outcome.UNENFORCED, mode.description(), "to enable them, " + ENABLE_FIX);
+                            Outcome.UNENFORCED, mode.description(), "set spec.networkPolicy.enabled to true in the Fabric");
             case NO_PODS -> decided.asExpected(Outcome.UNENFORCED, mode.description(), "");
         };
     }

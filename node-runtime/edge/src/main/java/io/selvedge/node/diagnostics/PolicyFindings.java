@@ -35,15 +35,8 @@ record PolicyFindings(List<String> errors, List<String> warnings) {
                 intent != null && !intent.policies().policies().isEmpty()
                         ? intent.policies().policies().values()
                         : snapshot == null ? List.of() : snapshot.policies().values();
-        if (policies.isEmpty()) {
-            return findings;
-        }
-        if (intent != null && !intent.policies().enabled()) {
-            findings.warnings.add(
-                    "network policies exist (%s), but Selvedge does not enforce them: %s, or delete the policies"
-                            .formatted(
-                                    list(policies.stream().map(NetworkPolicy::id).toList()),
-                                    LocalPolicyExplainer.ENABLE_FIX));
+        // A node that has the intent reports the switch and unsupported peers as manifest problems.
+        if (policies.isEmpty() || (intent != null && !intent.policies().enabled())) {
             return findings;
         }
         var settings = view.settings();
@@ -84,11 +77,13 @@ record PolicyFindings(List<String> errors, List<String> warnings) {
                                     + " ClusterNetworkPolicy, check that your version of Calico supports it");
             case SELVEDGE -> {}
         }
-        policies.stream()
-                .sorted(NetworkPolicy.ORDER)
-                .flatMap(policy -> unsupportedPeers(policy).stream())
-                .limit(MAX_LISTED)
-                .forEach(findings.warnings::add);
+        if (intent == null) {
+            policies.stream()
+                    .sorted(NetworkPolicy.ORDER)
+                    .flatMap(policy -> unsupportedPeers(policy).stream())
+                    .limit(MAX_LISTED)
+                    .forEach(findings.errors::add);
+        }
         return findings;
     }
 

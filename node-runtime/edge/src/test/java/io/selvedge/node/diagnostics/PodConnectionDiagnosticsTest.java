@@ -1,0 +1,322 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.diagnostics;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.selvedge.cli.node.DoctorCommand;
+import io.selvedge.cli.node.ExplainCommand;
+import io.selvedge.cli.node.WhyNotCommand;
+import io.selvedge.cli.support.CommandException;
+import io.selvedge.cli.support.FabricQueryClient;
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.LabelSelector;
+import io.selvedge.model.NetworkPolicy;
+import io.selvedge.model.NetworkPolicy.Action;
+import io.selvedge.model.NetworkPolicy.Direction;
+import io.selvedge.model.NetworkPolicy.Peer;
+import io.selvedge.model.NetworkPolicy.Port;
+import io.selvedge.model.NetworkPolicy.Rule;
+import io.selvedge.model.NetworkPolicy.Tier;
+import io.selvedge.model.NodePods;
+import io.selvedge.model.PodIdentity;
+import io.selvedge.model.PodSelector;
+import io.selvedge.model.Subject;
+import io.selvedge.model.TransportProtocol;
+import io.selvedge.node.status.PolicyState;
+import io.selvedge.node.status.PolicyState.Mode;
+import io.selvedge.node.status.StatusRegistry;
+import io.selvedge.node.testing.JsonSchemas;
+import io.selvedge.node.testing.SmallFabric;
+import io.selvedge.plan.policy.PodAttachment;
+import io.selvedge.replication.policy.TrustedPolicies;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.SequencedMap;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeoutException;
+import java.util.function.BinaryOperator;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import picocli.CommandLine;
+
+/** Tests the network policy results of {@code why-not} and {@code doctor}, from the command on. */
+class PodConnectionDiagnosticsTest {
+    private static final SmallFabric FABRIC = new SmallFabric("127.0.87.0/24", 3);
+    private static final Rule WEB_TO_SQL =
+            new Rule(
+                    "",
+                    Action.ACCEPT,
+                    List.of(new Peer.Pods(app("web"))),
+                    List.of(new Port.Named(TransportProtocol.TCP, "sql")));
+    private static final Map<Integer, List<PodIdentity>> PODS =
+            Map.of(
+                    1, List.of(pod("web", "10.244.1.5"), pod("batch", "10.244.1.6")),
+                    2, List.of(pod("db", "10.244.2.5"), pod("cache", "10.244.2.6")));
+
+    private final Map<String, NetworkPolicy> policies = new HashMap<>();
+    private final Map<Integer, Mode> modes = new HashMap<>();
+    private final Set<String> closedPorts = new HashSet<>();
+    private final Set<Integer> withoutPeerPods = new HashSet<>();
+
+    /** Replaces the reply of node 2, given the query and the real reply. */
+    private BinaryOperator<String> serverReply = (_, reply) -> reply;
+
+    PodConnectionDiagnosticsTest() {
+        add(Tier.NAMESPACE, "db", "db", Direction.INGRESS, WEB_TO_SQL);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0", "1", "2"})
+    void namesDecidingRuleFromCloudAndFromEitherEdge(int node) {
+        assertThat(whyNot(node, "shop/web shop/db --port sql"))
+                .contains(
+                        "no network policy blocks the connection from shop/web to shop/db on 5432/tcp",
+                        "egress on node1: allowed",
+                        "ingress on node2: allowed: rule ingress[0] of NetworkPolicy shop/db matches"
+                                + " (policies published 10 min ago)")
+                .endsWith("exit 0");
+        assertThat(whyNot(node, "shop/batch shop/db:5432"))
+                .contains(
+                        "ingress on node2: denied: shop/db is isolated for ingress by NetworkPolicy shop/db",
+                        "add an ingress rule",
+                        "no failed check was found on the path between node1 and node2")
+                .endsWith("exit 1");
+        assertThat(whyNot(node, "shop/web shop/db --port 5432/udp")).endsWith("exit 1");
+    }
+
+    @Test
+    void namesTierOfClusterPolicyForAddressOutsideCluster() {
+        add(Tier.ADMIN, "lock", "web", Direction.EGRESS, new Rule("all", Action.DENY, List.of(), List.of()));
+
+        assertThat(whyNot(1, "shop/web 192.0.2.1:443"))
+                .contains("rule egress[0] (all) of ClusterNetworkPolicy lock (Admin tier, priority 0)")
+                .doesNotContain("ingress on", "path")
+                .endsWith("exit 1");
+    }
+
+    @Test
+    void explainsPodsOfOneNodeAndExemptsTheirNode() {
+        assertThat(whyNot(0, "shop/cache shop/db:5432")).contains("denied").endsWith("exit 1");
+        assertThat(whyNot(0, "node2 shop/db:1")).contains("its own pods").endsWith("exit 0");
+        assertThat(whyNot(0, "node1 shop/db:1")).endsWith("exit 1");
+        assertThat(whyNot(0, "shop/db shop/db:1")).contains("reach itself").endsWith("exit 0");
+    }
+
+    @Test
+    void checksAllPortsForPlainAddresses() {
+        assertThat(whyNot(0, "10.244.1.5 10.244.2.5"))
+                .contains("partial: allowed on 5432/tcp; otherwise")
+                .endsWith("exit 0");
+        assertThat(whyNot(0, "10.244.1.6 10.244.2.5")).contains("deny connections").endsWith("exit 1");
+        assertThat(whyNot(0, "node1 node2")).doesNotContain("polic");
+    }
+
+    @Test
+    void reportsViewOfEnforcingNode() {
+        withoutPeerPods.add(2);
+        assertThat(whyNot(0, "shop/web shop/db:sql"))
+                .contains("denied", "the labels of the pod at 10.244.1.5 are unknown", "Pod manifest");
+
+        withoutPeerPods.clear();
+        closedPorts.add("veth-db");
+        assertThat(whyNot(0, "shop/web shop/db:sql")).contains("node2: closed").endsWith("exit 1");
+
+        closedPorts.clear();
+        modes.put(2, Mode.WAITING);
+        assertThat(whyNot(0, "shop/batch shop/db:sql"))
+                .contains("node2: unenforced")
+                .endsWith("exit 0");
+    }
+
+    @Test
+    void distinguishesUnresponsiveNodeFromOlderVersion() {
+        serverReply = (_, _) -> "";
+        assertThat(whyNot(1, "shop/batch shop/db:sql"))
+                .contains("unknown: node2 is not responding", "the result would be 'denied'")
+                .endsWith("exit 3");
+
+        serverReply = (query, reply) -> query.startsWith("policy") ? "" : reply;
+        assertThat(whyNot(1, "shop/batch shop/db:sql")).contains("older version").endsWith("exit 3");
+    }
+
+    @Test
+    void removesControlCharactersFromReply() {
+        serverReply = (_, reply) -> reply.replace("matches", "\\u001b[2J");
+        assertThat(whyNot(0, "shop/web shop/db:sql")).contains(" [2J").doesNotContain("\u001b");
+    }
+
+    @Test
+    void answersEdgeOnlyAboutItsOwnPods() {
+        var query = "policy INGRESS 10.244.1.5 [10.244.2.5]:80/tcp";
+        assertThat(node(2).answerRemote(FABRIC.address(1), query)).contains("denied");
+        assertThat(node(2).answerRemote(FABRIC.address(3), query)).isEmpty();
+        assertThat(whyNot(3, "shop/web shop/db:sql")).contains("run the command on a cloud node");
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "shop/web shop/none:80 | pod 'shop/none' not found",
+                "shop/web shop/db | the server's port is missing",
+                "shop/web shop/db --port 80/icmp | invalid protocol 'icmp'",
+                "shop/web shop/db:65536 | invalid port '65536'",
+                "shop/web shop/db:80 --port 81 | the port is given twice",
+                "shop/web shop/db:http | no known container port named 'http'",
+                "shop/web:80 shop/db:80 | give only the server's port",
+                "shop/web fd00::1 --port 80 | same IP family"
+            })
+    void rejectsInvalidInput(String arguments, String message) {
+        assertThat(whyNot(0, arguments)).startsWith("error: ").contains(message);
+    }
+
+    @Test
+    void printsPoliciesInExplainAndInJson() {
+        assertThat(run(new ExplainCommand(client(0)), "shop/web", "shop/db:sql"))
+                .contains("node1 to node2", "rule ingress[0]");
+        for (var from : List.of("shop/web", "shop/cache")) {
+            var json = whyNot(0, from + " shop/db:sql -o json").replaceFirst("exit \\d$", "");
+            assertThat(JsonSchemas.violations("explain.schema.json", json)).isEmpty();
+        }
+    }
+
+    @Test
+    void doctorReportsNodesThatDoNotEnforceOnlyIfPoliciesExist() {
+        serverReply = (_, reply) -> reply.replace("\"policies\"", "\"ignored\"");
+        modes.put(1, Mode.FAILED);
+        modes.put(3, Mode.WAITING);
+        var unsupported = List.<Peer>of(new Peer.Unsupported("domainNames"));
+        add(Tier.ADMIN, "dns", "web", Direction.EGRESS, new Rule("", Action.DENY, unsupported, List.of()));
+
+        assertThat(run(new DoctorCommand(client(0))))
+                .contains(
+                        "! network policies are not enforced on node1: the rules could not be applied",
+                        "! network policies are not enforced on node2: an older version",
+                        "! network policies are not enforced on node3: the current policies have not",
+                        "unsupported peer domainNames, so the rule denies everything");
+
+        policies.clear();
+        assertThat(run(new DoctorCommand(client(0)))).doesNotContain("polic");
+    }
+
+    private void add(Tier tier, String name, String app, Direction direction, Rule rule) {
+        var policy =
+                new NetworkPolicy(
+                        tier,
+                        tier == Tier.NAMESPACE ? "shop" : "",
+                        name,
+                        0,
+                        app(app),
+                        new TreeMap<>(Map.of(direction, List.of(rule))));
+        policies.put(policy.id(), policy);
+    }
+
+    private static PodSelector app(String name) {
+        return PodSelector.inNamespace("shop", LabelSelector.of(Map.of("app", name)));
+    }
+
+    private static PodIdentity pod(String name, String address) {
+        return new PodIdentity(
+                "shop",
+                name,
+                "",
+                new TreeMap<>(Map.of("app", name)),
+                List.of(new PodIdentity.NamedPort("sql", TransportProtocol.TCP, 5432)),
+                List.of(IpAddress.parse(address)));
+    }
+
+    private String whyNot(int node, String arguments) {
+        return run(new WhyNotCommand(client(node)), arguments.split(" "));
+    }
+
+    private static String run(Object command, String... arguments) {
+        var out = new StringWriter();
+        int code =
+                new CommandLine(command)
+                        .setOut(new PrintWriter(out))
+                        .setExecutionExceptionHandler((failure, _, _) -> {
+                            assertThat(failure).isInstanceOf(CommandException.class);
+                            out.append("error: ").append(failure.getMessage());
+                            return -1;
+                        })
+                        .execute(arguments);
+        return out + "exit " + code;
+    }
+
+    /** Forwards the queries of a command to a node, without the deadline for quick results. */
+    @CommandLine.Command
+    private record Client(DiagnosticsService node) implements FabricQueryClient {
+        @Override
+        public Map<?, ?> query(String name, SequencedMap<String, String> parameters) {
+            parameters.remove("within");
+            var words = new ArrayList<>(parameters.values());
+            words.addFirst(name);
+            var reply = UntrustedReply.parse(Objects.requireNonNull(node.answer(words)));
+            return FabricQueryClient.body(
+                    reply.number("status"),
+                    (Map<?, ?>) Objects.requireNonNull(reply.fields().get("body")));
+        }
+    }
+
+    private Client client(int node) {
+        return new Client(node(node));
+    }
+
+    private DiagnosticsService node(int node) {
+        var status = new StatusRegistry();
+        status.publish(new StatusRegistry.ViewAndPlan(FABRIC.view(), FABRIC.plan(node)));
+        status.publish(policyState(node));
+        return new DiagnosticsService(
+                status,
+                new ChangeLog(System::nanoTime),
+                (to, query, _) -> {
+                    int other = to.bytes().toArray()[3] - 10;
+                    var reply = node(other).answerRemote(FABRIC.address(node), query);
+                    reply = other == 2 ? serverReply.apply(query, reply) : reply;
+                    return reply.isEmpty()
+                            ? CompletableFuture.failedStage(new TimeoutException("no reply"))
+                            : CompletableFuture.completedStage(reply);
+                },
+                // The policy drops pings to the database pod.
+                (_, to, _) -> List.of(to.toString().equals("10.244.2.5") ? -1.0 : 1.0),
+                _ -> Optional.empty(),
+                List::of);
+    }
+
+    private PolicyState policyState(int node) {
+        var nodePods = new HashMap<Subject, NodePods>();
+        PODS.forEach((index, pods) -> {
+            var byId = new TreeMap<String, PodIdentity>();
+            pods.forEach(pod -> byId.put(pod.id(), pod));
+            if (index == node || !withoutPeerPods.contains(node)) {
+                nodePods.put(SmallFabric.subject(index), new NodePods(byId));
+            }
+        });
+        long publishedAt = Instant.now().getEpochSecond() - 600;
+        var snapshot =
+                new TrustedPolicies.Snapshot(true, false, publishedAt, policies, Map.of(), Map.of());
+        return new PolicyState(
+                modes.getOrDefault(node, Mode.ENFORCING),
+                new TrustedPolicies(snapshot, false, nodePods, Map.of()),
+                PODS.getOrDefault(node, List.of()).stream()
+                        .map(pod ->
+                                new PodAttachment(
+                                        "veth-" + pod.name(), "shop", pod.name(), "", pod.addresses()))
+                        .toList(),
+                closedPorts,
+                Map.of(),
+                0);
+    }
+}
