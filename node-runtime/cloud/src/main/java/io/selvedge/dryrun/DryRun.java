@@ -57,7 +57,8 @@ public final class DryRun {
                 PolicyDiffCalculator.compare(
                         current == null ? PolicyIntent.EMPTY : current.policies(),
                         proposed,
-                        after.view());
+                        after.view(),
+                        PolicyDiffCalculator.MAX_EVALUATIONS);
         return new PlanDiffCalculator(before.view(), after.view(), hostConfigs)
                 .forecast(unenrolled, problems, policies);
     }

@@ -42,7 +42,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class PolicyDiffCalculator {
     /** The number of evaluated port ranges after which the comparison stops, in a few seconds. */
-    private static final int MAX_EVALUATIONS = 1_000_000;
+    static final int MAX_EVALUATIONS = 400_000;
 
     private static final int MAX_NAMED_GROUPS = 5;
 
@@ -87,15 +87,16 @@ final class PolicyDiffCalculator {
      * Compares the current policies with those of the proposed intent.
      *
      * @param view the records after the change
+     * @param limit the number of evaluations after which the result is returned as incomplete
      */
-    static PolicyDiff compare(PolicyIntent current, Intent proposed, View view) {
+    static PolicyDiff compare(PolicyIntent current, Intent proposed, View view, int limit) {
         var after = proposed.policies();
         return current.equals(after) || (current.policies().isEmpty() && after.policies().isEmpty())
                 ? PolicyDiff.NONE
-                : new PolicyDiffCalculator(current, after, view).compare(proposed);
+                : new PolicyDiffCalculator(current, after, view).compare(proposed, limit);
     }
 
-    private PolicyDiff compare(Intent proposed) {
+    private PolicyDiff compare(Intent proposed, int limit) {
         var grouper = new PolicyPeerGrouper(before, proposed, grants);
         var pods = grouper.podGroups();
         var old = evaluators(before);
@@ -109,7 +110,7 @@ final class PolicyDiffCalculator {
         for (var server : members) {
             for (var client : members) {
                 if (isAffected(client, server)) {
-                    complete &= evaluations < MAX_EVALUATIONS;
+                    complete &= evaluations < limit;
                     if (complete) {
                         compare(client, server);
                     }

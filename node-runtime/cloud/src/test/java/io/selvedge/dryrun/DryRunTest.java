@@ -302,7 +302,7 @@ class DryRunTest {
 
         var diff =
                 PolicyDiffCalculator.compare(
-                        PolicyIntent.EMPTY, proposed, View.of(SignedRecords.decoded(records()), root.key()));
+                        PolicyIntent.EMPTY, proposed, View.of(SignedRecords.decoded(records()), root.key()), 1_000);
 
         assertThat(diff.changes()).isEmpty();
         assertThat(diff.notes()).singleElement().asString().contains("Flannel: shop/db");
@@ -330,7 +330,8 @@ class DryRunTest {
                 .containsExactly(
                         "- [shop/{app=a1} (5 pods)] to [shop/{app=a0} (5 pods)] on 5432/tcp",
                         "+ [shop/{app=a2} (5 pods)] to [shop/{app=a0} (5 pods)] on 5432/tcp");
-        var all = forecast(intent(), after).policies();
+        var view = View.of(SignedRecords.decoded(records()), root.key());
+        var all = PolicyDiffCalculator.compare(PolicyIntent.EMPTY, after, view, 1_000);
         assertThat(all.complete()).isFalse();
         assertThat(all.notes()).singleElement().asString().contains("incomplete");
     }

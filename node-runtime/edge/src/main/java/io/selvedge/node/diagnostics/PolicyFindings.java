@@ -4,6 +4,7 @@ package io.selvedge.node.diagnostics;
 
 import io.selvedge.explain.PolicyDecisionText;
 import io.selvedge.model.CloudNetwork;
+import io.selvedge.model.EnumNames;
 import io.selvedge.model.NetworkPolicy;
 import io.selvedge.node.status.PolicyState;
 import io.selvedge.node.status.StatusRegistry;
@@ -11,7 +12,6 @@ import io.selvedge.replication.trust.View;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
-import java.util.Locale;
 import java.util.Set;
 import java.util.stream.Collectors;
 
@@ -56,14 +56,14 @@ record PolicyFindings(List<String> errors, List<String> warnings) {
             findings.addNodes(
                     nodes,
                     attaching,
-                    state(mode),
+                    EnumNames.kebab(mode),
                     "the current policies have not arrived there; "
                             + LocalPolicyExplainer.WAITING_FIX);
         }
         findings.addNodes(
                 nodes,
                 attaching,
-                state(PolicyState.Mode.FAILED),
+                EnumNames.kebab(PolicyState.Mode.FAILED),
                 "the rules could not be applied, and earlier rules may be in effect; fix the error"
                         + " that the node reports");
         switch (cloud.cni()) {
@@ -87,16 +87,17 @@ record PolicyFindings(List<String> errors, List<String> warnings) {
         return findings;
     }
 
-    /** Returns the text by which a node reports its mode to a cloud node. */
-    static String state(PolicyState.Mode mode) {
-        return mode.name().toLowerCase(Locale.ROOT);
+    /** Returns the mode that a node reports, or an empty string for an earlier release. */
+    private static String state(NodeCheckResult node) {
+        var summary = node.networkPolicy();
+        return summary == null ? "" : summary.state();
     }
 
     private void addNodes(
             List<NodeCheckResult> nodes, Set<String> attaching, String state, String reason) {
         var names =
                 nodes.stream()
-                        .filter(node -> node.problem() == null && node.policies().equals(state))
+                        .filter(node -> node.problem() == null && state(node).equals(state))
                         .map(NodeCheckResult::node)
                         .filter(attaching::contains)
                         .sorted()

@@ -194,7 +194,7 @@ class PodConnectionDiagnosticsTest {
 
     @Test
     void doctorReportsNodesThatDoNotEnforceOnlyIfPoliciesExist() {
-        serverReply = (_, reply) -> reply.replace("\"policies\"", "\"ignored\"");
+        serverReply = (_, reply) -> reply.replace("\"networkPolicy\"", "\"ignored\"");
         modes.put(1, Mode.FAILED);
         modes.put(3, Mode.WAITING);
         var unsupported = List.<Peer>of(new Peer.Unsupported("domainNames"));
@@ -317,6 +317,7 @@ class PodConnectionDiagnosticsTest {
                         .toList(),
                 closedPorts,
                 Map.of(),
+                0,
                 0);
     }
 }
