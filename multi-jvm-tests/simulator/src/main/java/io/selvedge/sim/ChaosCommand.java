@@ -4,12 +4,15 @@ package io.selvedge.sim;
 
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.sim.scenario.ClusterSetGenerator;
+import io.selvedge.sim.scenario.NetworkPolicyGenerator;
+import io.selvedge.sim.scenario.Scenario;
 import io.selvedge.sim.scenario.ScenarioGenerator;
 import io.selvedge.sim.world.BugInjectionHooks;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
+import java.util.function.LongFunction;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -31,6 +34,7 @@ import picocli.CommandLine.Spec;
         footer = {
             "  selvedge simulate chaos --seeds 1..1000",
             "  selvedge simulate chaos --cluster-set --seeds 1..100",
+            "  selvedge simulate chaos --network-policy --seeds 1..100",
             "  selvedge simulate chaos --seed 17 --shrink"
         })
 public final class ChaosCommand implements Callable<Integer> {
@@ -64,6 +68,11 @@ public final class ChaosCommand implements Callable<Integer> {
     private boolean clusterSet;
 
     @Option(
+            names = "--network-policy",
+            description = "Add network policies and labelled pods to the scenario of each seed.")
+    private boolean networkPolicy;
+
+    @Option(
             names = "--report",
             paramLabel = "FILE",
             description = "Write the failure report to this file (default: chaos-SEED.md).")
@@ -94,13 +103,7 @@ public final class ChaosCommand implements Callable<Integer> {
                     spec.commandLine(),
                     "invalid --seeds value '" + seeds + "': FROM must not be greater than TO");
         }
-        var sweep =
-                new MultiSeedSimulation(
-                        clusterSet ? ClusterSetGenerator::scenario : ScenarioGenerator::scenario,
-                        from,
-                        to,
-                        this::print,
-                        () -> false);
+        var sweep = new MultiSeedSimulation(generator(), from, to, this::print, () -> false);
         var failed = sweep.run();
         if (failed == null) {
             var out = spec.commandLine().getOut();
@@ -110,6 +113,18 @@ public final class ChaosCommand implements Callable<Integer> {
         }
         report(failed);
         return ExitCode.FAILED.code();
+    }
+
+    private LongFunction<Scenario> generator() {
+        if (clusterSet && networkPolicy) {
+            throw new ParameterException(
+                    spec.commandLine(),
+                    "--cluster-set and --network-policy cannot be combined; use one of them");
+        }
+        if (networkPolicy) {
+            return NetworkPolicyGenerator::scenario;
+        }
+        return clusterSet ? ClusterSetGenerator::scenario : ScenarioGenerator::scenario;
     }
 
     private void report(SimulationResult.Failed failed) throws IOException {

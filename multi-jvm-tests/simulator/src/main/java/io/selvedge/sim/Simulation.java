@@ -6,6 +6,7 @@ import io.selvedge.node.core.NodeCore;
 import io.selvedge.sim.check.ClusterSetConditions;
 import io.selvedge.sim.check.DnsChecks;
 import io.selvedge.sim.check.LivenessConditions;
+import io.selvedge.sim.check.NetworkPolicyChecks;
 import io.selvedge.sim.check.SafetyInvariants;
 import io.selvedge.sim.check.ServiceChecks;
 import io.selvedge.sim.scenario.Scenario;
@@ -77,6 +78,15 @@ public final class Simulation {
      */
     static final long SHORT_IDLE_MILLIS = 5_000;
 
+    /**
+     * The time limit for all policy verdicts to be correct. It exceeds the longest backoff after a
+     * failed update of the table, and the time that the authority may defer a change.
+     */
+    static final long POLICY_TIMEOUT_MILLIS = 15_000;
+
+    /** The time limit for reachable nodes to follow restarted pods without the cloud. */
+    static final long POD_RESTART_TIMEOUT_MILLIS = 5_000;
+
     private static final long STEADY_TIMEOUT_MILLIS = 120_000;
     private static final long POLL_MILLIS = 250;
 
@@ -86,6 +96,7 @@ public final class Simulation {
     private final LivenessConditions liveness;
     private final EventTrace trace;
     private final DnsChecks dnsChecks;
+    private final NetworkPolicyChecks policyChecks;
 
     private Simulation(Scenario scenario, BugInjectionHooks code, int traceLines) {
         this.scenario = scenario;
@@ -95,6 +106,7 @@ public final class Simulation {
         this.liveness = new LivenessConditions(world);
         var invariants = new SafetyInvariants(world);
         this.dnsChecks = invariants.dnsChecks();
+        this.policyChecks = invariants.policyChecks();
         world.observer(invariants);
     }
 
@@ -194,7 +206,18 @@ public final class Simulation {
                     SERVICE_TIMEOUT_MILLIS,
                     clusterSet::checkGlobalNames);
         }
+        if (scenario.hasPolicies()) {
+            await("policy verdicts are correct", POLICY_TIMEOUT_MILLIS, policyChecks::checkVerdicts);
+        }
         awaitSteadyState();
+        if (scenario.hasPolicies()) {
+            runner.disconnectCloud();
+            runner.restartPolicyPods();
+            await(
+                    "permissions follow restarted pods without the cloud",
+                    POD_RESTART_TIMEOUT_MILLIS,
+                    policyChecks::checkVerdictsOfReachableNodes);
+        }
         return new SimulationResult.Passed(
                 scenario,
                 world.timeline().eventCount(),

@@ -40,6 +40,7 @@ public final class ViolationFormatter {
                 "to reproduce: ./selvedge simulate chaos --seed "
                         + seed
                         + (scenario.clusterCount() > 1 ? " --cluster-set" : "")
+                        + (scenario.hasPolicies() ? " --network-policy" : "")
                         + " --shrink");
         lines.add("");
         lines.add(

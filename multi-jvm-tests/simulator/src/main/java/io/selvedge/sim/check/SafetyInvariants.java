@@ -3,6 +3,7 @@
 package io.selvedge.sim.check;
 
 import io.selvedge.model.Bytes;
+import io.selvedge.model.PolicyIntent;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordSlot;
 import io.selvedge.model.RecordType;
@@ -42,6 +43,7 @@ public final class SafetyInvariants implements InvariantObserver {
     private final List<PolicyOracle> oracles = new ArrayList<>();
     private final ClusterSetInvariants clusterSet;
     private final DnsChecks dnsChecks;
+    private final NetworkPolicyChecks policyChecks;
     private final PacketInvariants packetChecks;
     private final ConnectivityInvariant connectivity;
     private final List<AddressInvariants> addresses = new ArrayList<>();
@@ -82,6 +84,7 @@ public final class SafetyInvariants implements InvariantObserver {
             addresses.add(new AddressInvariants());
         }
         this.dnsChecks = new DnsChecks(world);
+        this.policyChecks = new NetworkPolicyChecks(world);
         this.packetChecks = new PacketInvariants(world);
         this.connectivity = new ConnectivityInvariant(world, packetChecks);
         for (var node : world.nodes()) {
@@ -112,6 +115,12 @@ public final class SafetyInvariants implements InvariantObserver {
     @Override
     public void onDiskLost(SimNode node) {
         trackingOf(node).versions.clear();
+        policyChecks.onDiskLost(node);
+    }
+
+    @Override
+    public void onPoliciesRead(PolicyIntent read, boolean dataLost) {
+        policyChecks.checkRead(read, dataLost);
     }
 
     @Override
@@ -337,6 +346,10 @@ public final class SafetyInvariants implements InvariantObserver {
         return dnsChecks;
     }
 
+    public NetworkPolicyChecks policyChecks() {
+        return policyChecks;
+    }
+
     /** Checks that a node ignores datagrams from peers that it knows to be revoked. */
     @Override
     public void onReceived(SimNode at, int from, List<ReplicaEffect> effects) {
@@ -363,6 +376,7 @@ public final class SafetyInvariants implements InvariantObserver {
 
     @Override
     public void afterEvent() {
+        policyChecks.afterEvent();
         boolean changed = false;
         for (var node : world.nodes()) {
             var tracked = trackingOf(node);

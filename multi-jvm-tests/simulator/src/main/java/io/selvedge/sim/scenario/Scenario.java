@@ -56,6 +56,14 @@ public record Scenario(
                                         || event instanceof ScenarioEvent.NodeCidrsChanged);
     }
 
+    /** Returns whether the scenario has network policies, or pods that they can select. */
+    public boolean hasPolicies() {
+        return events.stream()
+                .anyMatch(event ->
+                        event instanceof ScenarioEvent.PolicyEvent
+                                || event instanceof ScenarioEvent.SandboxStarted);
+    }
+
     /** Returns whether a node is a connector. */
     public boolean isConnector(int node) {
         return members.get(node).connector();

@@ -15,7 +15,7 @@ public sealed interface ScenarioEvent {
             case NodeEvent event -> event.node() == node;
             case LinkCut cut -> cut.from() == node || cut.to() == node;
             case LinkRestored restored -> restored.from() == node || restored.to() == node;
-            case NatReset _, FabricCidrsChanged _, JournalFailed _ -> false;
+            case NatReset _, FabricCidrsChanged _, JournalFailed _, PolicyEvent _ -> false;
         };
     }
 
@@ -23,6 +23,9 @@ public sealed interface ScenarioEvent {
     sealed interface NodeEvent extends ScenarioEvent {
         int node();
     }
+
+    /** An event that involves network policies but no particular node. */
+    sealed interface PolicyEvent extends ScenarioEvent {}
 
     /** Cuts a link, so that datagrams from one node to another are lost from now on. */
     record LinkCut(long at, int from, int to, boolean bidirectional) implements ScenarioEvent {}
@@ -160,6 +163,40 @@ public sealed interface ScenarioEvent {
      * other clusters.
      */
     record ClusterLimitsExceeded(long at, int node) implements NodeEvent {}
+
+    /** Creates or replaces a network policy. The variant determines its content. */
+    record PolicyApplied(long at, int policy, int variant) implements PolicyEvent {}
+
+    /** Deletes a network policy. */
+    record PolicyDeleted(long at, int policy) implements PolicyEvent {}
+
+    /** Makes the API server lose data, which an administrator recreates after the given time. */
+    record ApiDataLost(long at, DataLoss kind, long millis) implements PolicyEvent {}
+
+    /** Starts a pod that network policies can select, or replaces the sandbox of that pod. */
+    record SandboxStarted(long at, int node, int pod, AddressChoice address) implements NodeEvent {}
+
+    /** Deletes a pod that network policies can select. */
+    record PodDeleted(long at, int node, int pod) implements NodeEvent {}
+
+    /** The kinds of data loss on an API server. */
+    enum DataLoss {
+        /** The server has no objects. */
+        EMPTIED,
+        /** The server has the objects and the resource version of a backup. */
+        RESTORED,
+        /** The server has the objects of a backup, and its resource version has caught up. */
+        RESTORED_AND_CAUGHT_UP
+    }
+
+    /** The address that a new sandbox receives. */
+    enum AddressChoice {
+        NEW,
+        /** The sandbox receives the address of the pod's previous sandbox. */
+        SAME,
+        /** The sandbox receives the free address that another pod has released most recently. */
+        REUSED
+    }
 
     /** The drivers of a simulated host into which faults can be injected. */
     enum DriverKind {

@@ -3,6 +3,7 @@
 package io.selvedge.sim.world;
 
 import io.selvedge.model.Bytes;
+import io.selvedge.model.PolicyIntent;
 import io.selvedge.node.core.NodeEffect;
 import io.selvedge.plan.Plan;
 import io.selvedge.plan.service.ServiceDnsSnapshot;
@@ -27,6 +28,13 @@ public interface InvariantObserver {
 
     /** Called after the authority has processed the desired state. */
     default void onAuthorityUpdated() {}
+
+    /**
+     * Called after the authority has read the network policies from the API server.
+     *
+     * @param dataLost whether the API server lacks data that it had earlier
+     */
+    default void onPoliciesRead(PolicyIntent read, boolean dataLost) {}
 
     /** Called after a node has written records to its disk. */
     default void onStored(SimNode node, List<SignedRecord> records) {}

@@ -11,8 +11,6 @@ import io.selvedge.replication.index.RecordSet;
 import io.selvedge.replication.record.SignedRecord;
 import java.io.IOException;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -26,9 +24,20 @@ final class NodeStore {
 
     private InMemoryFileStorage disk = new InMemoryFileStorage();
     private InMemoryFileStorage sequenceDisk = new InMemoryFileStorage();
-    private final Map<Bytes, SignedRecord> policySnapshot = new TreeMap<>();
+    private InMemoryFileStorage policyDisk = new InMemoryFileStorage();
+    private final RandomGenerator policyRandom;
+    private @Nullable FileRecordStore policyFile;
     private @Nullable FileRecordStore file;
     private @Nullable SequenceFile versions;
+
+    /**
+     * Creates empty disks.
+     *
+     * @param policyRandom the source of the random choices for the saved policy snapshot
+     */
+    NodeStore(RandomGenerator policyRandom) {
+        this.policyRandom = policyRandom;
+    }
 
     /**
      * Makes the disk full after the given number of additional bytes. {@link Long#MAX_VALUE}
@@ -37,16 +46,19 @@ final class NodeStore {
     void limitFreeSpace(long freeBytes) {
         boolean limited = freeBytes != Long.MAX_VALUE;
         disk.setCapacity(limited ? disk.size() + freeBytes : freeBytes);
+        policyDisk.setCapacity(limited ? policyDisk.size() + freeBytes : freeBytes);
         sequenceDisk.setCapacity(limited ? sequenceDisk.size() + freeBytes : freeBytes);
     }
 
     /** Schedules a crash of the node agent after the given number of disk operations. */
     void crashAfter(int operations) {
         disk.cutPowerAfter(operations);
+        policyDisk.cutPowerAfter(operations);
     }
 
     void cancelCrash() {
         disk.cancelPowerCut();
+        policyDisk.cancelPowerCut();
     }
 
     /**
@@ -55,20 +67,23 @@ final class NodeStore {
      */
     void close(boolean powerLost, RandomGenerator random) {
         file = null;
+        policyFile = null;
         versions = null;
         if (powerLost) {
             disk.losePower(random);
             sequenceDisk.losePower(random);
+            policyDisk.losePower(policyRandom);
         } else {
             disk.restart();
             sequenceDisk.restart();
+            policyDisk.restart();
         }
     }
 
     /** Erases all stored records. The node agent must not be running. */
     void loseRecords() {
         disk = new InMemoryFileStorage();
-        policySnapshot.clear();
+        policyDisk = new InMemoryFileStorage();
     }
 
     /**
@@ -81,6 +96,12 @@ final class NodeStore {
 
     /** Flips random bits in the record files. */
     void corrupt(int bits, RandomGenerator random) throws IOException {
+        corrupt(disk, bits, random);
+        corrupt(policyDisk, policyRandom.nextInt(bits + 1), policyRandom);
+    }
+
+    private static void corrupt(InMemoryFileStorage disk, int bits, RandomGenerator random)
+            throws IOException {
         for (int i = 0; i < bits; i++) {
             var names = List.copyOf(disk.list());
             if (!names.isEmpty()) {
@@ -123,14 +144,22 @@ final class NodeStore {
         records().drop(dropped);
     }
 
-    /** Returns the saved policy snapshot, which is not subject to the simulated disk faults. */
-    List<SignedRecord> policySnapshot() {
-        return List.copyOf(policySnapshot.values());
+    /** Opens the saved policy snapshot and returns its records. */
+    List<SignedRecord> openPolicySnapshot(Predicate<SignedRecord> verifier) throws IOException {
+        if (policyFile != null) {
+            policyFile.close();
+            policyFile = null;
+        }
+        policyFile = FileRecordStore.open(policyDisk, policyRandom, verifier);
+        return policyFile.load().records();
     }
 
-    void savePolicySnapshot(List<SignedRecord> added, List<Bytes> removed) {
-        added.forEach(record -> policySnapshot.put(record.hash(), record));
-        removed.forEach(policySnapshot::remove);
+    void savePolicySnapshot(List<SignedRecord> added, List<Bytes> removed) throws IOException {
+        if (policyFile == null) {
+            throw new IOException("the policy snapshot is not open");
+        }
+        policyFile.append(added);
+        policyFile.delete(removed);
     }
 
     private FileRecordStore records() throws IOException {

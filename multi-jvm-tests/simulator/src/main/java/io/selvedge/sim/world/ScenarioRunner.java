@@ -67,13 +67,29 @@ public final class ScenarioRunner {
         world.links(world.scenario().links().withOnlyLoss(loss));
         for (var node : world.nodes()) {
             node.host().clearFaults();
+            node.policyHost().table().failNext(0);
             node.store().limitFreeSpace(Long.MAX_VALUE);
             node.cancelCrash();
             node.start();
         }
         world.simAuthority().failNext(0);
+        world.policies().stopFaults();
         world.clusters().forEach(SimCluster::stopFaults);
         world.intentChanged();
+    }
+
+    /** Cuts every connector off from the edges. */
+    public void disconnectCloud() {
+        for (var node : world.nodes()) {
+            if (world.scenario().isConnector(node.number())) {
+                perform(new NodeIsolated(world.timeline().now(), node.number()));
+            }
+        }
+    }
+
+    /** Gives a new address to every pod that network policies can select. */
+    public void restartPolicyPods() {
+        world.nodes().forEach(node -> node.policyHost().restartPods());
     }
 
     private void perform(ScenarioEvent event) {
@@ -152,6 +168,15 @@ public final class ScenarioRunner {
                     world.clusterOf(node).services().setRunning(node, running);
             case ScenarioEvent.ClusterLimitsExceeded(_, var node) ->
                     hostileNode.exceedAdmission(world.clusterOf(node));
+            case ScenarioEvent.PolicyApplied(_, var policy, var variant) ->
+                    world.policies().apply(policy, variant);
+            case ScenarioEvent.PolicyDeleted(_, var policy) -> world.policies().delete(policy);
+            case ScenarioEvent.ApiDataLost(_, var kind, var millis) ->
+                    world.policies().loseData(kind, millis);
+            case ScenarioEvent.SandboxStarted(_, var node, var pod, var address) ->
+                    world.nodes().get(node).policyHost().start(pod, address);
+            case ScenarioEvent.PodDeleted(_, var node, var pod) ->
+                    world.nodes().get(node).policyHost().delete(pod);
             case KeyMisused(_, var node, var kind) ->
                     hostileNode.misuse(world.nodes().get(node), kind);
         }
@@ -191,6 +216,9 @@ public final class ScenarioRunner {
                     case RELAY -> host.relayFaults();
                     case DIRECT -> host.directFaults();
                 };
+        if (event.driver() == ScenarioEvent.DriverKind.FILTER) {
+            world.nodes().get(event.node()).policyHost().table().failNext(event.times());
+        }
         switch (event.fault()) {
             case FAILS -> faults.failNext(event.times());
             case LIES -> faults.fakeSuccessNext(event.times());

@@ -36,7 +36,8 @@ public final class SimNode {
     private final Subject subject;
     private final Signer signer;
     private final CrashPoint crashPoint = new CrashPoint();
-    private final NodeStore store = new NodeStore();
+    private final NodeStore store;
+    private final SimPolicyHost policyHost = new SimPolicyHost(this);
     private final NodeClock clock;
     private final SplittableRandom random;
     private final SimHost host;
@@ -52,6 +53,7 @@ public final class SimNode {
         this.signer = signer;
         this.clock = new NodeClock(world.timeline());
         this.random = new SplittableRandom(world.scenario().seed() * 7_919 + number);
+        this.store = new NodeStore(new SplittableRandom(world.scenario().seed() * 7_907 + number));
         boolean connector = world.scenario().isConnector(number);
         var timeline = world.timeline();
         this.host =
@@ -101,6 +103,10 @@ public final class SimNode {
 
     public SimHost host() {
         return host;
+    }
+
+    public SimPolicyHost policyHost() {
+        return policyHost;
     }
 
     public NodeClock clock() {
@@ -190,6 +196,7 @@ public final class SimNode {
         dropUnpersistedState();
         if (reboot) {
             host.powerOff();
+            policyHost.powerOff();
             world.workloads().reboot(number);
             cluster().services().reboot(number);
         }
@@ -272,6 +279,10 @@ public final class SimNode {
 
     void podsChanged() {
         later(100, () -> ifRunning(SimProcess::podsChanged));
+    }
+
+    void sandboxesChanged() {
+        later(1, () -> ifRunning(SimProcess::sandboxesChanged));
     }
 
     void onIkeProbeReply(IkeEndpoint probe) {

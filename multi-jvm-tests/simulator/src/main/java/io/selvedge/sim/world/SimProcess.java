@@ -39,6 +39,7 @@ public final class SimProcess {
     private final SimReplicaDriver replica;
     private final SimHostDriver host;
     private final SimServiceDriver services;
+    private final SimPolicyDriver policies;
     private long resyncGeneration;
     private boolean hasAuthority;
 
@@ -48,6 +49,7 @@ public final class SimProcess {
         this.replica = new SimReplicaDriver(node, enrollment, this::handle);
         this.host = new SimHostDriver(node, this::handle);
         this.services = new SimServiceDriver(node, this::handle);
+        this.policies = new SimPolicyDriver(node, this::handle);
     }
 
     void start() {
@@ -85,10 +87,10 @@ public final class SimProcess {
     }
 
     /**
-     * Returns the number of operations applied to the host so far, including service rule updates.
+     * Returns the number of operations applied to the host so far, including Service and policy rules.
      */
     public long operations() {
-        return host.operations() + services.operations();
+        return host.operations() + services.operations() + policies.operations();
     }
 
     /** Blocks reconciliation for the given number of milliseconds, as if the drivers hung. */
@@ -111,6 +113,10 @@ public final class SimProcess {
 
     void podsChanged() {
         services.podsChanged();
+    }
+
+    void sandboxesChanged() {
+        policies.sandboxesChanged();
     }
 
     void onIkeProbeReply(IkeEndpoint probe) {
@@ -168,7 +174,7 @@ public final class SimProcess {
             case NodeEffect.SetObservedEndpoints(var peers) ->
                     input(new ReplicaInput.EndpointsObserved(peers));
             case NodeEffect.Publish(var records) -> input(new ReplicaInput.Published(records));
-            case NodeEffect.UpdatePolicies _ -> {}
+            case NodeEffect.UpdatePolicies update -> policies.onUpdate(update);
             case NodeEffect.UpdateServices update -> services.onUpdate(update);
             case NodeEffect.PublishLocalRecord(var payload) ->
                     input(new ReplicaInput.LocalRecordChanged(payload));

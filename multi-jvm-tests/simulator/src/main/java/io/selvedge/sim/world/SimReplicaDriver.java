@@ -74,7 +74,8 @@ final class SimReplicaDriver {
                             node.store().reserved(),
                             world.verifier(),
                             GossipSettings.DEFAULT);
-            replica.restorePolicySnapshot(node.store().policySnapshot());
+            replica.restorePolicySnapshot(
+                    node.store().openPolicySnapshot(world.verifier()::verify));
         } catch (IOException unreadable) {
             restart();
             return;

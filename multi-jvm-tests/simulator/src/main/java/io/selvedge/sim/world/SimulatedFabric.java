@@ -67,6 +67,7 @@ public final class SimulatedFabric {
 
     private final PacketTracer packetTracer;
     private final SimWorkloads workloads = new SimWorkloads(this);
+    private final SimPolicies policies;
     private final EventTrace trace;
     private final SplittableRandom random;
     private LinkFaults links = LinkFaults.NONE;
@@ -99,7 +100,9 @@ public final class SimulatedFabric {
         packetTracer =
                 new PacketTracer(nodes.stream().map(SimNode::host).toList(), scenario::clusterOf);
         links(scenario.links());
+        policies = new SimPolicies(this);
         clusters.forEach(SimCluster::start);
+        policies.start();
     }
 
     /** Sets the observer that checks the invariants of this simulation. */
@@ -151,6 +154,10 @@ public final class SimulatedFabric {
 
     public SimWorkloads workloads() {
         return workloads;
+    }
+
+    public SimPolicies policies() {
+        return policies;
     }
 
     public PacketTracer packetTracer() {

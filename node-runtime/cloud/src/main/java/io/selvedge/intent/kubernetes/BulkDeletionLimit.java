@@ -11,7 +11,7 @@ import java.util.Deque;
  * Limits how many Kubernetes objects may be deleted at once without confirmation by a user. One
  * deletion is always allowed; more are allowed up to a fraction of all objects.
  */
-final class BulkDeletionLimit {
+public final class BulkDeletionLimit {
     private final double fraction;
     private final Duration window;
     private final Deque<Instant> removals = new ArrayDeque<>();
@@ -27,7 +27,7 @@ final class BulkDeletionLimit {
         this.window = window;
     }
 
-    static BulkDeletionLimit none() {
+    public static BulkDeletionLimit none() {
         return new BulkDeletionLimit(1, Duration.ZERO);
     }
 

@@ -12,5 +12,5 @@ import io.selvedge.intent.DeclaredObjects;
  * @param confirmation the value of the {@code selvedge.io/confirm-removal} annotation; empty if it
  *     is absent
  */
-record CachedObject(
+public record CachedObject(
         String name, long version, DeclaredObjects.Snapshot declared, String confirmation) {}

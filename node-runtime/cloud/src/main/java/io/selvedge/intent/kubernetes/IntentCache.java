@@ -34,7 +34,7 @@ import java.util.function.Supplier;
  * many Nodes are deleted at once, they lose their access but retain their keys, because
  * the revocation of a key cannot be undone. Not thread-safe.
  */
-final class IntentCache {
+public final class IntentCache {
     /** The Fabric annotation with which users confirm changes that look like a mistake. */
     static final String CONFIRM_ANNOTATION = "selvedge.io/confirm-removal";
 
@@ -53,7 +53,7 @@ final class IntentCache {
      * @param previousVersion the API server's resource version at that time; 0 if unknown
      * @param limit supplies the limit for deletions of Nodes
      */
-    IntentCache(
+    public IntentCache(
             Set<IntentKind> watchedKinds,
             Collection<DeclaredObject> before,
             long previousVersion,
@@ -77,12 +77,12 @@ final class IntentCache {
     }
 
     /** See {@link ObjectCache#acceptedUpTo}. */
-    void acceptedUpTo(IntentKind kind, long version) {
+    public void acceptedUpTo(IntentKind kind, long version) {
         of(kind).acceptedUpTo(version);
     }
 
     /** Returns the version up to which all changes of a kind are accepted, or 0 if unknown. */
-    long acceptedVersion(IntentKind kind) {
+    public long acceptedVersion(IntentKind kind) {
         return of(kind).objects().values().stream().allMatch(each -> each.anomaly() == null)
                 ? version(kind)
                 : 0;
@@ -119,7 +119,7 @@ final class IntentCache {
         return of(kind).version();
     }
 
-    void apply(IntentKind kind, WatchUpdate update, Instant now) {
+    public void apply(IntentKind kind, WatchUpdate update, Instant now) {
         of(kind).apply(update, mayBeEmpty(kind), now);
         if (!kind.isSupported()) {
             // These objects have no effect, so there is no earlier state to protect.
@@ -187,7 +187,7 @@ final class IntentCache {
      * Returns the declarations and rejections of all objects, or {@link DeclaredObjects.Unreadable}
      * until every kind has been listed.
      */
-    DeclaredObjects declared() {
+    public DeclaredObjects declared() {
         if (listed.size() < kinds.size()) {
             return new DeclaredObjects.Unreadable(
                     "not all resource kinds have been listed from the API server yet");
@@ -288,7 +288,7 @@ final class IntentCache {
     }
 
     /** Returns whether no change is waiting for confirmation. */
-    boolean isFullyAccepted() {
+    public boolean isFullyAccepted() {
         return confirmationCode().isEmpty();
     }
 

@@ -5,7 +5,7 @@ package io.selvedge.intent.kubernetes;
 import java.util.List;
 
 /** An update from the Kubernetes API server about the objects of one kind. */
-sealed interface WatchUpdate {
+public sealed interface WatchUpdate {
     /** The complete list of objects at the given resource version. */
     record FullList(long version, List<CachedObject> objects) implements WatchUpdate {
         public FullList {
