@@ -155,7 +155,7 @@ class NetworkPolicySimulationTest {
     /** Node 3 loses its uplink when it has only some records of an update, and then reboots. */
     private static Scenario rebootDuringUpdate() {
         return scenario(
-                        new NodeCrashed(8_000, 3, Integer.getInteger("k", 3), true),
+                        new NodeCrashed(8_000, 3, 3, true),
                         new NodeIsolated(9_000, 3),
                         new NodeStarted(9_500, 3))
                 .until(22_000);

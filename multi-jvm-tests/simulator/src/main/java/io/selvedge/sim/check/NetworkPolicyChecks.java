@@ -7,6 +7,7 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.NetworkPolicy.Direction;
 import io.selvedge.model.PolicyIntent;
 import io.selvedge.model.TransportProtocol;
+import io.selvedge.plan.Plan;
 import io.selvedge.plan.policy.PolicyConnection;
 import io.selvedge.plan.policy.PolicyConnection.End;
 import io.selvedge.plan.policy.PolicyEvaluator;
@@ -146,20 +147,15 @@ public final class NetworkPolicyChecks {
     /** Checks that a node that has ever had policies opens new pods, whatever it can reach. */
     private void checkPodsStart(SimNode node, TrackedTable tracked) {
         long now = world.timeline().now();
-        var process = node.process();
-        var plan = process == null ? null : process.appliedPlan();
-        if (!tracked.hasClosedPods
-                || !tracked.knowsPolicies
-                || plan == null
-                || plan.cni().isEmpty()) {
+        var plan = tracked.hasClosedPods && tracked.knowsPolicies ? appliedPlan(node) : null;
+        if (plan == null || plan.cni().isEmpty()) {
             tracked.closedSince = now;
+        } else if (now - tracked.closedSince >= OPEN_TIMEOUT_MILLIS) {
+            throw new InvariantViolation(
+                    "pods start with the last known policies",
+                    "node %d has had closed pods since %d ms"
+                            .formatted(node.number(), tracked.closedSince));
         }
-        SafetyInvariants.check(
-                now - tracked.closedSince < OPEN_TIMEOUT_MILLIS,
-                "pods start with the last known policies",
-                () ->
-                        "node %d has had closed pods since %d ms"
-                                .formatted(node.number(), tracked.closedSince));
     }
 
     private static boolean isOpen(SimPolicyHost host, Sandbox sandbox) {
@@ -324,9 +320,13 @@ public final class NetworkPolicyChecks {
     }
 
     private static @Nullable IpAddress fabricAddress(SimNode node) {
-        var process = node.process();
-        var plan = process == null ? null : process.appliedPlan();
+        var plan = appliedPlan(node);
         return plan == null ? null : plan.ownAddress();
+    }
+
+    private static @Nullable Plan appliedPlan(SimNode node) {
+        var process = node.process();
+        return process == null ? null : process.appliedPlan();
     }
 
     private @Nullable String checkVerdicts(BiPredicate<SimNode, SimNode> isPeer) {
