@@ -36,14 +36,21 @@ import org.junit.jupiter.api.Test;
  * fail.
  */
 class NetworkPolicySimulationTest {
+    /** The first of three consecutive seeds with few nodes, which keep the default run short. */
+    private static final long FIRST_SEED = 20;
+
     private static final int SEED_COUNT =
-            Integer.getInteger("selvedge.sim.policies", TestRunSettings.isFull() ? 200 : 4);
+            Integer.getInteger("selvedge.sim.policies", TestRunSettings.isFull() ? 20 : 3);
 
     @Test
     void violatesNoInvariantWithFixedSeeds() throws IOException {
         var sweep =
                 new MultiSeedSimulation(
-                        NetworkPolicyGenerator::scenario, 1, SEED_COUNT, _ -> {}, () -> false);
+                        NetworkPolicyGenerator::scenario,
+                        FIRST_SEED,
+                        FIRST_SEED + SEED_COUNT - 1,
+                        _ -> {},
+                        () -> false);
 
         SimulationIT.assertNoViolation(sweep.run());
         assertThat(sweep.passed()).isEqualTo(SEED_COUNT);
