@@ -55,4 +55,7 @@ public interface AttachmentSource {
 
     /** Sets whether the CNI plugin waits for {@link #acknowledge} while this process runs. */
     void setEnforcing(boolean enforcing) throws IOException;
+
+    /** Releases the resources of this source. */
+    default void close() {}
 }

@@ -275,16 +275,20 @@ final class NodeGuardian extends AbstractBehavior<NodeGuardian.Message> {
     }
 
     /**
-     * Passes an update to the policy actor once a plan is applied. A new node passes its desired
-     * plan, because it must close the bridge ports before its plan lets the first pod start.
+     * Passes an update to the policy actor once a plan is applied. A node that is about to get its
+     * first conflist passes its desired plan, because it must close the bridge ports before that
+     * plan lets the first pod start.
      */
     private void updatePolicies(NodeEffect.UpdatePolicies update, long at) {
         var plan = update.plan();
+        var desired = core.desiredPlan();
+        if (desired != null
+                && !desired.cni().isEmpty()
+                && (plan == null ? !wiring.canStartPods() : plan.cni().isEmpty())) {
+            plan = desired;
+        }
         if (plan == null) {
-            plan = core.desiredPlan();
-            if (plan == null || plan.cni().isEmpty() || wiring.canStartPods()) {
-                return;
-            }
+            return;
         }
         if (policies == null) {
             policies = spawnLater(wiring::policies, "policies");

@@ -45,7 +45,7 @@ record PolicyWiring(NodeSettings settings, KernelMonitor kernel) implements Poli
     }
 
     @Override
-    public AttachmentSource openAttachments() {
+    public AttachmentSource openAttachments() throws IOException {
         return new HostAttachmentSource(
                 new CommandRunner(List.of()),
                 settings.cniIpamDir(),
@@ -56,13 +56,22 @@ record PolicyWiring(NodeSettings settings, KernelMonitor kernel) implements Poli
     /**
      * Waits until the policy controller has closed the ports or has found that it need not, so that
      * the first pods of a new node do not run unfiltered.
+     *
+     * @throws IOException if the controller has failed or has not decided in time
      */
     @SuppressWarnings("ReferenceEquality") // every published state is a new instance
-    static void awaitDecision(StatusRegistry status) {
+    static void awaitDecision(StatusRegistry status) throws IOException {
         long deadline = System.nanoTime() + DECISION_TIMEOUT.toNanos();
-        while ((status.policyState() == PolicyState.INITIAL
-                        || status.policyState().mode() == PolicyState.Mode.FAILED)
-                && System.nanoTime() - deadline < 0) {
+        for (var state = status.policyState(); true; state = status.policyState()) {
+            if (state.mode() == PolicyState.Mode.FAILED || System.nanoTime() - deadline > 0) {
+                throw new IOException(
+                        "pods cannot start until the rules for network policies are installed;"
+                                + " see the fault 'policy', or disable network policies in the"
+                                + " Fabric");
+            }
+            if (state != PolicyState.INITIAL && state.mode() != PolicyState.Mode.NO_PODS) {
+                return;
+            }
             LockSupport.parkNanos(DECISION_POLL_INTERVAL.toNanos());
         }
     }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.selvedge.driver.AttachmentSource;
+import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.cni.CniContract;
 import io.selvedge.driver.cni.CniDriver;
 import io.selvedge.driver.pods.HostAttachmentSource;
@@ -17,9 +18,11 @@ import io.selvedge.plan.PlanReason;
 import io.selvedge.plan.PlannedResource;
 import io.selvedge.plan.policy.PodAttachment;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -40,10 +43,12 @@ class PodAttachmentNetnsIT {
     private final NetworkNamespace node = NetworkNamespace.create("attach");
     private final NetworkNamespace one = NetworkNamespace.create("attach");
     private final NetworkNamespace two = NetworkNamespace.create("attach");
+    private final List<AttachmentSource> sources = new ArrayList<>();
     @TempDir private Path directory;
 
     @AfterEach
     void deleteNamespaces() throws Exception {
+        sources.forEach(AttachmentSource::close);
         one.close();
         two.close();
         node.close();
@@ -108,6 +113,23 @@ class PodAttachmentNetnsIT {
     }
 
     @Test
+    void identifiesPodWhoseNamespaceIsMountedElsewhere() throws IOException {
+        var addresses = install(false).add(sandbox("web", one)).addresses();
+        var source = source();
+        var ports = source.read(NETWORK, true, Set.of()).unidentified();
+
+        // The open file preserves the namespace after its name is deleted.
+        try (var _ = Files.newInputStream(one.path())) {
+            one.close();
+            assertThat(source.read(NETWORK, false, ports).attachments())
+                    .extracting(PodAttachment::addresses)
+                    .containsExactly(addresses);
+        } finally {
+            new CommandRunner(List.of()).run("", "ip", "netns", "add", one.name());
+        }
+    }
+
+    @Test
     void doesNotReassignAddressThatWasJustReleased() throws IOException {
         var chain = install(true);
         var released = chain.add(sandbox("web", one)).addresses();
@@ -138,8 +160,20 @@ class PodAttachmentNetnsIT {
 
     /** Returns a source that cannot use the result cache. */
     private HostAttachmentSource source() {
-        return new HostAttachmentSource(
-                node.commands(), directory.resolve("ipam"), directory.resolve("none"), "probe");
+        var source =
+                node.inside(() -> {
+                    try {
+                        return new HostAttachmentSource(
+                                node.commands(),
+                                directory.resolve("ipam"),
+                                directory.resolve("none"),
+                                "probe");
+                    } catch (IOException failed) {
+                        throw new UncheckedIOException(failed);
+                    }
+                });
+        sources.add(source);
+        return source;
     }
 
     private Path attachmentFiles() {

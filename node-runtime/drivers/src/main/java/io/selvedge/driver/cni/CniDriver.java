@@ -55,7 +55,13 @@ public final class CniDriver implements Driver<Conflist> {
     private final Path directory;
     private final Path file;
     private final CniScripts scripts;
-    private final Runnable beforeFirstPod;
+    private final Precondition beforeFirstPod;
+
+    /** A check that must pass before the container runtime can start pods. */
+    public interface Precondition {
+        /** Returns when the check has passed, and throws if it does not pass in time. */
+        void await() throws IOException;
+    }
 
     /**
      * Creates a driver for the given CNI configuration and IPAM directories.
@@ -66,10 +72,8 @@ public final class CniDriver implements Driver<Conflist> {
         this(confDir, ipamDir, binDir, () -> {});
     }
 
-    /**
-     * Creates a driver that runs a task before it creates the conflist, which lets pods start.
-     */
-    public CniDriver(Path confDir, Path ipamDir, @Nullable Path binDir, Runnable beforeFirstPod) {
+    /** Creates a driver that awaits a check before it creates the conflist. */
+    public CniDriver(Path confDir, Path ipamDir, @Nullable Path binDir, Precondition beforeFirstPod) {
         this.beforeFirstPod = beforeFirstPod;
         this.directory = confDir;
         this.file = confDir.resolve(FILE);
@@ -174,7 +178,7 @@ public final class CniDriver implements Driver<Conflist> {
             var desired = ConflistJson.render(diff.add().getFirst().resource(), scripts);
             scripts.install();
             if (!Files.exists(file)) {
-                beforeFirstPod.run();
+                beforeFirstPod.await();
             }
             if (!Files.exists(file) || !readConflist().equals(desired)) {
                 AtomicFile.write(file, desired);

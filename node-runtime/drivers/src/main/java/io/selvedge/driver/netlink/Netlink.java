@@ -42,6 +42,7 @@ public final class Netlink implements AutoCloseable {
     private static final int SO_SNDBUFFORCE = 32;
     private static final int SOL_NETLINK = 270;
     private static final int NETLINK_CAP_ACK = 10;
+    private static final int NETLINK_GET_STRICT_CHK = 12;
     private static final int MSG_DONTWAIT = 0x40;
     private static final int O_CLOEXEC = 0x80000;
     private static final int CLONE_NEWNET = 0x40000000;
@@ -106,7 +107,10 @@ public final class Netlink implements AutoCloseable {
 
     /** Opens an rtnetlink(7) socket, which supports only {@link #execute}. */
     public static Netlink routing() throws IOException {
-        return new Netlink(NETLINK_ROUTE, 0);
+        var netlink = new Netlink(NETLINK_ROUTE, 0);
+        // Without this option, the kernel ignores the filters in a request for addresses.
+        netlink.setOption(SOL_NETLINK, NETLINK_GET_STRICT_CHK, 1);
+        return netlink;
     }
 
     private Netlink(int protocol, int groups) throws IOException {

@@ -5,6 +5,7 @@ package io.selvedge.driver.pods;
 import com.fasterxml.jackson.jr.ob.JSON;
 import io.selvedge.driver.AttachmentSource;
 import io.selvedge.driver.CommandRunner;
+import io.selvedge.driver.netlink.Netlink;
 import io.selvedge.file.BoundedFileReader;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.Conflist;
@@ -58,6 +59,7 @@ public final class HostAttachmentSource implements AttachmentSource {
                     + " exec ip link set dev $0 address $1";
 
     private final CommandRunner host;
+    private final BridgePortClient links;
     private final Path directory;
     private final Path leases;
     private final CniResultCache results;
@@ -66,7 +68,7 @@ public final class HostAttachmentSource implements AttachmentSource {
     private final Set<String> acknowledged = new HashSet<>();
 
     /** The ID of the network namespace at the other end of each port, by port name. */
-    private Map<String, String> ports = Map.of();
+    private Map<String, Integer> ports = Map.of();
 
     private long resultsModified;
     private int resultReads;
@@ -89,13 +91,15 @@ public final class HostAttachmentSource implements AttachmentSource {
     }
 
     /**
-     * Creates a source for the given host paths.
+     * Creates a source for the network namespace of the calling thread.
      *
      * @param results the directory of the CNI result cache
      * @param probePort the bridge port of the probe pod, which is ignored
      */
-    public HostAttachmentSource(CommandRunner host, Path ipamDir, Path results, String probePort) {
+    public HostAttachmentSource(CommandRunner host, Path ipamDir, Path results, String probePort)
+            throws IOException {
         this.host = host;
+        this.links = new BridgePortClient(Netlink.routing());
         this.directory = ipamDir.resolve(DIRECTORY);
         this.leases = ipamDir.resolve(HostNetworkSettings.NETWORK);
         this.results = new CniResultCache(results);
@@ -108,7 +112,8 @@ public final class HostAttachmentSource implements AttachmentSource {
         // Read the files before the ports, so that a file without a port is certainly obsolete.
         var files = readFiles();
         if (portsChanged) {
-            ports = listPorts(network.bridge());
+            ports = links.ports(network.bridge());
+            ports.remove(probePort);
             for (var port : List.copyOf(identified.keySet())) {
                 if (!ports.containsKey(port)) {
                     identified.remove(port);
@@ -291,21 +296,13 @@ public final class HostAttachmentSource implements AttachmentSource {
      * controls those addresses, so a port is identified only if its addresses in the pod CIDRs
      * belong to one sandbox, and no other port has or claims any of them.
      */
-    private void inspectNamespaces(Conflist network, Set<String> overdue) throws IOException {
-        var names = new HashMap<String, String>();
-        ip("netns", "list-id")
-                .filter(each -> each.get("name") != null)
-                .forEach(each ->
-                        names.put(
-                                String.valueOf(each.get("nsid")),
-                                String.valueOf(each.get("name"))));
+    private void inspectNamespaces(Conflist network, Set<String> overdue) {
         var claims = new TreeMap<String, List<IpAddress>>();
-        for (var port : unidentified()) {
-            var name = names.get(ports.get(port));
-            if (name != null) {
-                claims.put(port, addressesIn(name, network));
+        ports.forEach((port, namespace) -> {
+            if (!identified.containsKey(port) && namespace != BridgePortClient.NO_NAMESPACE) {
+                claims.put(port, addressesIn(namespace, network));
             }
-        }
+        });
         var used = new ArrayList<IpAddress>();
         claims.values().forEach(used::addAll);
         identified.values().forEach(entry -> used.addAll(entry.pod().addresses()));
@@ -320,11 +317,9 @@ public final class HostAttachmentSource implements AttachmentSource {
         });
     }
 
-    private List<IpAddress> addressesIn(String namespace, Conflist network) {
+    private List<IpAddress> addressesIn(int namespace, Conflist network) {
         try {
-            return objects(host.run("", "nsenter", "--net=/run/netns/" + namespace, "ip", "-j", "address"))
-                    .flatMap(device -> CniResultCache.objects(device.get("addr_info")))
-                    .flatMap(each -> PodSandboxes.address(String.valueOf(each.get("local"))))
+            return links.addresses(namespace).stream()
                     .filter(address -> isAssignable(address, network))
                     .distinct()
                     .toList();
@@ -340,27 +335,6 @@ public final class HostAttachmentSource implements AttachmentSource {
                         cidr.contains(address)
                                 && !address.equals(cidr.gateway())
                                 && !address.equals(cidr.probeAddress()));
-    }
-
-    /** Lists the ports of a bridge, which need not exist. */
-    private Map<String, String> listPorts(String bridge) throws IOException {
-        return ip("link", "show", "type", "bridge_slave")
-                .filter(link -> bridge.equals(link.get("master")))
-                .filter(link -> !probePort.equals(link.get("ifname")))
-                .collect(
-                        Collectors.toMap(
-                                link -> String.valueOf(link.get("ifname")),
-                                link -> String.valueOf(link.get("link_netnsid")),
-                                (first, _) -> first));
-    }
-
-    private Stream<Map<?, ?>> ip(String... arguments) throws IOException {
-        var command = Stream.concat(Stream.of("ip", "-j"), Stream.of(arguments));
-        return objects(host.run("", command.toArray(String[]::new)));
-    }
-
-    private static Stream<Map<?, ?>> objects(String json) throws IOException {
-        return json.isBlank() ? Stream.of() : CniResultCache.objects(JSON.std.listFrom(json));
     }
 
     @Override
@@ -421,5 +395,10 @@ public final class HostAttachmentSource implements AttachmentSource {
             Files.createDirectories(directory);
             Files.writeString(marker, bootId() + " " + ProcessHandle.current().pid() + "\n");
         }
+    }
+
+    @Override
+    public void close() {
+        links.netlink().close();
     }
 }

@@ -67,7 +67,7 @@ public final class PolicyActor extends AbstractBehavior<PolicyActor.Command> {
          */
         PolicyTable openTable(Runnable touched, Runnable portsChanged) throws IOException;
 
-        AttachmentSource openAttachments();
+        AttachmentSource openAttachments() throws IOException;
     }
 
     /** The dependencies of the {@link PolicyActor}. */
@@ -81,6 +81,7 @@ public final class PolicyActor extends AbstractBehavior<PolicyActor.Command> {
     private final TimerScheduler<Command> timers;
     private final Dependencies deps;
     private final PolicyTable table;
+    private final AttachmentSource attachments;
     private final PolicyController controller;
     private final Consumer<PodSource.@Nullable Snapshot> podListener;
     private final AtomicBoolean touched = new AtomicBoolean();
@@ -100,11 +101,12 @@ public final class PolicyActor extends AbstractBehavior<PolicyActor.Command> {
                         .openTable(
                                 once(touched, () -> self.tell(new TableModified())),
                                 once(portsChanged, () -> self.tell(new PortsChanged())));
+        this.attachments = deps.host().openAttachments();
         this.controller =
                 new PolicyController(
                         new PolicyController.Dependencies(
                                 table,
-                                deps.host().openAttachments(),
+                                attachments,
                                 deps.ledger(),
                                 deps.statusRegistry(),
                                 deps.core(),
@@ -194,6 +196,7 @@ public final class PolicyActor extends AbstractBehavior<PolicyActor.Command> {
         deps.statusRegistry().setPolicyDrops(Map::of);
         deps.pods().remove(podListener);
         table.close();
+        attachments.close();
         return this;
     }
 }
