@@ -75,6 +75,9 @@ public final class PolicyController {
     /** The longest time for which a later change waits for those labels. */
     private static final long RUNTIME_CHANGE_MILLIS = 500;
 
+    /** The time for which the container runtime is polled after its labels were last needed. */
+    static final long RUNTIME_IDLE_MILLIS = 300_000;
+
     /** The time after which an unidentified port is reported. */
     private static final long UNIDENTIFIED_MILLIS = 10_000;
 
@@ -124,6 +127,7 @@ public final class PolicyController {
     private boolean synced;
     private long errors;
     private long needsPodsSince = NEVER;
+    private long needsPodsUntil;
     private long enablingSince = NEVER;
     private long changedAtNanos = NEVER;
     private long checkAt = Long.MIN_VALUE;
@@ -256,7 +260,7 @@ public final class PolicyController {
         }
         removed = false;
         var network = Objects.requireNonNull(plan.cni().firstEntry()).getValue().resource();
-        readPorts(network, policies, plan.self(), now);
+        readPorts(network, policies, plan.self(), enforced, now);
         boolean hasPods = !attachments.isEmpty() || !tracker.ports().unidentified().isEmpty();
         if (snapshot == null) {
             if (hasPods && !enforced) {
@@ -294,22 +298,27 @@ public final class PolicyController {
         }
         active = false;
         marked = false;
-        podsRead = false;
         problem = null;
         compiler = new PolicyCompiler();
         attachments = List.of();
-        runningPods = List.of();
         open.clear();
         firstSeen.clear();
         started.clear();
         unacknowledged.clear();
-        needsPodsSince = NEVER;
+        stopWatchingPods();
         enablingSince = NEVER;
         changedAtNanos = NEVER;
         synced = false;
     }
 
-    private void readPorts(Conflist network, TrustedPolicies policies, Subject self, long now)
+    private void stopWatchingPods() {
+        needsPodsSince = NEVER;
+        podsRead = false;
+        runningPods = List.of();
+    }
+
+    private void readPorts(
+            Conflist network, TrustedPolicies policies, Subject self, boolean enforced, long now)
             throws IOException {
         if (!network.equals(conflist)) {
             conflist = network;
@@ -334,11 +343,15 @@ public final class PolicyController {
         for (var pod : tracker.ports().attachments()) {
             ports.add(pod.hostInterface());
             firstSeen.putIfAbsent(pod.hostInterface(), now);
-            named.add(pod.name().isEmpty() ? withName(pod, own) : pod);
+            named.add(pod.name().isEmpty() ? withName(pod, own, enforced) : pod);
             if (pod.name().isEmpty() || (hasPolicies && PodResolver.listed(own, pod) == null)) {
                 needsPodsSince = Math.min(needsPodsSince, now);
+                needsPodsUntil = now + RUNTIME_IDLE_MILLIS;
                 runningPodLacksLabels |= !active || open.contains(pod.hostInterface());
             }
+        }
+        if (needsPods() && now >= needsPodsUntil) {
+            stopWatchingPods();
         }
         attachments = named;
         open.retainAll(ports);
@@ -351,7 +364,7 @@ public final class PolicyController {
      * Names an anonymous attachment by its address. The addresses in the authority's list may be
      * outdated, so they identify only pods that were running before.
      */
-    private PodAttachment withName(PodAttachment pod, @Nullable NodePods own) {
+    private PodAttachment withName(PodAttachment pod, @Nullable NodePods own, boolean enforced) {
         var port = pod.hostInterface();
         for (var running : runningPods) {
             if (!Collections.disjoint(running.addresses(), pod.addresses())) {
@@ -359,7 +372,8 @@ public final class PolicyController {
                         port, running.namespace(), running.name(), "", pod.addresses());
             }
         }
-        boolean isNew = started.contains(port) || (active && !open.contains(port));
+        var opened = active ? open : tracker.ports().acknowledged();
+        boolean isNew = started.contains(port) || (enforced && !opened.contains(port));
         List<PodIdentity> listed =
                 own == null || isNew
                         ? List.of()

@@ -134,6 +134,42 @@ class PolicyControllerTest {
     }
 
     @Test
+    void stopsPollingTheRuntimeAfterAllPodsAreListed() {
+        nodePods.put(SELF, listing());
+        deliver();
+        attach(WEB);
+        reportFromRuntime(WEB, Map.of("app", "web"));
+        advance(3 * PolicyController.RUNTIME_IDLE_MILLIS);
+        assertThat(controller.needsPods()).isTrue();
+        assertThat(reaches(WEB)).isTrue();
+
+        nodePods.put(SELF, listing("web"));
+        deliver();
+        advance(3 * PolicyController.RUNTIME_IDLE_MILLIS);
+
+        assertThat(controller.needsPods()).isFalse();
+        assertThat(reaches(WEB)).isTrue();
+    }
+
+    @Test
+    void anonymousPodAfterRebootDoesNotInheritIdentityFromItsAddress() {
+        var labels = new TreeMap<>(Map.of("app", "web"));
+        var web = new PodIdentity("shop", "web", "", labels, List.of(), WEB.addresses());
+        nodePods.put(SELF, new NodePods(new TreeMap<>(Map.of(web.id(), web))));
+        deliver();
+        var anonymous = new PodAttachment("veth9", "", "", "", WEB.addresses());
+        bridge.attach(anonymous);
+
+        controller = newController();
+        deliver();
+        advance(PolicyController.RUNTIME_MILLIS + PolicyController.GRACE_MILLIS);
+
+        assertThat(isOpen(anonymous)).isTrue();
+        assertThat(reaches(anonymous)).isFalse();
+        assertThat(published).doesNotContain(new NodeInput.LocalRecordChanged(addressesOf(WEB)));
+    }
+
+    @Test
     void newPodWaitsForPendingSnapshot() {
         updating = true;
         deliver();
