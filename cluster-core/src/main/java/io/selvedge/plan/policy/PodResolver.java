@@ -42,6 +42,12 @@ import org.jspecify.annotations.Nullable;
  * <p>An update processes only the records that changed. Not thread-safe.
  */
 public final class PodResolver {
+    /**
+     * The number of addresses that are read from a node's own report. It limits the work and the
+     * set elements that a stolen edge can cause. Further addresses are unknown pods.
+     */
+    static final int MAX_REPORTED_ADDRESSES = 2_048;
+
     private final Map<IpAddress, List<PolicyPod>> nodeClaims = new HashMap<>();
     private final Map<IpAddress, List<PolicyPod>> cloudClaims = new HashMap<>();
     private final Map<IpAddress, PolicyPod> resolved = new HashMap<>();
@@ -198,7 +204,12 @@ public final class PodResolver {
         var pods = node.pods();
         var reported = node.addresses();
         if (reported != null) {
+            int count = 0;
             for (var entry : reported.entries()) {
+                count += entry.addresses().size();
+                if (count > MAX_REPORTED_ADDRESSES) {
+                    break;
+                }
                 var pod = listed(pods, entry.pod(), entry.uid());
                 claim.accept(pod == null ? PolicyPod.UNKNOWN : PolicyPod.of(pod), entry.addresses());
             }

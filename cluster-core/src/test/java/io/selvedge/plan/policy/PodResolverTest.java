@@ -57,6 +57,20 @@ class PodResolverTest {
     }
 
     @Test
+    void addressesBeyondTheLimitOfAReportAreUnknown() {
+        var entries = new ArrayList<PodAddresses.Entry>();
+        for (int i = 1; i <= PodResolver.MAX_REPORTED_ADDRESSES + 1; i++) {
+            int host = Math.max(7, i - PodResolver.MAX_REPORTED_ADDRESSES + 8);
+            var address = IpAddress.parse("10.244.2." + host);
+            entries.add(new PodAddresses.Entry(WEB.id(), "", List.of(address)));
+        }
+        reported.put(PEER, new PodAddresses(entries));
+
+        assertThat(at("10.244.2.8")).isEqualTo(PolicyPod.of(WEB));
+        assertThat(at("10.244.2.9")).isEqualTo(PolicyPod.UNKNOWN);
+    }
+
+    @Test
     void recreatedPodDoesNotInheritTheLabelsOfItsPredecessor() {
         report(PEER, "uid-2", "10.244.2.2");
         assertThat(at("10.244.2.2")).isEqualTo(PolicyPod.UNKNOWN);
