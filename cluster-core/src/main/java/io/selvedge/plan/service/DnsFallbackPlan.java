@@ -34,6 +34,9 @@ public record DnsFallbackPlan(
     /** The UDP and TCP port of a fallback server. Queries to this port are never redirected. */
     public static final int PORT = 1054;
 
+    /** The bit in the conntrack mark by which network policies recognize a redirected query. */
+    public static final int CONNECTION_MARK = 0x40;
+
     /** The plan that changes no query. */
     public static final DnsFallbackPlan NONE =
             new DnsFallbackPlan("", List.of(), List.of(), List.of());

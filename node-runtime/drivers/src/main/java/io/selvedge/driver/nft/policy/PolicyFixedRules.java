@@ -7,6 +7,7 @@ import io.selvedge.driver.nft.policy.PolicyTableState.Family;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Digests;
 import io.selvedge.model.IpAddress;
+import io.selvedge.plan.service.DnsFallbackPlan;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -57,8 +58,10 @@ record PolicyFixedRules(
     private static final String ERROR = "ct state related meta l4proto { icmp, ipv6-icmp }";
     private static final String STATELESS = "ct state invalid,untracked";
     private static final String ADVERT = "icmpv6 type nd-neighbor-advert";
+    private static final String UNKNOWN_SENDER = "iifname . ether saddr != @senders";
     private static final String TARGET = "@th,64,128";
     private static final String GROUP = "ether daddr & 01:00:00:00:00:00 == 01:00:00:00:00:00";
+    private static final String LINK_LOCAL = "ether daddr & ff:ff:ff:ff:ff:f0 == 01:80:c2:00:00:00";
 
     PolicyFixedRules {
         if (!DEVICE_NAME.matcher(bridge).matches()) {
@@ -234,7 +237,18 @@ record PolicyFixedRules(
         // A pod's chain jumps here first. Pods without a chain do not pay for these rules.
         chains.put(
                 "egress_exempt",
-                expand("ct original IP saddr . ct reply IP saddr @egress_podsN accept"));
+                expand(
+                        "ct original IP saddr . ct reply IP saddr @egress_podsN accept",
+                        "ct mark & %d != 0 ct status dnat jump dns_fallback"
+                                .formatted(DnsFallbackPlan.CONNECTION_MARK)));
+        // While the node's DNS server is down, its queries go to another node. They still pass,
+        // unless a policy may restrict the pod's connections to its own node.
+        chains.put(
+                "dns_fallback",
+                expand(
+                        "ct original IP saddr . ct original IP saddr @egress_to_node_podsN return",
+                        "meta l4proto udp ct reply proto-src " + DnsFallbackPlan.PORT + " accept",
+                        "meta l4proto tcp ct reply proto-src " + DnsFallbackPlan.PORT + " accept"));
         chains.put(
                 "ingress_exempt",
                 expand(
@@ -245,6 +259,7 @@ record PolicyFixedRules(
                 expand(
                         // Frames to 01:80:c2:00:00:0x reach the host without passing the bridge.
                         "meta pkttype multicast iifname @open_ports goto drop_closed",
+                        "meta pkttype multicast iifname \"veth*\" " + LINK_LOCAL + " goto drop_closed",
                         "iifname != \"%s\" accept".formatted(bridge),
                         "jump check_source",
                         STATELESS + " goto input_stateless",
@@ -276,7 +291,7 @@ record PolicyFixedRules(
         chains.put(
                 "from_open",
                 expand(
-                        "iifname . ether saddr != @senders jump first_frame",
+                        UNKNOWN_SENDER + " jump first_frame",
                         "ether type != { ip, ip6, arp } goto drop_closed",
                         "iifname . ip saddr @open4 accept",
                         "iifname . arp saddr ip @open4 accept",
@@ -304,11 +319,12 @@ record PolicyFixedRules(
                         TARGET + " @used_targets goto drop_closed",
                         TARGET + " TARGETS goto drop_closed",
                         "accept"));
+        // The pair is looked up again, because another CPU may have added it in the meantime.
         chains.put(
                 "first_frame",
                 expand(
-                        "iifname @sender_ports goto drop_spoofed",
-                        "ether saddr @sender_macs goto drop_spoofed",
+                        "iifname @sender_ports " + UNKNOWN_SENDER + " goto drop_spoofed",
+                        "ether saddr @sender_macs " + UNKNOWN_SENDER + " goto drop_spoofed",
                         "add @senders { iifname . ether saddr } add @sender_ports { iifname }"
                                 + " add @sender_macs { ether saddr }"));
         // The bridge plugin announces a pod's address before the port opens. The announcement

@@ -219,6 +219,7 @@ public final class DnsFallbackTable {
 
     private static void addRedirectChains(StringBuilder rules, DnsFallbackPlan plan) {
         var dnat = new ArrayList<String>();
+        dnat.add("ct mark set ct mark | " + DnsFallbackPlan.CONNECTION_MARK);
         var snat = new ArrayList<>(List.of(hook("nat", "postrouting", 80)));
         for (var each : plan.redirects()) {
             var ip = family(each.address());

@@ -17,6 +17,7 @@ import static org.awaitility.Awaitility.await;
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.PolicyTable.DropReason;
 import io.selvedge.driver.memory.MemoryPolicyTable;
+import io.selvedge.driver.nft.service.DnsFallbackTable;
 import io.selvedge.driver.testing.NetworkNamespace;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
@@ -36,6 +37,7 @@ import io.selvedge.plan.policy.PolicyResource.PortElement;
 import io.selvedge.plan.policy.PolicyResource.Side;
 import io.selvedge.plan.policy.PolicyResource.Verdict;
 import io.selvedge.plan.policy.RandomPolicyWorld;
+import io.selvedge.plan.service.DnsFallbackPlan;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.management.ManagementFactory;
@@ -321,8 +323,32 @@ class PolicyTableNetnsIT {
             assertThat(reset).isEqualTo(port == 53);
         }
         long closed = table.droppedPackets().getOrDefault(DropReason.CLOSED_PORT, 0L);
-        receivers(2, "0180c200000e", udp(remote(v6), 9, pod(GATEWAY, v6), 80));
-        assertThat(table.droppedPackets()).containsEntry(DropReason.CLOSED_PORT, closed + 1);
+        for (int port : List.of(2, 5)) {
+            receivers(port, "0180c200000e", udp(remote(v6), 9, pod(GATEWAY, v6), 80));
+        }
+        assertThat(table.droppedPackets()).containsEntry(DropReason.CLOSED_PORT, closed + 2);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void isolatedPodUsesTheDnsFallbackUnlessItsNodeIsDenied(boolean v6) throws IOException {
+        var all = openPorts(2, 3);
+        all.addAll(isolate(pod(2, v6), Hook.EGRESS));
+        all.addAll(isolate(pod(3, v6), Hook.EGRESS));
+        all.addAll(isolate(pod(3, v6), Hook.EGRESS_TO_NODE));
+        sync(all);
+        var dns = IpAddress.parse(v6 ? "fd00:53::10" : "10.96.0.10");
+        var redirect = new DnsFallbackPlan.Redirect(dns, remote(v6), pod(GATEWAY, v6));
+        new DnsFallbackTable(node.commands())
+                .apply(new DnsFallbackPlan("cni0", List.of(dns), List.of(redirect), List.of()));
+
+        var query = CraftedPackets.udp(pod(2, v6), 9, dns, 53, 32);
+        var response = CraftedPackets.udp(remote(v6), DnsFallbackPlan.PORT, pod(2, v6), 9, 32);
+        assertThat(passes(pod(2, v6), dns, query)).isTrue();
+        assertThat(passes(remote(v6), pod(2, v6), response)).isTrue();
+        assertThat(passes(pod(3, v6), dns, CraftedPackets.udp(pod(3, v6), 9, dns, 53, 32))).isFalse();
+        var direct = udp(pod(2, v6), 10, remote(v6), DnsFallbackPlan.PORT);
+        assertThat(passes(pod(2, v6), remote(v6), direct)).isFalse();
     }
 
     @Test
