@@ -367,13 +367,20 @@ public final class RecordReplica {
 
     private void readPolicies() {
         var updated = policies.read(records(), view);
+        int beforeUpdate = effects.size();
         if (updated != null) {
             effects.add(new ReplicaEffect.PoliciesUpdated(updated));
         }
-        // Saving comes second, so that its disk write does not delay the enforcement.
         var unsaved = policies.drainUnsaved();
         if (unsaved != null) {
-            effects.add(new ReplicaEffect.SavePolicySnapshot(unsaved.added(), unsaved.removed()));
+            // Saving comes second, so that its disk write does not delay the enforcement. But if
+            // newer records have replaced a part, a crash in between would restore older policies.
+            boolean recoverable =
+                    unsaved.added().stream()
+                            .allMatch(record -> records().records(record.slot()).contains(record));
+            effects.add(
+                    recoverable ? effects.size() : beforeUpdate,
+                    new ReplicaEffect.SavePolicySnapshot(unsaved.added(), unsaved.removed()));
         }
     }
 

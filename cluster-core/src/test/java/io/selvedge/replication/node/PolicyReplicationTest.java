@@ -180,6 +180,20 @@ class PolicyReplicationTest {
     }
 
     @Test
+    void savesSnapshotBeforeUsingItOnlyIfTheRecordStoreCannotProvideIt() {
+        store(snapshot(FIRST, "web", "a", "b"));
+        assertThat(policyEffects()).containsExactly("PoliciesUpdated", "SavePolicySnapshot");
+
+        var second = snapshot(FIRST, "db", "a", "b");
+        store(List.of(bucketOf("a", second), second.getLast()));
+        store(List.of(bucketOf("a", snapshot(FIRST, "cache", "a", "b"))));
+        store(List.of(bucketOf("b", second)));
+
+        assertThat(known()).containsEntry("shop/a", allowing("a", "db"));
+        assertThat(policyEffects()).containsExactly("SavePolicySnapshot", "PoliciesUpdated");
+    }
+
+    @Test
     void olderSnapshotDoesNotReplaceSavedSnapshot() {
         store(snapshot(FIRST, "web"));
         var enrollment = replica.records().copy();
@@ -333,6 +347,13 @@ class PolicyReplicationTest {
 
     private static Payload roster(long publication, Set<Bytes> live) {
         return new Payload.Roster(publication, 0, 1, new TreeSet<>(live));
+    }
+
+    private List<String> policyEffects() {
+        return effects.stream()
+                .map(effect -> effect.getClass().getSimpleName())
+                .filter(name -> name.contains("Polic"))
+                .toList();
     }
 
     private long written() {
