@@ -85,6 +85,22 @@ class PodAttachmentNetnsIT {
     }
 
     @Test
+    void retainsOpenPortWhileItsBridgeIsDeleted() throws Exception {
+        install(true).add(sandbox("web", one));
+        var source = source();
+        var pod = source.read(NETWORK, true, Set.of()).attachments().getFirst();
+        source.acknowledge(pod.hostInterface());
+
+        node.exec("ip link del " + NETWORK.bridge());
+
+        for (var each : List.of(source, source())) {
+            var ports = each.read(NETWORK, true, Set.of());
+            assertThat(ports.attachments()).containsExactly(pod);
+            assertThat(ports.acknowledged()).containsExactly(pod.hostInterface());
+        }
+    }
+
+    @Test
     void ignoresFileFromPreviousBoot() throws IOException {
         install(true).add(sandbox("web", one));
         var file = attachmentFiles().resolve("id-web-eth0.pending");

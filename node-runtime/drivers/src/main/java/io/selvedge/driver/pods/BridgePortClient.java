@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Function;
 
 /**
@@ -39,14 +40,24 @@ record BridgePortClient(Netlink netlink) {
     private static final int ADDRESS_HEADER_BYTES = 4;
     private static final int MAX_ATTEMPTS = 10;
 
-    /** Returns the namespace ID of each port, by name. A missing bridge has no ports. */
-    Map<String, Integer> ports(String bridge) throws IOException {
+    /**
+     * Returns the namespace ID of each port, by name. A missing bridge has no ports.
+     *
+     * @param known devices that are included as long as they exist, even if they are detached
+     */
+    Map<String, Integer> ports(String bridge, Set<String> known) throws IOException {
         var ports = new HashMap<String, Integer>();
         var byName = linkRequest(NetlinkRequest.ACK).text(LINK_NAME, bridge);
         for (int index : query(byName, link -> link.body().getInt(0))) {
             var byMaster = linkRequest(NetlinkRequest.DUMP).put(LINK_MASTER, encode(index));
             query(byMaster, BridgePortClient::port)
                     .forEach(port -> ports.put(port.getKey(), port.getValue()));
+        }
+        for (var name : known) {
+            if (!ports.containsKey(name)) {
+                query(linkRequest(NetlinkRequest.ACK).text(LINK_NAME, name), BridgePortClient::port)
+                        .forEach(port -> ports.put(name, port.getValue()));
+            }
         }
         return ports;
     }

@@ -112,7 +112,11 @@ public final class HostAttachmentSource implements AttachmentSource {
         // Read the files before the ports, so that a file without a port is certainly obsolete.
         var files = readFiles();
         if (portsChanged) {
-            ports = links.ports(network.bridge());
+            // A pod still runs after another program has detached its port or deleted the bridge,
+            // so it must retain its policies and connections.
+            var known = new HashSet<>(identified.keySet());
+            files.forEach(entry -> known.add(entry.pod().hostInterface()));
+            ports = links.ports(network.bridge(), known);
             ports.remove(probePort);
             for (var port : List.copyOf(identified.keySet())) {
                 if (!ports.containsKey(port)) {
