@@ -116,6 +116,9 @@ class HostileHostIT extends HostileHost {
                                         RECOVERY_TIMEOUT,
                                         () -> run("nft list tables").contains("selvedge\n")))
                         .isTrue();
+                assertThat(Await.until(RECOVERY_TIMEOUT, this::hasOpenPod))
+                        .as("the port filter is restored")
+                        .isTrue();
             }
             try (var _ =
                     applyForeignChange(
@@ -125,6 +128,11 @@ class HostileHostIT extends HostileHost {
                 assertRecovers("a VPN rule consults the main table first");
             }
         }
+    }
+
+    private boolean hasOpenPod() {
+        var element = "{ %s }".formatted(fabric.lab().podAddress("edge1-a"));
+        return succeeds("edge1", "nft", "get element bridge selvedge-policy used4", element);
     }
 
     @Test
@@ -187,13 +195,14 @@ class HostileHostIT extends HostileHost {
     }
 
     /**
-     * Deletes two files in a row to show that they are recreated sooner than by the periodic
+     * Deletes several files in a row to show that they are recreated sooner than by the periodic
      * resync.
      */
     @Test
     void recreatesDeletedConfigurationFiles() throws IOException {
         var node = fabric.lab().files().resolve("nodes/edge1");
-        for (var name : List.of("cni/net.d/10-selvedge.conflist", "data/boot.nft")) {
+        for (var name :
+                List.of("cni/net.d/10-selvedge.conflist", "data/boot.nft", "data/boot.nft.policy")) {
             var file = node.resolve(name);
             var before = Files.readString(file);
             Files.delete(file);

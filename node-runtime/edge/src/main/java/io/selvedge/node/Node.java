@@ -16,6 +16,7 @@ import io.selvedge.driver.ip.ProbeNamespace;
 import io.selvedge.driver.nft.BootFilterDriver;
 import io.selvedge.driver.nft.DropCounters;
 import io.selvedge.driver.nft.NftDriver;
+import io.selvedge.driver.nft.policy.NftPolicyTable;
 import io.selvedge.driver.nft.service.DnsFallbackTable;
 import io.selvedge.driver.nft.service.DnsNatTable;
 import io.selvedge.membership.EdgeSerializerConfig;
@@ -253,7 +254,8 @@ public final class Node implements LivenessCheck, AutoCloseable {
                 List.of(
                         settings.cniConfDir(),
                         settings.cniConfDir().resolve(CniDriver.FILE),
-                        settings.dataDir().resolve(BootFilterDriver.FILE)),
+                        settings.dataDir().resolve(BootFilterDriver.FILE),
+                        settings.dataDir().resolve(NftPolicyTable.BOOT_FILE)),
                 Duration.ofSeconds(2),
                 () -> agent.tell(new NodeGuardian.InputReceived(new NodeInput.DriftSuspected())));
     }

@@ -188,6 +188,9 @@ final class NodeGuardian extends AbstractBehavior<NodeGuardian.Message> {
     }
 
     private Behavior<Message> onInput(InputReceived event) {
+        if (policies != null && event.input() instanceof NodeInput.DriftSuspected) {
+            policies.tell(new PolicyActor.DriftSuspected());
+        }
         var before = core.desiredPlan();
         var effects = core.on(event.input());
         trackLatency(event, before);

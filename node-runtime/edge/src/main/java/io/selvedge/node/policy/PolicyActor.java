@@ -47,11 +47,12 @@ public final class PolicyActor extends AbstractBehavior<PolicyActor.Command> {
      */
     public record Update(NodeEffect.UpdatePolicies update, long at) implements Command {}
 
+    /** Reports that another program may have changed the rules, the bridge or the boot file. */
+    public record DriftSuspected() implements Command {}
+
     private record PodsChanged(PodSource.@Nullable Snapshot pods) implements Command {}
 
     private record PortsChanged() implements Command {}
-
-    private record TableModified() implements Command {}
 
     private record CheckDrift() implements Command {}
 
@@ -99,7 +100,7 @@ public final class PolicyActor extends AbstractBehavior<PolicyActor.Command> {
         this.table =
                 deps.host()
                         .openTable(
-                                once(touched, () -> self.tell(new TableModified())),
+                                once(touched, () -> self.tell(new DriftSuspected())),
                                 once(portsChanged, () -> self.tell(new PortsChanged())));
         this.attachments = deps.host().openAttachments();
         this.controller =
@@ -141,7 +142,7 @@ public final class PolicyActor extends AbstractBehavior<PolicyActor.Command> {
                         PodsChanged.class,
                         running -> runAndReconcile(() -> controller.updatePods(running.pods())))
                 .onMessage(PortsChanged.class, _ -> runAndReconcile(() -> {}))
-                .onMessage(TableModified.class, _ -> onTableModified())
+                .onMessage(DriftSuspected.class, _ -> onDriftSuspected())
                 .onMessage(CheckDrift.class, _ -> runAndReconcile(this::checkDrift))
                 .onMessage(Reconcile.class, _ -> onReconcile())
                 .onSignal(PreRestart.class, _ -> onFailure())
@@ -158,8 +159,10 @@ public final class PolicyActor extends AbstractBehavior<PolicyActor.Command> {
         return this;
     }
 
-    private Behavior<Command> onTableModified() {
-        timers.startSingleTimer(new CheckDrift(), DRIFT_CHECK_DELAY);
+    private Behavior<Command> onDriftSuspected() {
+        if (!timers.isTimerActive(new CheckDrift())) {
+            timers.startSingleTimer(new CheckDrift(), DRIFT_CHECK_DELAY);
+        }
         return this;
     }
 

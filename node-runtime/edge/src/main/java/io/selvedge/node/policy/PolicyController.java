@@ -220,12 +220,16 @@ public final class PolicyController {
         }
         due = now + CHECK_MILLIS;
         error = null;
+        var previous = mode;
         try {
             mode = reconcile(update, plan, now);
         } catch (IOException failed) {
             error = "failed to apply the network policies: " + failed.getMessage();
             mode = Mode.FAILED;
             synced = false;
+        }
+        if (mode != previous && mode != Mode.FAILED) {
+            LOG.info("network policy state changed: {}", mode.description());
         }
         if (error == null) {
             backoff = backoff.reset();

@@ -191,7 +191,8 @@ public final class NftPolicyTable implements PolicyTable {
             podBridge.prepare(current.fixed().bridge(), List.of());
         }
         return netlink.generation() == generation
-                && (current == null || hasBridgeNetfilter == Files.exists(bridgeNetfilter));
+                && (current == null
+                        || (isEnforcing() && hasBridgeNetfilter == Files.exists(bridgeNetfilter)));
     }
 
     @Override
