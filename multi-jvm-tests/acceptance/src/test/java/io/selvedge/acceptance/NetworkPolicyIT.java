@@ -390,7 +390,7 @@ class NetworkPolicyIT {
 
         var proposal = Files.writeString(directory.resolve(FILE), DENY_ALL);
         assertThat(selvedge("diff", proposal.toString()).text())
-                .containsPattern("(?m)^- .*web.*shop/db");
+                .containsPattern("- blocked on all ports\\s+from .*app=web.*\\s+to +shop/db\\n");
 
         long before = deniedPackets();
         expect("web2>db", "job2>db");
