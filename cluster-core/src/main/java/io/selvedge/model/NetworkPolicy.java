@@ -110,6 +110,11 @@ public record NetworkPolicy(
         record Named(@Nullable TransportProtocol protocol, String name) implements Port {}
     }
 
+    /** Returns the kind and the {@link #id}, such as {@code NetworkPolicy shop/deny-all}. */
+    public String title() {
+        return (namespace.isEmpty() ? "ClusterNetworkPolicy " : "NetworkPolicy ") + id();
+    }
+
     /** Returns {@code namespace/name}, or only the name for a ClusterNetworkPolicy. */
     public String id() {
         return namespace.isEmpty() ? name : namespace + "/" + name;

@@ -4,6 +4,7 @@ package io.selvedge.model;
 
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -21,6 +22,12 @@ public record PodIdentity(
         SortedMap<String, String> labels,
         List<NamedPort> ports,
         List<IpAddress> addresses) {
+    /**
+     * The label that replaces labels and named ports that are too large to publish. Nodes treat the
+     * labels and ports of such a pod as unknown, so a pod that sets this label gains no access.
+     */
+    public static final String OVERSIZED_LABEL = "selvedge.io/labels-omitted";
+
     public PodIdentity {
         labels = Collections.unmodifiableSortedMap(new TreeMap<>(labels));
         ports = List.copyOf(ports);
@@ -29,6 +36,17 @@ public record PodIdentity(
 
     /** A container port that has a name. */
     public record NamedPort(String name, TransportProtocol protocol, int port) {}
+
+    /** Returns this pod with {@link #OVERSIZED_LABEL} instead of its labels and named ports. */
+    public PodIdentity asOversized() {
+        var marker = new TreeMap<>(Map.of(OVERSIZED_LABEL, ""));
+        return new PodIdentity(namespace, name, uid, marker, List.of(), addresses);
+    }
+
+    /** Returns whether the labels and named ports were omitted because of their size. */
+    public boolean isOversized() {
+        return labels.containsKey(OVERSIZED_LABEL);
+    }
 
     /** Returns {@code namespace/name}. */
     public String id() {

@@ -28,6 +28,7 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -162,7 +163,19 @@ public final class IntentReconciler {
     public PolicyReconciler.Result reconcilePolicies(
             DesiredState desired, boolean outdated, Instant now)
             throws NoReplyException, InterruptedException {
-        return policies.reconcile(desired, directory(), outdated, now);
+        return reconcilePolicies(desired, outdated, Set.of(), now);
+    }
+
+    /**
+     * Publishes the records for network policies while changes in the source may await
+     * confirmation. A published policy then changes only if its change needs no confirmation.
+     *
+     * @param unconfirmed the titles of the objects of any kind whose change awaits confirmation
+     */
+    public PolicyReconciler.Result reconcilePolicies(
+            DesiredState desired, boolean outdated, Set<String> unconfirmed, Instant now)
+            throws NoReplyException, InterruptedException {
+        return policies.reconcile(desired, directory(), outdated, unconfirmed, now);
     }
 
     /** Returns the current records that {@link #reconcilePolicies} has published. */
@@ -171,7 +184,7 @@ public final class IntentReconciler {
         for (var member : directory().members().values()) {
             entityIds.add(PolicyEntityIds.podsOf(new Subject(cluster.id(), member.uid())));
         }
-        return published(entityIds);
+        return published(entities, entityIds);
     }
 
     /** Returns the current published records of all entities, except for network policies. */
@@ -183,20 +196,20 @@ public final class IntentReconciler {
             var node = new Subject(directory.cluster(), member.uid());
             entityIds.add(new EntityId(EntityKind.NODE, node.toString()));
         }
-        return published(entityIds);
+        return published(entities, entityIds);
     }
 
     /** Returns the published records of the membership entities whose IDs match the filter. */
     public List<SignedRecord> publishedMemberships(Predicate<String> filter)
             throws NoReplyException, InterruptedException {
-        return published(
+        return published(entities, 
                 directory().named().values().stream()
                         .filter(entity ->
                                 entity.kind() == EntityKind.MEMBERSHIP && filter.test(entity.id()))
                         .toList());
     }
 
-    private List<SignedRecord> published(Collection<EntityId> entityIds)
+    static List<SignedRecord> published(EntityClient entities, Collection<EntityId> entityIds)
             throws NoReplyException, InterruptedException {
         var published = new ArrayList<SignedRecord>();
         for (var entity : entityIds) {

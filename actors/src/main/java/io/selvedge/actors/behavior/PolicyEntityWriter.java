@@ -47,7 +47,7 @@ record PolicyEntityWriter(EntityClient entities, long epoch) {
 
     /** Starts entities concurrently, so that {@link #write} does not wait for each recovery. */
     void start(Collection<EntityId> ids) throws NoReplyException, InterruptedException {
-        var last = new PolicyDigests.PageQuery(epoch, "~");
+        var last = PolicyDigests.PageQuery.EMPTY_PAGE;
         for (var reply : ids.stream().map(id -> entities.ask(id, last)).toList()) {
             await(reply);
         }

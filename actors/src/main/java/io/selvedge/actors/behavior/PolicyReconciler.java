@@ -69,6 +69,7 @@ public final class PolicyReconciler {
     private static final Bytes ENABLED = Bytes.ofLongs(1);
 
     private final EntityClient entities;
+    private final PublishedPolicyMerger merger;
     private final PolicyPacker packer = new PolicyPacker();
     private final TokenBucket ruleChanges = new TokenBucket(RULE_RATE, Instant.EPOCH);
     private final TokenBucket podChanges = new TokenBucket(POD_RATE, Instant.EPOCH);
@@ -118,16 +119,22 @@ public final class PolicyReconciler {
 
     PolicyReconciler(EntityClient entities) {
         this.entities = entities;
+        this.merger = new PublishedPolicyMerger(entities);
     }
 
     Result reconcile(
-            DesiredState desired, FabricMemberIndex directory, boolean outdated, Instant now)
+            DesiredState desired,
+            FabricMemberIndex directory,
+            boolean outdated,
+            Set<String> unconfirmed,
+            Instant now)
             throws NoReplyException, InterruptedException {
         var problems = new TreeSet<String>();
-        var intent = desired.intent().policies();
-        if (intent.unknown() || directory.mandate().equals(IntentVersion.NONE)) {
+        if (desired.intent().policies().unknown()
+                || directory.mandate().equals(IntentVersion.NONE)) {
             return new Result(problems, true, null);
         }
+        var intent = merger.merge(desired.intent().policies(), unconfirmed);
         if (epoch != directory.mandate().epoch()
                 || Duration.between(verifiedAt, now).abs().compareTo(VERIFY_INTERVAL) >= 0) {
             epoch = directory.mandate().epoch();
@@ -160,6 +167,9 @@ public final class PolicyReconciler {
                 }
                 writtenSnapshot = packed;
                 writtenRules = rules;
+                if (unconfirmed.isEmpty()) {
+                    merger.forgetDeletions();
+                }
             } else {
                 retryAfter = Duration.ofMillis(limit.millisUntil(1, now));
                 if (!onlyPods) {
@@ -191,14 +201,19 @@ public final class PolicyReconciler {
         writtenGroups.clear();
     }
 
+    /**
+     * Returns the nodes whose pods have the addresses that the intent states. A manifest directory
+     * need not declare these nodes. In Kubernetes, an undeclared node may be a revoked edge, whose
+     * kubelet chooses the addresses.
+     */
     private static Set<String> cloudNodes(Intent intent) {
-        var names = new HashSet<String>();
-        intent.nodes()
-                .forEach((name, node) -> {
-                    if (!node.roles().contains(Role.EDGE)) {
-                        names.add(name);
-                    }
-                });
+        var names = new HashSet<>(intent.policies().podsByNode().keySet());
+        names.removeIf(name -> {
+            var node = intent.nodes().get(name);
+            return node == null
+                    ? intent.policies().listsAllPods()
+                    : node.roles().contains(Role.EDGE);
+        });
         return names;
     }
 
@@ -310,13 +325,9 @@ public final class PolicyReconciler {
         if (intent.enabled()) {
             intent.policies()
                     .forEach((id, policy) -> {
-                        var kind =
-                                policy.tier() == NetworkPolicy.Tier.NAMESPACE
-                                        ? "NetworkPolicy "
-                                        : "ClusterNetworkPolicy ";
                         var content =
                                 new PolicyBucket.Content(Map.of(id, policy), Map.of(), Map.of());
-                        digests.put(kind + id, Sha256.of(Bytes.of(PolicyCodec.encode(content))));
+                        digests.put(policy.title(), Sha256.of(Bytes.of(PolicyCodec.encode(content))));
                     });
         }
         return digests;

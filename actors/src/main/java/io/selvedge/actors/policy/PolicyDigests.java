@@ -29,6 +29,9 @@ public record PolicyDigests(long revision, int size, SortedMap<String, Bytes> di
      * @param epoch the fabric's current epoch; records of an earlier epoch must be signed again
      */
     public record PageQuery(long epoch, String after) implements EntityQuery<PolicyDigests> {
+        /** The query for only the revision and the size, because every key sorts before "~". */
+        public static final PageQuery EMPTY_PAGE = new PageQuery(0, "~");
+
         @Override
         public Class<PolicyDigests> result() {
             return PolicyDigests.class;

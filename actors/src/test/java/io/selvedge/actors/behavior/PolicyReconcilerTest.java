@@ -28,6 +28,7 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.LabelSelector;
 import io.selvedge.model.NetworkPolicy;
 import io.selvedge.model.NodePods;
+import io.selvedge.model.Payload;
 import io.selvedge.model.PodIdentity;
 import io.selvedge.model.PodSelector;
 import io.selvedge.model.PolicyBucket;
@@ -35,6 +36,7 @@ import io.selvedge.model.PolicyIndex;
 import io.selvedge.model.PolicyIntent;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.Role;
+import io.selvedge.replication.policy.PolicyPacker;
 import io.selvedge.replication.record.RecordSigner;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.SignedRecords;
@@ -45,7 +47,9 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
@@ -180,6 +184,55 @@ class PolicyReconcilerTest {
         apply(intent(2, "a", EDGE, "web"));
 
         assertThat(completeIndex().buckets()).isEqualTo(expected);
+    }
+
+    @Test
+    void aRestartedSenderDoesNotRestoreAPolicyWhoseDeletionAnotherSenderObserved() throws Exception {
+        apply(intent(3, "a", EDGE, "web"));
+        apply(intent(2, "a", EDGE, "web"));
+
+        assertThat(publishUnconfirmed(reconciler(entities), 3, "NetworkPolicy shop/p2"))
+                .containsOnlyKeys("shop/p0", "shop/p1");
+    }
+
+    @Test
+    void aRestartedSenderRetainsPoliciesThatItMissedButAppliesObservedDeletions() throws Exception {
+        apply(intent(3, "a", EDGE, "web"));
+        var restarted = reconciler(entities);
+
+        assertThat(publishUnconfirmed(restarted, 2, "Fabric", "NetworkPolicy shop/p0"))
+                .containsOnlyKeys("shop/p0", "shop/p1", "shop/p2");
+        assertThat(publishUnconfirmed(restarted, 1, "Fabric", "NetworkPolicy shop/p0"))
+                .containsOnlyKeys("shop/p0", "shop/p2");
+        assertThat(publishUnconfirmed(restarted, 1)).containsOnlyKeys("shop/p0");
+    }
+
+    @Test
+    void publishesUnconfirmedPoliciesIfTheJournalHasNoSnapshot() throws Exception {
+        assertThat(publishUnconfirmed(reconciler, 1, "NetworkPolicy shop/p0"))
+                .containsOnlyKeys("shop/p0");
+    }
+
+    @Test
+    void publishesPodsOfUndeclaredNodesOnlyFromAManifestDirectory() throws Exception {
+        var directory = intent(1, "a", "undeclared", "web");
+        apply(new PolicyIntent(true, true, directory.policies(), new TreeMap<>(), directory.podsByNode()));
+        assertThat(completeIndex().buckets()).hasSize(1);
+
+        apply(directory);
+
+        assertThat(completeIndex().buckets()).containsKey(PolicyBucket.bucketOf("shop/web")).hasSize(2);
+    }
+
+    /** Reconciles a number of policies while changes are unconfirmed, and returns the result. */
+    private Map<String, NetworkPolicy> publishUnconfirmed(
+            IntentReconciler sender, int count, String... unconfirmed) throws Exception {
+        var desired = desired(FABRIC, intent(count, "a", EDGE, "web"));
+        sender.reconcile(desired);
+        sender.reconcilePolicies(desired, false, Set.of(unconfirmed), now);
+        return Objects.requireNonNull(
+                PolicyPacker.unpackPolicies(
+                        SignedRecords.payloads(sender.publishedPolicies(), Payload.class)));
     }
 
     @Test

@@ -23,7 +23,9 @@ public record PolicyPod(
     public static final PolicyPod UNKNOWN = new PolicyPod("", "", null, null);
 
     public static PolicyPod of(PodIdentity pod) {
-        return new PolicyPod(pod.namespace(), pod.name(), pod.labels(), pod.ports());
+        return pod.isOversized()
+                ? new PolicyPod(pod.namespace(), pod.name(), null, null)
+                : new PolicyPod(pod.namespace(), pod.name(), pod.labels(), pod.ports());
     }
 
     /** Returns {@code namespace/name}. */

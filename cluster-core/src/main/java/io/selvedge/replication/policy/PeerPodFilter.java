@@ -76,7 +76,8 @@ final class PeerPodFilter {
 
     private static boolean hasPort(PodIdentity pod, Set<String> names) {
         return !names.isEmpty()
-                && pod.ports().stream().anyMatch(port -> names.contains(port.name()));
+                && (pod.isOversized()
+                        || pod.ports().stream().anyMatch(port -> names.contains(port.name())));
     }
 
     private static void collect(
@@ -114,7 +115,7 @@ final class PeerPodFilter {
 
         @Nullable PodSelector find(PodIdentity pod, @Nullable Map<String, String> namespace) {
             for (var selector : byNamespace.computeIfAbsent(pod.namespace(), _ -> in(namespace))) {
-                if (selector.pods().matches(pod.labels())) {
+                if (pod.isOversized() || selector.pods().matches(pod.labels())) {
                     return selector;
                 }
             }

@@ -5,14 +5,18 @@ package io.selvedge.replication.policy;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.NetworkPolicy;
 import io.selvedge.model.NodePods;
+import io.selvedge.model.Payload;
 import io.selvedge.model.PodIdentity;
 import io.selvedge.model.PolicyBucket;
 import io.selvedge.model.PolicyIndex;
 import io.selvedge.model.PolicyIntent;
+import io.selvedge.wire.MalformedRecord;
 import io.selvedge.wire.PolicyCodec;
+import java.io.ByteArrayOutputStream;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -22,6 +26,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Packs the policy intent into record payloads. The result depends only on the arguments. An
@@ -31,6 +36,9 @@ import java.util.stream.IntStream;
 public final class PolicyPacker {
     /** The maximum size of the data in one record, which leaves room for the longest header. */
     private static final int PART_BYTES = 15_000;
+
+    /** The ratio of capacity to content from which the pods of a node get no further parts. */
+    private static final int MAX_SPARSENESS = 4;
 
     private BucketedMap<String, NetworkPolicy> policies = BucketedMap.empty();
     private BucketedMap<String, SortedMap<String, String>> namespaces = BucketedMap.empty();
@@ -62,6 +70,43 @@ public final class PolicyPacker {
         return new Packed(
                 new PolicyIndex(intent.enabled(), intent.listsAllPods(), 0, entries),
                 Collections.unmodifiableSortedMap(new TreeMap<>(buckets)));
+    }
+
+    /**
+     * Returns the policies in the payloads of a snapshot, by ID. Returns null if the snapshot is
+     * incomplete, malformed or disabled.
+     */
+    public static @Nullable Map<String, NetworkPolicy> unpackPolicies(List<Payload> payloads) {
+        PolicyIndex index = null;
+        var parts = new HashMap<String, Bytes>();
+        for (var payload : payloads) {
+            if (payload instanceof PolicyIndex found) {
+                index = found;
+            } else if (payload instanceof PolicyBucket bucket) {
+                parts.put(bucket.name(), bucket.data());
+            }
+        }
+        if (index == null || !index.enabled()) {
+            return null;
+        }
+        var policies = new HashMap<String, NetworkPolicy>();
+        for (var bucket : index.buckets().entrySet()) {
+            var entry = bucket.getValue();
+            var data = new ByteArrayOutputStream();
+            for (int part = 0; part < entry.parts(); part++) {
+                var name = new PolicyBucket(bucket.getKey(), part, Bytes.EMPTY).name();
+                data.writeBytes(parts.getOrDefault(name, Bytes.EMPTY).toArray());
+            }
+            if (!PolicyIndex.Entry.of(entry.parts(), data.toByteArray()).equals(entry)) {
+                return null;
+            }
+            try {
+                policies.putAll(PolicyCodec.decode(data.toByteArray()).policies());
+            } catch (MalformedRecord _) {
+                return null;
+            }
+        }
+        return policies;
     }
 
     private static <V> BucketedMap<String, V> update(
@@ -97,7 +142,8 @@ public final class PolicyPacker {
 
     /**
      * Splits the pods of one node by their hash into the fewest parts that fit into records. The
-     * number of parts is a power of two, and at least 1.
+     * number of parts is a power of two, and at least 1. If many pods have the same hash, the
+     * largest move to the following parts, so that chosen pod names cannot displace other pods.
      *
      * @param problems receives a message for each pod that does not fit. Nodes treat such a pod as
      *     a pod with unknown labels.
@@ -107,7 +153,10 @@ public final class PolicyPacker {
         var sizes = new TreeMap<String, Integer>();
         pods.forEach((id, pod) -> sizes.put(id, PolicyCodec.size(pod)));
         int count = 1;
-        while (count < NodePods.MAX_PARTS && !fits(sizes, count)) {
+        long total = sizes.values().stream().mapToLong(size -> size).sum();
+        while (count < NodePods.MAX_PARTS
+                && (long) count * PART_BYTES < MAX_SPARSENESS * total
+                && !fits(sizes, count)) {
             count *= 2;
         }
         var parts = new ArrayList<SortedMap<String, PodIdentity>>();
@@ -115,15 +164,19 @@ public final class PolicyPacker {
             parts.add(new TreeMap<>());
         }
         int[] used = new int[count];
-        for (var pod : sizes.entrySet()) {
+        for (var pod : sizes.entrySet().stream().sorted(Map.Entry.comparingByValue()).toList()) {
             int part = PolicyBucket.bucketOf(pod.getKey()) % count;
+            for (int tries = 1; tries < count && used[part] + pod.getValue() > PART_BYTES; tries++) {
+                part = (part + 1) % count;
+            }
             if (used[part] + pod.getValue() <= PART_BYTES) {
                 used[part] += pod.getValue();
                 parts.get(part).put(pod.getKey(), Objects.requireNonNull(pods.get(pod.getKey())));
             } else {
                 problems.accept(
                         ("failed to publish pod %s: its labels and named ports need %d bytes, which"
-                                        + " do not fit into a record; remove some of its labels")
+                                        + " do not fit into the records of its node; remove some of"
+                                        + " its labels, or some pods of the node")
                                 .formatted(pod.getKey(), pod.getValue()));
             }
         }

@@ -16,6 +16,7 @@ import io.selvedge.model.NodePods;
 import io.selvedge.model.PodIdentity;
 import io.selvedge.model.PolicyBucket;
 import io.selvedge.model.PolicyIntent;
+import io.selvedge.plan.policy.PolicyPod;
 import io.selvedge.wire.MalformedRecord;
 import io.selvedge.wire.PolicyCodec;
 import io.selvedge.wire.RecordCodec;
@@ -90,6 +91,35 @@ class PolicyPackerTest {
 
         assertThat(packer.pack(off, CLOUD).buckets()).isEmpty();
         assertThat(packer.pack(off, CLOUD).index().enabled()).isFalse();
+    }
+
+    @Test
+    void includesCloudPodWithUnknownLabelsBecauseADenyRuleMayMatchIt() throws MalformedRecord {
+        var pod = pod(1, "db").asOversized();
+        var intent = intent(List.of(allowing("a", "web")), List.of(pod));
+
+        assertThat(pods(packer.pack(intent, CLOUD))).containsExactly(pod);
+        assertThat(PolicyPod.of(pod).labels()).isNull();
+    }
+
+    @Test
+    void largePodsWithTheSameHashDisplaceNoPod() {
+        int bucket = PolicyBucket.bucketOf(pod(0, "").id());
+        var pods =
+                IntStream.iterate(0, i -> i + 1)
+                        .filter(i -> PolicyBucket.bucketOf(pod(i, "").id()) == bucket)
+                        .limit(20)
+                        .mapToObj(i -> pod(i, i == 0 ? "web" : "x".repeat(1_900)))
+                        .toList();
+        var problems = new ArrayList<String>();
+
+        var parts = PolicyPacker.nodePods(byId(pods), problems::add);
+
+        assertThat(problems).isEmpty();
+        assertThat(parts).hasSizeLessThanOrEqualTo(32);
+        assertThat(parts.stream().flatMap(part -> part.pods().values().stream()))
+                .containsExactlyInAnyOrderElementsOf(pods);
+        assertThat(parts.get(bucket % parts.size()).pods()).containsValue(pod(0, "web"));
     }
 
     @Test

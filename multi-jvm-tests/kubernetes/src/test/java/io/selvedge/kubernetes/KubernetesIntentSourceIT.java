@@ -23,6 +23,7 @@ import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
@@ -123,15 +124,16 @@ class KubernetesIntentSourceIT extends IntentSourceContract {
     }
 
     private IntentSource source(KubeApiConnectionConfig access) {
-        return source(access, List.of());
+        return source(access, List::of);
     }
 
-    private IntentSource source(KubeApiConnectionConfig access, List<DeclaredObject> before) {
+    private IntentSource source(
+            KubeApiConnectionConfig access, Supplier<List<DeclaredObject>> stored) {
         var version = new ClusterVersionFile(state.resolve("version"));
         return new KubernetesIntentSource(
                 access,
                 EnumSet.allOf(IntentKind.class),
-                before,
+                stored,
                 version,
                 0.5,
                 ObjectListener.NONE);
@@ -292,7 +294,9 @@ class KubernetesIntentSourceIT extends IntentSourceContract {
             List<DeclaredObject> stored, Predicate<DeclaredObjects.Snapshot> condition)
             throws IOException {
         updates.clear();
-        try (var source = source(ChartDeployer.cloudNodeAccess(KUBERNETES.get()), stored)) {
+        Supplier<List<DeclaredObject>> onDisk =
+                () -> last() instanceof DeclaredObjects.Snapshot now ? now.declarations() : stored;
+        try (var source = source(ChartDeployer.cloudNodeAccess(KUBERNETES.get()), onDisk)) {
             source.start(updates::add);
             await().until(() -> last() instanceof DeclaredObjects.Snapshot now && condition.test(now));
         }

@@ -100,7 +100,7 @@ class OperatorIT {
                 new KubernetesIntentSource(
                         access,
                         IntentKind.withoutServices(),
-                        List.of(),
+                        List::of,
                         new ClusterVersionFile(directory.resolve("version")),
                         1,
                         objects)) {

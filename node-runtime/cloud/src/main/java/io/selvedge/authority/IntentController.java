@@ -54,6 +54,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -195,7 +196,7 @@ final class IntentController implements AutoCloseable {
                         : new KubernetesIntentSource(
                                 cluster.access(),
                                 cluster.kinds(),
-                                effectiveIntent.accepted(),
+                                effectiveIntent::accepted,
                                 new ClusterVersionFile(directories.clusterVersion()),
                                 cluster.removalLimit(),
                                 status == null ? objects : status.andThen(objects));
@@ -444,7 +445,8 @@ final class IntentController implements AutoCloseable {
         try {
             boolean outdated =
                     !policiesUnpublished && declared instanceof DeclaredObjects.Unreadable;
-            var result = reconciler.reconcilePolicies(state, outdated, Instant.now());
+            var result =
+                    reconciler.reconcilePolicies(state, outdated, unconfirmedKeys(), Instant.now());
             var retryAfter = result.retryAfter();
             if (retryAfter == null) {
                 policiesUnpublished = false;
@@ -467,6 +469,16 @@ final class IntentController implements AutoCloseable {
             policyBackoff = policyBackoff.doubled();
             return false;
         }
+    }
+
+    /** Returns the keys of the objects that retain their last state because a list may be wrong. */
+    private Set<String> unconfirmedKeys() {
+        return acceptedSnapshot == null
+                ? Set.of()
+                : acceptedSnapshot.unconfirmed().stream()
+                        .filter(rejection -> rejection.restriction() == null)
+                        .map(DeclaredObjects.Rejection::key)
+                        .collect(Collectors.toSet());
     }
 
     /**

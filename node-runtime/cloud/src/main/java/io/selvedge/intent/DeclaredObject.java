@@ -362,7 +362,7 @@ public sealed interface DeclaredObject {
 
         @Override
         public String title() {
-            return kind().kindName() + " " + policy.id();
+            return policy.title();
         }
 
         @Override

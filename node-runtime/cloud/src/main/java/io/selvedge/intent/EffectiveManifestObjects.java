@@ -135,15 +135,19 @@ final class EffectiveManifestObjects {
      * that changed.
      */
     <T extends DeclaredObject> List<T> all(Class<T> kind) {
-        var all =
-                effective.values().stream()
-                        .map(AcceptedObject::declaration)
-                        .filter(kind::isInstance)
-                        .map(kind::cast)
-                        .toList();
+        var all = inKeyOrder(kind);
         return Stream.concat(
                         all.stream().filter(this::isUnchanged),
                         all.stream().filter(each -> !isUnchanged(each)))
+                .toList();
+    }
+
+    /** Returns the declarations of one kind that are in effect, which is faster than {@link #all}. */
+    <T extends DeclaredObject> List<T> inKeyOrder(Class<T> kind) {
+        return effective.values().stream()
+                .map(AcceptedObject::declaration)
+                .filter(kind::isInstance)
+                .map(kind::cast)
                 .toList();
     }
 

@@ -7,13 +7,18 @@ import io.selvedge.intent.DeclaredObject.OfNamespace;
 import io.selvedge.intent.DeclaredObject.OfPod;
 import io.selvedge.intent.DeclaredObject.OfPolicy;
 import io.selvedge.model.Intent;
+import io.selvedge.model.LabelSelector;
 import io.selvedge.model.NetworkPolicy;
+import io.selvedge.model.NetworkPolicy.Direction;
 import io.selvedge.model.NetworkPolicy.Peer;
 import io.selvedge.model.NetworkPolicy.Port;
+import io.selvedge.model.NetworkPolicy.Rule;
+import io.selvedge.model.NetworkPolicy.Tier;
 import io.selvedge.model.PodIdentity;
 import io.selvedge.model.PodSelector;
 import io.selvedge.model.PolicyIntent;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
@@ -21,13 +26,16 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import org.jspecify.annotations.Nullable;
+import java.util.stream.Collectors;
 
 /**
  * Assembles the policies, namespaces and pods into a {@link PolicyIntent}. These objects cannot
  * conflict with the rest of the fabric, so they are assembled separately.
  */
 final class PolicyAssembler {
+    /** The name of the policy that replaces the policies above the size limit of a namespace. */
+    private static final String OVER_LIMIT = "selvedge-size-limit-exceeded";
+
     private final EffectiveManifestObjects objects;
     private final SortedMap<String, NetworkPolicy> policies = new TreeMap<>();
     private final Set<String> selectedKeys = new HashSet<>();
@@ -98,7 +106,7 @@ final class PolicyAssembler {
     }
 
     private PolicyIntent disabled() {
-        for (var policy : objects.all(OfPolicy.class)) {
+        for (var policy : objects.inKeyOrder(OfPolicy.class)) {
             objects.report(
                     policy.location()
                             .warning(
@@ -111,26 +119,29 @@ final class PolicyAssembler {
 
     private PolicyIntent enabled(
             DeclaredObjects.Snapshot read, Intent intent, boolean isKubernetes) {
-        objects.all(OfPolicy.class).forEach(declared -> add(declared.policy()));
+        objects.inKeyOrder(OfPolicy.class).stream()
+                .collect(Collectors.groupingBy(declared -> declared.policy().namespace()))
+                .forEach(this::addNamespace);
         var namespaces = new TreeMap<String, SortedMap<String, String>>();
-        for (var namespace : objects.all(OfNamespace.class)) {
+        for (var namespace : objects.inKeyOrder(OfNamespace.class)) {
             var labels = namespace.labels();
             if (!PolicySizeLimit.fits(labels, List.of())) {
                 labels = selected(labels);
             }
-            if (PolicySizeLimit.fits(labels, List.of())) {
+            if (PolicySizeLimit.fits(labels, List.of())
+                    && !namespace.labels().containsKey(PodIdentity.OVERSIZED_LABEL)) {
                 namespaces.put(namespace.name(), labels);
             } else {
                 reportTooLarge(namespace);
             }
         }
         var podsByNode = new TreeMap<String, SortedMap<String, PodIdentity>>();
-        var pods = objects.all(OfPod.class);
+        var pods = objects.inKeyOrder(OfPod.class);
         for (var declared : pods) {
             var node = declared.node();
             if (!isKubernetes
                     && !intent.nodes().containsKey(node)
-                    && declared.pod().addresses().isEmpty()) {
+                    && (node.isEmpty() || declared.pod().addresses().isEmpty())) {
                 objects.report(
                         declared.location()
                                 .warning(
@@ -138,8 +149,8 @@ final class PolicyAssembler {
                                                 + " network of a declared Node",
                                         "set spec.nodeName to the name of a Node, or remove the Pod"));
             }
-            var pod = node.isEmpty() ? null : withinLimit(declared);
-            if (pod != null) {
+            if (!node.isEmpty()) {
+                var pod = withinLimit(declared);
                 podsByNode.computeIfAbsent(node, _ -> new TreeMap<>()).put(pod.id(), pod);
             }
         }
@@ -151,6 +162,46 @@ final class PolicyAssembler {
         return wasNeverListed
                 ? PolicyIntent.UNKNOWN
                 : new PolicyIntent(true, isKubernetes, policies, namespaces, podsByNode);
+    }
+
+    /**
+     * Adds the policies of one namespace up to its size limit, the smallest first. Every node stores
+     * every policy, so one namespace could otherwise exhaust the memory of all nodes. The policies
+     * above the limit are replaced by one policy that isolates the whole namespace.
+     */
+    private void addNamespace(String namespace, List<OfPolicy> declared) {
+        record Sized(OfPolicy declared, int bytes) {}
+        var ordered =
+                declared.stream()
+                        .map(each -> new Sized(each, PolicySizeLimit.size(each.policy())))
+                        .sorted(
+                                Comparator.comparingInt(Sized::bytes)
+                                        .thenComparing(each -> each.declared().policy().name()))
+                        .toList();
+        var isolated = new TreeMap<Direction, List<Rule>>();
+        long total = 0;
+        for (var each : ordered) {
+            var policy = each.declared().policy();
+            total += each.bytes();
+            if (namespace.isEmpty() || total <= PolicySizeLimit.MAX_NAMESPACE_BYTES) {
+                add(policy);
+                continue;
+            }
+            policy.rules().keySet().forEach(direction -> isolated.put(direction, List.of()));
+            objects.report(
+                    each.declared()
+                            .location()
+                            .warning(
+                                    ("the policies of namespace %s need more than %d bytes on each"
+                                                    + " node, so this policy allows nothing and"
+                                                    + " isolates all pods of the namespace")
+                                            .formatted(namespace, PolicySizeLimit.MAX_NAMESPACE_BYTES),
+                                    "delete or shorten policies of this namespace"));
+        }
+        if (!isolated.isEmpty()) {
+            var allPods = PodSelector.inNamespace(namespace, LabelSelector.ALL);
+            add(new NetworkPolicy(Tier.NAMESPACE, namespace, OVER_LIMIT, 0, allPods, isolated));
+        }
     }
 
     private void add(NetworkPolicy policy) {
@@ -181,31 +232,35 @@ final class PolicyAssembler {
     }
 
     /**
-     * Returns the pod, if necessary with only the labels and ports that a policy refers to. Returns
-     * null if these are still too large.
+     * Returns the pod, with only the labels and ports that a policy refers to if it is too large.
+     * If these are still too large, the nodes receive the pod with unknown labels. An omitted cloud
+     * pod would not be a pod for the nodes, and would therefore escape every Deny rule.
      */
-    private @Nullable PodIdentity withinLimit(OfPod declared) {
+    private PodIdentity withinLimit(OfPod declared) {
         var pod = declared.pod();
-        if (PolicySizeLimit.fits(pod.labels(), pod.ports())) {
-            return pod;
+        if (!PolicySizeLimit.fits(pod.labels(), pod.ports())) {
+            var labels = selected(pod.labels());
+            var ports =
+                    pod.ports().stream().filter(port -> selectedPorts.contains(port.name())).toList();
+            pod =
+                    PolicySizeLimit.fits(labels, ports) && !pod.isOversized()
+                            ? new PodIdentity(
+                                    pod.namespace(), pod.name(), pod.uid(), labels, ports, pod.addresses())
+                            : pod.asOversized();
         }
-        var labels = selected(pod.labels());
-        var ports = pod.ports().stream().filter(port -> selectedPorts.contains(port.name())).toList();
-        if (!PolicySizeLimit.fits(labels, ports)) {
+        if (pod.isOversized()) {
             reportTooLarge(declared);
-            return null;
         }
-        return new PodIdentity(
-                pod.namespace(), pod.name(), pod.uid(), labels, ports, pod.addresses());
+        return pod;
     }
 
     private void reportTooLarge(DeclaredObject declared) {
         objects.report(
                 declared.location()
                         .warning(
-                                ("the labels and named ports that policies refer to exceed %d bytes,"
-                                                + " so the nodes do not receive this object")
-                                        .formatted(PolicySizeLimit.MAX_LABEL_BYTES),
-                                "use fewer or shorter labels"));
+                                "the labels and named ports are too large, so network policies"
+                                        + " treat them as unknown",
+                                "reduce them to less than %d bytes"
+                                        .formatted(PolicySizeLimit.MAX_LABEL_BYTES)));
     }
 }

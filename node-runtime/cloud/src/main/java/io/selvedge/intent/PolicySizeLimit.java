@@ -20,6 +20,15 @@ import java.util.stream.Stream;
 public final class PolicySizeLimit {
     public static final int MAX_POLICY_BYTES = 128_000;
 
+    /** The limit for all NetworkPolicies of one namespace together. */
+    static final int MAX_NAMESPACE_BYTES = 512_000;
+
+    /**
+     * The limit for the labels and named ports of one object that the authority stores. It exceeds
+     * {@link #MAX_LABEL_BYTES}, because the labels that no policy refers to are removed later.
+     */
+    private static final int MAX_STORED_LABEL_BYTES = 32_000;
+
     /** The limit for the labels and named ports of one pod, or the labels of one namespace. */
     static final int MAX_LABEL_BYTES = 4_000;
 
@@ -69,7 +78,17 @@ public final class PolicySizeLimit {
                 selector.pods().requirements().stream());
     }
 
+    /** Returns whether the authority may store the labels and named ports of one object. */
+    public static boolean canStore(Map<String, String> labels, List<NamedPort> ports) {
+        return size(labels, ports) <= MAX_STORED_LABEL_BYTES;
+    }
+
+    /** Returns whether the nodes may receive the labels and named ports of one object. */
     static boolean fits(Map<String, String> labels, List<NamedPort> ports) {
+        return size(labels, ports) <= MAX_LABEL_BYTES;
+    }
+
+    private static int size(Map<String, String> labels, List<NamedPort> ports) {
         int size = 0;
         for (var label : labels.entrySet()) {
             size += OVERHEAD + label.getKey().length() + label.getValue().length();
@@ -77,6 +96,6 @@ public final class PolicySizeLimit {
         for (var port : ports) {
             size += 2 * OVERHEAD + port.name().length();
         }
-        return size <= MAX_LABEL_BYTES;
+        return size;
     }
 }

@@ -59,21 +59,34 @@ public final class IntentCache {
             long previousVersion,
             Supplier<BulkDeletionLimit> limit) {
         for (var kind : watchedKinds) {
-            var prefix = kind.kindName() + " ";
-            var objects = new HashMap<String, DeclaredObject>();
-            before.stream()
-                    .filter(each -> each.title().startsWith(prefix))
-                    .forEach(each -> objects.put(each.title().substring(prefix.length()), each));
             kinds.put(
                     kind,
                     new ObjectCache(
-                            objects,
+                            byName(kind, before),
                             previousVersion,
                             kind == IntentKind.NODE ? limit.get() : BulkDeletionLimit.none()));
             if (kind.isPolicy()) {
                 of(kind).requireObservedDeletion();
             }
         }
+    }
+
+    private static Map<String, DeclaredObject> byName(
+            IntentKind kind, Collection<DeclaredObject> all) {
+        var prefix = kind.kindName() + " ";
+        var objects = new HashMap<String, DeclaredObject>();
+        for (var each : all) {
+            var title = each.title();
+            if (title.startsWith(prefix)) {
+                objects.put(title.substring(prefix.length()), each);
+            }
+        }
+        return objects;
+    }
+
+    /** Returns whether the stored objects reflect every valid change and deletion of a kind. */
+    boolean matches(IntentKind kind, Collection<DeclaredObject> stored) {
+        return of(kind).matches(byName(kind, stored));
     }
 
     /** See {@link ObjectCache#acceptedUpTo}. */

@@ -23,6 +23,7 @@ import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -58,6 +59,7 @@ public final class KubernetesIntentSource implements IntentSource {
     private final Set<IntentKind> kinds;
     private final ObjectListener objects;
     private final ClusterVersionFile versionFile;
+    private final Supplier<? extends Collection<DeclaredObject>> stored;
     private final IntentCache cache;
 
     /** The stored accepted versions of the kinds whose rollback could lift isolation. */
@@ -75,7 +77,8 @@ public final class KubernetesIntentSource implements IntentSource {
      * Creates the source without connecting to the API server.
      *
      * @param kinds the kinds to list and watch
-     * @param before the currently accepted objects, which are used to detect suspicious deletions
+     * @param stored supplies the accepted objects that are on disk, which are used to detect
+     *     suspicious deletions; called on the thread of the source
      * @param versionFile the last known resource version, which is used to detect a restore from
      *     backup; the file need not exist
      * @param maxRemovalFraction the fraction of Nodes, from 0 to 1, that may be deleted at once
@@ -84,7 +87,7 @@ public final class KubernetesIntentSource implements IntentSource {
     public KubernetesIntentSource(
             KubeApiConnectionConfig access,
             Set<IntentKind> kinds,
-            Collection<DeclaredObject> before,
+            Supplier<? extends Collection<DeclaredObject>> stored,
             ClusterVersionFile versionFile,
             double maxRemovalFraction,
             ObjectListener objects) {
@@ -92,6 +95,8 @@ public final class KubernetesIntentSource implements IntentSource {
         this.kinds = kinds;
         this.objects = objects;
         this.versionFile = versionFile;
+        this.stored = stored;
+        var before = stored.get();
         this.cache =
                 new IntentCache(
                         kinds,
@@ -210,11 +215,15 @@ public final class KubernetesIntentSource implements IntentSource {
         }
     }
 
+    /**
+     * Stores the version of each kind whose objects the listener has stored. If a version were
+     * stored first, a restart in between would mistake the newest policies for a restored backup.
+     */
     private void storeAcceptedVersions() {
-        storedVersions.replaceAll((kind, stored) -> {
+        storedVersions.replaceAll((kind, before) -> {
             long version = cache.acceptedVersion(kind);
-            if (closing || version == 0 || version == stored) {
-                return stored;
+            if (closing || version == 0 || version == before || !cache.matches(kind, stored.get())) {
+                return before;
             }
             versionFile.of(kind).write(version);
             return version;

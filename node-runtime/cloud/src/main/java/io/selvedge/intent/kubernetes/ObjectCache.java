@@ -127,6 +127,18 @@ final class ObjectCache {
         return replayVersion;
     }
 
+    /** Returns whether the stored objects, by name, reflect every valid change and deletion. */
+    boolean matches(Map<String, DeclaredObject> stored) {
+        for (var entry : objects.entrySet()) {
+            var own = stored.get(entry.getKey());
+            var contents = contents(entry.getValue().declared());
+            if (!contents.isEmpty() && (own == null || !contents.contains(own.content()))) {
+                return false;
+            }
+        }
+        return objects.keySet().containsAll(stored.keySet());
+    }
+
     /** Returns all cached objects, by name. */
     SortedMap<String, Entry> objects() {
         return Collections.unmodifiableSortedMap(objects);

@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
@@ -27,6 +28,12 @@ import org.jspecify.annotations.Nullable;
  * is strict, because an unknown field is usually a mistake by the author.
  */
 final class CustomResourceParser {
+    /**
+     * The Fabric annotation that disables network policies before a rollback. Earlier releases
+     * ignore it, whereas they reject a Fabric that has {@code spec.networkPolicy}.
+     */
+    static final String POLICY_ANNOTATION = "selvedge.io/network-policy";
+
     private static final Set<String> DOCUMENT_FIELDS =
             Set.of("apiVersion", "kind", "metadata", "spec", "status");
     private static final Set<String> METADATA_FIELDS =
@@ -216,11 +223,22 @@ final class CustomResourceParser {
                 FabricDnsManifest.parse(spec.find("dns")),
                 topology(spec.find("zone")),
                 topology(spec.find("region")),
-                enforcesPolicies(spec.find("networkPolicy")));
+                enforcesPolicies(document, spec));
     }
 
-    private static boolean enforcesPolicies(@Nullable YamlField field) throws ManifestException {
-        return field == null || field.allowOnly(Set.of("enabled")).flag("enabled", true);
+    /** Returns the switch for network policies, whose default the annotation can change. */
+    private static boolean enforcesPolicies(YamlField document, YamlField spec)
+            throws ManifestException {
+        var annotations = document.get("metadata", "metadata: { name: ... }").find("annotations");
+        var annotation = annotations == null ? null : annotations.find(POLICY_ANNOTATION);
+        boolean byDefault =
+                annotation == null
+                        || ManifestValueParser.choice(
+                                annotation, Map.of(true, "enabled", false, "disabled"));
+        var field = spec.find("networkPolicy");
+        return field == null
+                ? byDefault
+                : field.allowOnly(Set.of("enabled")).flag("enabled", byDefault);
     }
 
     private static String topology(@Nullable YamlField field) throws ManifestException {

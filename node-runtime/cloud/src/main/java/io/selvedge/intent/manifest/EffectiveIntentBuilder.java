@@ -36,7 +36,7 @@ public final class EffectiveIntentBuilder {
     private final HostResolver resolver;
     private final ManifestTextCache texts = new ManifestTextCache();
     private final IntentAssembler.Cache memory = new IntentAssembler.Cache();
-    private LastGoodObjects lastGood;
+    private volatile LastGoodObjects lastGood;
 
     /** Whether this builder has written {@link #lastGood}, and no write has failed since. */
     private boolean isWritten;
@@ -71,7 +71,7 @@ public final class EffectiveIntentBuilder {
         return IntentHash.of(good, texts);
     }
 
-    /** Returns the objects that are currently accepted. */
+    /** Returns the objects that are accepted and stored. Any thread may call this method. */
     public List<DeclaredObject> accepted() {
         return lastGood.objects().values().stream().map(AcceptedObject::declaration).toList();
     }

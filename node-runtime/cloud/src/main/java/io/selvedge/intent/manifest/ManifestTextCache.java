@@ -38,7 +38,7 @@ final class ManifestTextCache {
                 good.objects().values().stream().map(AcceptedObject::declaration).toList()) {
             var text = written.get(declaration);
             if (text == null) {
-                text = line(ManifestWriter.write(declaration));
+                text = line(ManifestWriter.writeCompatible(declaration));
             }
             now.put(declaration, text);
             texts.add(text);

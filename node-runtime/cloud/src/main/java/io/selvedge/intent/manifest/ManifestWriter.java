@@ -246,6 +246,18 @@ public final class ManifestWriter {
         return object(IntentKind.FABRIC, fabric.cluster(), spec);
     }
 
+    /** Converts a declaration like {@link #write}, into a form that earlier releases accept. */
+    static Map<String, Object> writeCompatible(DeclaredObject declaration) {
+        var object = write(declaration);
+        if (declaration instanceof OfFabric fabric
+                && object.get("spec") instanceof Map<?, ?> spec
+                && spec.remove("networkPolicy") != null) {
+            var annotations = Map.of(CustomResourceParser.POLICY_ANNOTATION, "disabled");
+            object.put("metadata", fields("name", fabric.cluster(), "annotations", annotations));
+        }
+        return object;
+    }
+
     private static Map<String, Object> connector(Connector connector) {
         var fields = new TreeMap<String, Object>();
         fields.put("node", connector.node().value());

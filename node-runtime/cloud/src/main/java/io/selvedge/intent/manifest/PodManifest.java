@@ -4,6 +4,7 @@ package io.selvedge.intent.manifest;
 
 import io.selvedge.intent.DeclaredObject.OfNamespace;
 import io.selvedge.intent.DeclaredObject.OfPod;
+import io.selvedge.intent.PolicySizeLimit;
 import io.selvedge.intent.ValueWithLocation;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.PodIdentity;
@@ -34,6 +35,9 @@ public final class PodManifest {
         var field = metadata.get("name", "name: shop");
         var name = ManifestValueParser.dnsLabel(field, "namespace");
         var labels = LabelManifest.labels(metadata, "labels");
+        if (!PolicySizeLimit.canStore(labels, List.of())) {
+            labels = new TreeMap<>(Map.of(PodIdentity.OVERSIZED_LABEL, ""));
+        }
         labels.put(PodSelector.NAMESPACE_NAME_LABEL, name);
         return new OfNamespace(name, field.location(), labels);
     }
@@ -47,14 +51,16 @@ public final class PodManifest {
         boolean isIgnored =
                 spec.flag("hostNetwork", false)
                         || (status != null && FINISHED_PHASES.contains(status.text("phase")));
-        return new OfPod(
+        var pod =
                 new PodIdentity(
                         ManifestObject.namespace(metadata).intern(),
                         ManifestValueParser.name(name),
                         uid(metadata),
                         LabelManifest.labels(metadata, "labels"),
                         ports(spec),
-                        status == null ? List.of() : addresses(status)),
+                        status == null ? List.of() : addresses(status));
+        return new OfPod(
+                PolicySizeLimit.canStore(pod.labels(), pod.ports()) ? pod : pod.asOversized(),
                 name.location(),
                 isIgnored || node == null || node.text().isEmpty()
                         ? ""

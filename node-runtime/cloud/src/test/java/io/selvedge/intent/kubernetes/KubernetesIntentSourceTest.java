@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
+import io.selvedge.intent.DeclaredObject;
 import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.IntentKind;
 import io.selvedge.kube.client.KubeApiConnectionConfig;
@@ -53,6 +54,8 @@ class KubernetesIntentSourceTest {
     private volatile Duration heartbeatDelay = Duration.ZERO;
     private volatile String denied = "none";
     private volatile String services = "[]";
+    private volatile String policies = "[]";
+    private volatile List<DeclaredObject> stored = List.of();
     private volatile int errorStatus = 403;
     @TempDir private Path directory = Path.of("");
 
@@ -89,7 +92,11 @@ class KubernetesIntentSourceTest {
             }
             exchange.sendResponseHeaders(200, 0);
             var body = exchange.getResponseBody();
-            var items = exchange.getRequestURI().getPath().endsWith("/services") ? services : "[]";
+            var path = exchange.getRequestURI().getPath();
+            var items =
+                    path.endsWith("/services")
+                            ? services
+                            : path.endsWith("/networkpolicies") ? policies : "[]";
             body.write(
                     (watches ? BOOKMARK : LIST.replace("[]", items))
                             .getBytes(StandardCharsets.UTF_8));
@@ -118,7 +125,7 @@ class KubernetesIntentSourceTest {
         return new KubernetesIntentSource(
                 new KubeApiConnectionConfig(kubeconfig),
                 EnumSet.allOf(IntentKind.class),
-                List.of(),
+                () -> stored,
                 version(),
                 0.1,
                 ObjectListener.NONE);
@@ -140,6 +147,26 @@ class KubernetesIntentSourceTest {
             await().atMost(Duration.ofSeconds(20)).until(() -> updates.size() == 2);
         }
         assertThat(updates).allMatch(DeclaredObjects.Snapshot.class::isInstance);
+    }
+
+    /** After a restart, a policy below the stored version that is not stored would be ignored. */
+    @Test
+    void storesTheVersionOfPoliciesOnlyAfterThePoliciesAreStored() throws IOException {
+        policies =
+                """
+                [{"apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy", "spec": {},
+                  "metadata": {"namespace": "shop", "name": "deny-all", "resourceVersion": "5"}}]
+                """;
+        try (var source = source()) {
+            source.start(updates::add);
+            await().atMost(Duration.ofSeconds(20)).until(() -> heartbeats.get() > 0);
+            assertThat(version().of(IntentKind.POLICY).read()).isZero();
+
+            stored = ((DeclaredObjects.Snapshot) updates.getLast()).declarations();
+
+            await().atMost(Duration.ofSeconds(20))
+                    .until(() -> version().of(IntentKind.POLICY).read() == 7);
+        }
     }
 
     @Test

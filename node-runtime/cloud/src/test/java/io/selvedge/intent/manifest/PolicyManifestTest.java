@@ -296,6 +296,79 @@ class PolicyManifestTest {
     }
 
     @Test
+    void podWithTooManySelectedLabelsIsPublishedWithUnknownLabels() throws IOException {
+        var labels = repeat(500, "k%d: v");
+        write("policy.yaml", policy("podSelector: { matchLabels: { %s } }".formatted(labels)));
+        write("pod.yaml", pod("till", labels));
+
+        assertThat(pods(load())).singleElement().matches(PodIdentity::isOversized);
+        assertThat(errors).singleElement().asString().contains("treat them as unknown");
+    }
+
+    /** The API server accepts more labels than a stored YAML document may have. */
+    @ParameterizedTest
+    @ValueSource(strings = {"Pod", "Namespace"})
+    void hugeObjectDoesNotMakeTheStoredObjectsUnreadable(String kind) throws IOException {
+        var labels = new TreeMap<String, String>();
+        IntStream.range(0, BoundedParser.NODES_MAX / 2).forEach(i -> labels.put("k" + i, ""));
+        var object =
+                ManifestWriter.object(
+                        "v1",
+                        kind,
+                        Map.of("name", "huge", "labels", labels),
+                        Map.of("nodeName", "node1"));
+        var others = new DeclaredObjects.Snapshot(effective.accepted(), List.of());
+        var all = DeclaredObjects.Snapshot.concat(List.of(others, ManifestReader.read("huge", object)));
+
+        assertThat(effective.update("kubernetes", all).errors())
+                .singleElement()
+                .asString()
+                .contains("treat them as unknown");
+        var stored = storedAfterRestart();
+        assertThat(stored.namespaces()).isEmpty();
+        assertThat(pods(stored)).hasSize(kind.equals("Pod") ? 1 : 0).allMatch(PodIdentity::isOversized);
+    }
+
+    @Test
+    void policiesAboveTheLimitOfANamespaceIsolateOnlyThatNamespace() throws IOException {
+        var large = policy(DENY_ALL + ", egress: [{ ports: [%s] }]".formatted(repeat(8_000, "{ port: 1%d }")));
+        for (int i = 0; i < 5; i++) {
+            write("large" + i + ".yaml", large.replace("name: p,", "name: a" + i + ","));
+        }
+        write("small.yaml", policy(DENY_ALL));
+        write("other.yaml", large.replace("shop", "bank"));
+
+        var policies = load().policies();
+
+        assertThat(policies.keySet())
+                .containsExactly(
+                        "bank/p",
+                        "shop/a0",
+                        "shop/a1",
+                        "shop/a2",
+                        "shop/a3",
+                        "shop/p",
+                        "shop/selvedge-size-limit-exceeded");
+        var isolation = policies.lastEntry().getValue();
+        assertThat(isolation.subject()).isEqualTo(PodSelector.inNamespace("shop", LabelSelector.ALL));
+        assertThat(isolation.rules())
+                .isEqualTo(Map.of(Direction.INGRESS, List.of(), Direction.EGRESS, List.of()));
+        assertThat(errors).singleElement().asString().contains("large4.yaml", "namespace shop");
+    }
+
+    @Test
+    void disabledFabricIsStoredWithoutAFieldThatEarlierReleasesReject() throws IOException {
+        write("fabric.yaml", SampleManifests.fabric().replace("spec:\n", "spec:\n  networkPolicy: { enabled: false }\n"));
+        load();
+
+        assertThat(state.resolve("good"))
+                .content()
+                .contains("selvedge.io/network-policy: disabled")
+                .doesNotContain("networkPolicy");
+        assertThat(storedAfterRestart()).isEqualTo(PolicyIntent.DISABLED);
+    }
+
+    @Test
     void disabledFabricReportsItsPolicies() throws IOException {
         write("fabric.yaml", SampleManifests.fabric().replace("spec:\n", "spec:\n  networkPolicy: { enabled: false }\n"));
         write("policy.yaml", policy(DENY_ALL));
