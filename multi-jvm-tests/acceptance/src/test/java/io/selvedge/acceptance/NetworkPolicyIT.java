@@ -384,9 +384,12 @@ class NetworkPolicyIT {
                             .containsPattern("ingress on edge1: denied: .*shop/deny-all");
                     assertThat(denied.code()).isEqualTo(1);
                 });
-        assertThat(selvedge("why-not", "shop/web2", "shop/db", "--port", "query").text())
-                .containsPattern("ingress on edge1: allowed: .*shop/web-to-db")
-                .contains("ingress[0]");
+        // A node that has just joined the Akka cluster may miss a query.
+        await().atMost(TIMEOUT)
+                .untilAsserted(() ->
+                        assertThat(selvedge("why-not", "shop/web2", "shop/db", "--port", "query").text())
+                                .containsPattern("ingress on edge1: allowed: .*shop/web-to-db")
+                                .contains("ingress[0]"));
 
         var proposal = Files.writeString(directory.resolve(FILE), DENY_ALL);
         assertThat(selvedge("diff", proposal.toString()).text())
