@@ -41,7 +41,7 @@ public record PolicyState(
     /** Whether a node enforces network policies, with the reason. */
     public enum Mode {
         ENFORCING("the node enforces network policies"),
-        WAITING("the node has not received the network policies from the authority yet"),
+        WAITING("the node is waiting for the network policies or the pod lists from the authority"),
         CLOSED(
                 "new pods have no connectivity until the node has received the network policies"
                         + " from the authority"),
