@@ -178,6 +178,17 @@ public record IkeSa(
         return other.isNewerThan(this) ? other : this;
     }
 
+    /**
+     * Returns the one of two SAs with equal traffic selectors through which this end sends. Within
+     * one daemon that is the SA with the newest CHILD_SA, which after a rekey can be the older SA.
+     */
+    public IkeSa preferredForSending(IkeSa other) {
+        if (!Objects.equals(workerOf(id), workerOf(other.id))) {
+            return newer(other);
+        }
+        return other.newestChildId() > newestChildId() ? other : this;
+    }
+
     /** The IKE SA states that are relevant to path selection. */
     public enum State {
         CONNECTING,

@@ -9,10 +9,7 @@ import io.selvedge.paths.PathAction;
 import io.selvedge.plan.ClusterPathPlan.Tunnel;
 import io.selvedge.plan.PeerPlan.Daemon;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,25 +37,15 @@ public final class ClusterSaManager {
 
     private static final long RENEWAL_MAX_MILLIS = 60_000;
 
-    /** The time without inbound packets that shows that the other end does not use an SA. */
-    private static final long IDLE_MILLIS = 3_000;
-
     /** The time for which the two ends may send through different SAs. */
     private static final long CROSSED_MILLIS = 5_000;
 
-    private Map<Long, Activity> activities = Map.of();
+    private final InboundActivityTracker activity = new InboundActivityTracker();
     private @Nullable RetryState attempt;
     private @Nullable Long missingSince;
     private long healthyAt = Long.MIN_VALUE;
     private long rekeyedAt = Long.MIN_VALUE;
     private long renewalMillis = RENEWAL_MIN_MILLIS;
-
-    /**
-     * The inbound activity of an IKE SA.
-     *
-     * @param since the time at which the SA was first seen, or at which {@code usable} changed
-     */
-    private record Activity(boolean usable, long since, long packets, long lastPacketAt) {}
 
     /** Returns the SAs that can transport the tunnel's packets, with the SA in use last. */
     public static List<IkeSa> usable(Tunnel tunnel, List<IkeSa> sas) {
@@ -81,7 +68,7 @@ public final class ClusterSaManager {
      */
     public void step(
             Tunnel tunnel, List<IkeSa> sas, boolean healthy, long now, List<PathAction> actions) {
-        observe(sas, now);
+        activity.observe(sas, now);
         boolean pending = false;
         for (var sa : sas) {
             if (sa.state() == IkeSa.State.ENDING || (IkeSas.isConnecting(sa) && !sa.initiator())) {
@@ -92,7 +79,7 @@ public final class ClusterSaManager {
             } else if (!IkeSas.isUsable(sa)) {
                 pending = true;
                 boolean slow = attempt != null && attempt.tries() > FAST_ATTEMPTS;
-                if (now - activity(sa).since() >= (slow ? SLOW_ATTEMPT_MILLIS : ATTEMPT_MILLIS)) {
+                if (now - activity.since(sa) >= (slow ? SLOW_ATTEMPT_MILLIS : ATTEMPT_MILLIS)) {
                     terminate(sa, "the remote connector does not respond", actions);
                 } else if (IkeSas.isConnecting(sa)
                         && tunnel.connections()
@@ -112,7 +99,7 @@ public final class ClusterSaManager {
             healthyAt = now;
             renewalMillis = RENEWAL_MIN_MILLIS;
         }
-        if (now - Math.max(healthyAt, activity(usable.getLast()).since()) >= renewalMillis) {
+        if (now - Math.max(healthyAt, activity.since(usable.getLast())) >= renewalMillis) {
             usable.forEach(sa -> terminate(sa, "the tunnel does not respond to probes", actions));
             renewalMillis = Backoff.delayAfter(renewalMillis, 1, RENEWAL_MAX_MILLIS);
         } else {
@@ -154,10 +141,10 @@ public final class ClusterSaManager {
         long since =
                 Math.max(
                         rekeyedAt,
-                        usable.stream().mapToLong(sa -> activity(sa).since()).max().orElseThrow());
+                        usable.stream().mapToLong(activity::since).max().orElseThrow());
         boolean crossed = false;
         for (var older : usable.subList(0, usable.size() - 1)) {
-            if (now - activity(older).lastPacketAt() < IDLE_MILLIS) {
+            if (!activity.isIdle(older, now)) {
                 crossed = true;
             } else if (IkeSas.packetsIn(newest) > 0 || usable.size() > 2) {
                 terminate(older, "duplicate of a newer IKE SA", actions);
@@ -172,29 +159,6 @@ public final class ClusterSaManager {
                             newest.connection(),
                             "the remote connector sends through another IKE SA"));
         }
-    }
-
-    private void observe(List<IkeSa> sas, long now) {
-        var next = new HashMap<Long, Activity>();
-        for (var sa : sas) {
-            var known = activities.get(sa.id());
-            boolean usable = IkeSas.isUsable(sa);
-            long packets = IkeSas.packetsIn(sa);
-            next.put(
-                    sa.id(),
-                    known == null || known.usable() != usable
-                            ? new Activity(usable, now, packets, now)
-                            : new Activity(
-                                    usable,
-                                    known.since(),
-                                    packets,
-                                    packets == known.packets() ? known.lastPacketAt() : now));
-        }
-        activities = next;
-    }
-
-    private Activity activity(IkeSa sa) {
-        return Objects.requireNonNull(activities.get(sa.id()));
     }
 
     private static void terminate(IkeSa sa, String reason, List<PathAction> actions) {

@@ -75,10 +75,13 @@ public final class SaReconciler {
     private final Map<String, RetryState> attempts = new HashMap<>();
     private final Map<String, RetryState> renewals = new HashMap<>();
     private final Map<String, RetryState> completions = new HashMap<>();
-    private final Map<String, Long> duplicatesSince = new HashMap<>();
+    private final Map<String, Duplicates> duplicates = new HashMap<>();
 
     private boolean driftSuspected;
     private long driftSuspectedAt = Long.MIN_VALUE / 2;
+
+    /** The start of the grace period and the inbound activity of one connection's duplicate SAs. */
+    private record Duplicates(long since, InboundActivityTracker activity) {}
 
     public SaReconciler(StaleSaDetector staleSas) {
         this.staleSas = staleSas;
@@ -123,6 +126,7 @@ public final class SaReconciler {
         attempts.keySet().retainAll(planned.keySet());
         renewals.keySet().retainAll(planned.keySet());
         completions.keySet().retainAll(planned.keySet());
+        duplicates.keySet().retainAll(planned.keySet());
         return actions;
     }
 
@@ -191,8 +195,10 @@ public final class SaReconciler {
     }
 
     /**
-     * Deletes all but the newest IKE SA of a connection, once inbound packets show that both ends
-     * have installed the newest SA.
+     * Deletes the IKE SAs of a connection through which neither end sends, so that no packet is
+     * lost. Each end sends through its newest CHILD_SA, and inbound packets show the peer's choice.
+     * If the two ends disagree, the initiator rekeys its choice, which makes that CHILD_SA the
+     * newest at both ends.
      */
     private void deleteDuplicates(
             Daemon daemon,
@@ -206,20 +212,38 @@ public final class SaReconciler {
                         .filter(each -> IkeSas.isAccepted(each, connection))
                         .toList();
         if (usable.size() < 2) {
-            duplicatesSince.remove(connection.name());
+            duplicates.remove(connection.name());
             return;
         }
-        long since =
-                Objects.requireNonNullElse(
-                        duplicatesSince.putIfAbsent(connection.name(), now), now);
+        var state =
+                duplicates.computeIfAbsent(
+                        connection.name(), _ -> new Duplicates(now, new InboundActivityTracker()));
+        var activity = state.activity();
+        activity.observe(usable, now);
         long graceMillis = connection.initiator() ? DUPLICATE_MILLIS : 2 * DUPLICATE_MILLIS;
-        var newest = usable.stream().reduce(IkeSa::newer).orElseThrow();
-        if (now - since >= graceMillis && IkeSas.packetsIn(newest) > 0) {
-            usable.stream()
-                    .filter(each -> each.id() != newest.id())
-                    .forEach(old ->
-                            actions.add(terminate(daemon, old, "duplicate of a newer IKE SA")));
-            duplicatesSince.remove(connection.name());
+        if (now - state.since() < graceMillis) {
+            return;
+        }
+        var active = usable.stream().reduce(IkeSa::preferredForSending).orElseThrow();
+        var others = usable.stream().filter(each -> each.id() != active.id()).toList();
+        Predicate<IkeSa> usedByPeer =
+                sa ->
+                        !activity.isIdle(sa, now)
+                                || activity.lastPacketAt(sa) > activity.lastPacketAt(active);
+        if (others.stream().noneMatch(usedByPeer)) {
+            if (IkeSas.packetsIn(active) > 0) {
+                others.forEach(
+                        sa -> actions.add(terminate(daemon, sa, "duplicate of the IKE SA in use")));
+                duplicates.remove(connection.name());
+            }
+        } else if (connection.initiator()) {
+            duplicates.put(connection.name(), new Duplicates(now, activity));
+            actions.add(
+                    new PathAction.Prefer(
+                            daemon,
+                            active.newestChildId(),
+                            connection.name(),
+                            "the peer sends through another IKE SA"));
         }
     }
 

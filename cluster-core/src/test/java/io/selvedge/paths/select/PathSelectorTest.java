@@ -504,6 +504,64 @@ class PathSelectorTest {
         assertDeletes(actions(relay, duplicates(1), SaReconciler.DUPLICATE_MILLIS), 2);
     }
 
+    @Test
+    void retainsOlderDuplicateWhoseChildSaWasRekeyedLast() {
+        var sas = List.of(rekeyed(up(2, connection(2), 90)), up(5, connection(2), 1));
+
+        assertThat(actions(relay, sas, 0)).isEmpty();
+        assertDeletes(actions(relay, sas, SaReconciler.DUPLICATE_MILLIS), 5);
+    }
+
+    @Test
+    void movesPeerOffDuplicateBeforeDeletingIt() {
+        long grace = SaReconciler.DUPLICATE_MILLIS;
+        assertThat(actions(relay, duplicates(1), 0)).isEmpty();
+        var crossed = List.of(up(2, connection(2), 95), up(5, connection(2), 1));
+        assertThat(actions(relay, crossed, 1_000)).isEmpty();
+
+        assertThat(actions(relay, crossed, grace))
+                .as("the peer's last packet arrived through the older SA")
+                .singleElement()
+                .isInstanceOfSatisfying(
+                        PathAction.Prefer.class,
+                        rekey -> assertThat(rekey.childId()).isEqualTo(105));
+        assertThat(actions(relay, crossed, grace + 1_000)).isEmpty();
+        var agreed = List.of(up(2, connection(2), 95), rekeyed(up(5, connection(2), 4)));
+        assertDeletes(actions(relay, agreed, 2 * grace), 2);
+    }
+
+    @Test
+    void responderRetainsDuplicateThatReceivesPackets() {
+        var responder = Fabrics.plan(2, VIEW);
+        var peer = Objects.requireNonNull(responder.peers().get(Fabrics.subject(1)));
+        var planned = Objects.requireNonNull(peer.connection());
+        for (int round = 1; round <= 5; round++) {
+            var sas = List.of(up(2, planned, round), up(5, planned, round));
+            var observed = new ObservedPaths(List.of(), sas, none());
+
+            assertThat(logic.step(responder, observed, round * 10_000L).actions())
+                    .allMatch(Initiate.class::isInstance);
+        }
+    }
+
+    /** Returns a copy of the IKE SA whose CHILD_SA is newer than those of all other IKE SAs. */
+    private static IkeSa rekeyed(IkeSa sa) {
+        var old = sa.children().getFirst();
+        return new IkeSa(
+                sa.id(),
+                sa.connection(),
+                sa.remoteId(),
+                sa.state(),
+                sa.initiator(),
+                sa.localAddress(),
+                sa.remoteAddress(),
+                sa.remotePort(),
+                sa.age(),
+                List.of(
+                        new IkeSa.Child(
+                                999, old.local(), old.remote(), "c2", "c3", old.packetsIn(), 0)));
+    }
+
     private List<IkeSa> duplicates(long in) {
         return List.of(up(2, connection(2), 90), up(5, connection(2), in));
     }
