@@ -8,6 +8,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Arrays;
 import java.util.HexFormat;
+import java.util.List;
 
 /** An immutable byte string, ordered lexicographically by unsigned byte value. */
 public final class Bytes implements Comparable<Bytes> {
@@ -37,6 +38,13 @@ public final class Bytes implements Comparable<Bytes> {
             bytes.putLong(number);
         }
         return numbers.length == 0 ? EMPTY : new Bytes(bytes.array());
+    }
+
+    /** Returns the bytes of all parts, in order. */
+    public static Bytes concat(List<Bytes> parts) {
+        var bytes = ByteBuffer.allocate(parts.stream().mapToInt(Bytes::size).sum());
+        parts.forEach(part -> bytes.put(part.value));
+        return bytes.capacity() == 0 ? EMPTY : new Bytes(bytes.array());
     }
 
     /** Reads the big-endian {@code long} that starts at byte offset {@code index}. */

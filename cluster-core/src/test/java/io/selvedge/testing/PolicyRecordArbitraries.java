@@ -10,7 +10,6 @@ import static io.selvedge.testing.Arbitraries.texts;
 import static net.jqwik.api.Arbitraries.integers;
 import static net.jqwik.api.Arbitraries.longs;
 import static net.jqwik.api.Arbitraries.maps;
-import static net.jqwik.api.Arbitraries.of;
 import static net.jqwik.api.Arbitraries.oneOf;
 import static net.jqwik.api.Combinators.combine;
 
@@ -47,8 +46,8 @@ public final class PolicyRecordArbitraries {
                 combine(integers().between(1, 9), bytesOf(PolicyIndex.DIGEST_SIZE))
                         .as(PolicyIndex.Entry::new);
         return combine(
-                        of(true, false),
-                        of(true, false),
+                        net.jqwik.api.Arbitraries.of(true, false),
+                        net.jqwik.api.Arbitraries.of(true, false),
                         longs().greaterOrEqual(0),
                         sorted(integers().between(0, PolicyBucket.COUNT - 1), entries))
                 .as(PolicyIndex::new);
@@ -63,7 +62,7 @@ public final class PolicyRecordArbitraries {
     }
 
     static Arbitrary<NodePods> nodePods() {
-        return combine(pods(), integers().between(0, 7), of(0, 8)).as(NodePods::new);
+        return combine(pods(), integers().between(0, 7), net.jqwik.api.Arbitraries.of(0, 8)).as(NodePods::new);
     }
 
     static Arbitrary<PodAddresses> podAddresses() {
@@ -82,7 +81,7 @@ public final class PolicyRecordArbitraries {
 
     private static Arbitrary<SortedMap<String, PodIdentity>> pods() {
         var ports =
-                combine(names(), of(TransportProtocol.class), integers().between(1, 0xffff))
+                combine(names(), net.jqwik.api.Arbitraries.of(TransportProtocol.class), integers().between(1, 0xffff))
                         .as(PodIdentity.NamedPort::new);
         var pods =
                 combine(
@@ -104,7 +103,7 @@ public final class PolicyRecordArbitraries {
                                 .as((cidr, except) ->
                                         new Peer.Network(cidr, new TreeSet<>(except))),
                         names().map(Peer.Unsupported::new));
-        var protocols = of(TransportProtocol.class);
+        var protocols = net.jqwik.api.Arbitraries.of(TransportProtocol.class);
         var numbers = integers().between(0, 0xffff);
         Arbitrary<Port> ports =
                 oneOf(
@@ -113,20 +112,20 @@ public final class PolicyRecordArbitraries {
                                         new Port.Range(protocol, Math.min(a, b), Math.max(a, b))),
                         combine(protocols, names()).as(Port.Named::new),
                         names().map(name -> new Port.Named(null, name)));
-        var rules = combine(texts(), of(Action.class), few(peers), few(ports)).as(Rule::new);
+        var rules = combine(texts(), net.jqwik.api.Arbitraries.of(Action.class), few(peers), few(ports)).as(Rule::new);
         return combine(
-                        of(Tier.class),
+                        net.jqwik.api.Arbitraries.of(Tier.class),
                         texts(),
                         names(),
                         integers().between(0, 1_000),
                         selectors(),
-                        sorted(of(Direction.class), few(rules)))
+                        sorted(net.jqwik.api.Arbitraries.of(Direction.class), few(rules)))
                 .as(NetworkPolicy::new);
     }
 
     private static Arbitrary<PodSelector> selectors() {
         var requirements =
-                combine(names(), of(LabelSelector.Operator.class), few(texts()))
+                combine(names(), net.jqwik.api.Arbitraries.of(LabelSelector.Operator.class), few(texts()))
                         .as((key, operator, values) ->
                                 new LabelSelector.Requirement(
                                         key, operator, new TreeSet<>(values)));

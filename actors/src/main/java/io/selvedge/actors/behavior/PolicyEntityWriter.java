@@ -4,6 +4,7 @@ package io.selvedge.actors.behavior;
 
 import static io.selvedge.actors.behavior.IntentReconciler.await;
 
+import java.util.Objects;
 import io.selvedge.actors.behavior.EntityMessage.Outcome;
 import io.selvedge.actors.behavior.IntentReconciler.NoReplyException;
 import io.selvedge.actors.entity.CommandEnvelope;
@@ -67,7 +68,7 @@ record PolicyEntityWriter(EntityClient entities, long epoch) {
             var changed = new ArrayList<UnsignedRecord>();
             for (var record : target.records()) {
                 keys.add(record.key());
-                if (!record.digest().equals(current.digests().get(record.key()))
+                if (!Objects.equals(record.digest(), current.digests().get(record.key()))
                         || target.resigned().contains(record.key())) {
                     changed.add(record);
                 }

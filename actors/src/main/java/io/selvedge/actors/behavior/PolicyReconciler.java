@@ -282,7 +282,7 @@ public final class PolicyReconciler {
                     complete = false;
                     continue;
                 }
-                resigned.removeIf(group.pods()::containsKey);
+                resigned.removeIf(node -> group.pods().containsKey(node));
             }
             writtenGroups.put(entry.getKey(), written);
             problems.addAll(written.problems());

@@ -101,7 +101,7 @@ class PolicyReconcilerTest {
 
     @Test
     void limitsSnapshotsUnderPodChurnWithoutDelayingPoliciesOrNodePods() throws Exception {
-        assertThat(desired(FABRIC, PolicyIntent.EMPTY).intent().nodes().get(CLOUD).roles())
+        assertThat(Objects.requireNonNull(desired(FABRIC, PolicyIntent.EMPTY).intent().nodes().get(CLOUD)).roles())
                 .doesNotContain(Role.EDGE);
         apply(intent(1, "a", CLOUD, "web"));
         var records = new ArrayList<SignedRecord>();
@@ -391,7 +391,7 @@ class PolicyReconcilerTest {
                 .forEach((number, entry) -> {
                     var content = new ByteArrayOutputStream();
                     for (int part = 0; part < entry.parts(); part++) {
-                        content.writeBytes(parts.get(number + "." + part).data().toArray());
+                        content.writeBytes(Objects.requireNonNull(parts.get(number + "." + part)).data().toArray());
                     }
                     assertThat(PolicyIndex.Entry.of(entry.parts(), content.toByteArray()))
                             .isEqualTo(entry);

@@ -12,7 +12,6 @@ import io.selvedge.model.PolicyIndex;
 import io.selvedge.model.PolicyIntent;
 import io.selvedge.wire.MalformedRecord;
 import io.selvedge.wire.PolicyCodec;
-import java.io.ByteArrayOutputStream;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -92,16 +91,17 @@ public final class PolicyPacker {
         var policies = new HashMap<String, NetworkPolicy>();
         for (var bucket : index.buckets().entrySet()) {
             var entry = bucket.getValue();
-            var data = new ByteArrayOutputStream();
+            var pieces = new ArrayList<Bytes>();
             for (int part = 0; part < entry.parts(); part++) {
                 var name = new PolicyBucket(bucket.getKey(), part, Bytes.EMPTY).name();
-                data.writeBytes(parts.getOrDefault(name, Bytes.EMPTY).toArray());
+                pieces.add(parts.getOrDefault(name, Bytes.EMPTY));
             }
-            if (!PolicyIndex.Entry.of(entry.parts(), data.toByteArray()).equals(entry)) {
+            var data = Bytes.concat(pieces).toArray();
+            if (!PolicyIndex.Entry.of(entry.parts(), data).equals(entry)) {
                 return null;
             }
             try {
-                policies.putAll(PolicyCodec.decode(data.toByteArray()).policies());
+                policies.putAll(PolicyCodec.decode(data).policies());
             } catch (MalformedRecord _) {
                 return null;
             }

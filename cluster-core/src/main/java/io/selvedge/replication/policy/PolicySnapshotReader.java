@@ -17,7 +17,6 @@ import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.View;
 import io.selvedge.wire.MalformedRecord;
 import io.selvedge.wire.PolicyCodec;
-import java.io.ByteArrayOutputStream;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -280,7 +279,7 @@ final class PolicySnapshotReader {
     private @Nullable Bucket bucket(
             RecordSet stored, RecordPublicKey writer, int number, PolicyIndex.Entry entry) {
         var records = new ArrayList<SignedRecord>();
-        var data = new ByteArrayOutputStream();
+        var pieces = new ArrayList<Bytes>();
         for (int part = 0; part < entry.parts(); part++) {
             var key = new PolicyBucket(number, part, Bytes.EMPTY);
             var found =
@@ -290,13 +289,14 @@ final class PolicySnapshotReader {
                 return null;
             }
             records.addAll(found);
-            data.writeBytes(payload.data().toArray());
+            pieces.add(payload.data());
         }
-        if (!PolicyIndex.Entry.of(entry.parts(), data.toByteArray()).equals(entry)) {
+        var data = Bytes.concat(pieces).toArray();
+        if (!PolicyIndex.Entry.of(entry.parts(), data).equals(entry)) {
             return null;
         }
         try {
-            var content = PolicyCodec.decode(data.toByteArray());
+            var content = PolicyCodec.decode(data);
             if (Stream.of(
                             content.policies().keySet(),
                             content.namespaces().keySet(),

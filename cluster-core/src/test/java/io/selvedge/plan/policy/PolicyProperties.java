@@ -4,6 +4,7 @@ package io.selvedge.plan.policy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.List;
 import io.selvedge.model.NetworkPolicy.Direction;
 import io.selvedge.model.TransportProtocol;
 import java.util.Collections;
@@ -48,7 +49,7 @@ class PolicyProperties {
         for (int i = 0; i < 100; i++) {
             var client = resolver.end(addresses.get(random.nextInt(addresses.size())));
             var server = resolver.end(addresses.get(random.nextInt(addresses.size())));
-            var protocol = TransportProtocol.values()[random.nextInt(3)];
+            var protocol = List.of(TransportProtocol.values()).get(random.nextInt(3));
             int port = 80 + random.nextInt(2);
             var known = new PolicyConnection(client, server, protocol, port);
             var actual =

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.authority;
 
+import java.util.Objects;
 import io.selvedge.actors.behavior.IntentReconciler;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
@@ -123,7 +124,7 @@ final class JournalLossCheck {
         var records = storedRecords();
         var unchecked =
                 records.stream()
-                        .filter(record -> !record.hash().equals(checked.get(record.slotHash())))
+                        .filter(record -> !Objects.equals(record.hash(), checked.get(record.slotHash())))
                         .toList();
         reconciler.recoverRecords(unchecked);
         checked.keySet()

@@ -194,7 +194,7 @@ final class PolicyDiffCalculator {
             reachable.set(
                     index++,
                     other.name().equals(node)
-                            || (own.isEdge() && other.isEdge()
+                            || ((own.isEdge() && other.isEdge())
                                     ? !Collections.disjoint(own.communities(), other.communities())
                                     : !own.isIsolatedFrom(other)));
         }

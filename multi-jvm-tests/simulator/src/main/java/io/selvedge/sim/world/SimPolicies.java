@@ -204,7 +204,7 @@ public final class SimPolicies {
                         namespaced ? Action.ACCEPT : Action.DENY,
                         List.of(new Peer.Network(marker.asCidr(), new TreeSet<>())),
                         List.of());
-        var action = namespaced ? Action.ACCEPT : Action.values()[random.nextInt(3)];
+        var action = namespaced ? Action.ACCEPT : List.of(Action.values()).get(random.nextInt(3));
         var peer = new Peer.Pods(new PodSelector(teams(random), apps(random)));
         List<Port> ports =
                 switch (random.nextInt(3)) {

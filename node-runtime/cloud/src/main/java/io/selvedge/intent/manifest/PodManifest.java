@@ -143,7 +143,8 @@ public final class PodManifest {
     private static Map<String, Object> only(@Nullable Object mapping, String... names) {
         var used = new TreeMap<String, Object>();
         for (var name : names) {
-            if (mapping instanceof Map<?, ?> fields && fields.get(name) instanceof Object value) {
+            var value = mapping instanceof Map<?, ?> fields ? fields.get(name) : null;
+            if (value != null) {
                 used.put(name, value);
             }
         }

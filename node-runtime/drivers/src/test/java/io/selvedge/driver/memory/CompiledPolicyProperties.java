@@ -49,7 +49,7 @@ class CompiledPolicyProperties {
             for (var other : RandomPolicyWorld.addresses(pod.isV6())) {
                 for (int i = 0; i < 3 && !other.equals(pod); i++) {
                     int kind = random.nextInt(10);
-                    var protocol = kind == 0 ? null : TransportProtocol.values()[kind % 3];
+                    var protocol = kind == 0 ? null : List.of(TransportProtocol.values()).get(kind % 3);
                     int port = RandomPolicyWorld.PORTS.get(random.nextInt(4));
                     var client = random.nextBoolean() ? pod : other;
                     var server = client.equals(pod) ? other : pod;

@@ -23,7 +23,7 @@ public final class PolicyStatusTable {
      * Returns an empty line and a row for each node whose pods Selvedge attaches, followed by the
      * reasons why nodes do not enforce. Returns an empty string if there is no such node.
      *
-     * @param nodes objects with the fields {@code node} and {@code networkPolicy}
+     * @param nodes JSON objects with the fields "node" and "networkPolicy"
      */
     public static String of(List<JsonFieldReader> nodes) {
         var table =

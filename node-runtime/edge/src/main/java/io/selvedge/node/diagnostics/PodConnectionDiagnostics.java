@@ -105,7 +105,7 @@ record PodConnectionDiagnostics(
             }
         }
         var body =
-                new LinkedHashMap<>(
+                new LinkedHashMap<String, @Nullable Object>(
                         path(
                                 state,
                                 pathEnd(state, local, client, addresses.getFirst()),

@@ -14,6 +14,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import java.util.Locale;
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.PolicyTable.DropReason;
 import io.selvedge.driver.memory.MemoryPolicyTable;
@@ -157,7 +158,7 @@ class PolicyTableNetnsIT {
                 var other = others.get(random.nextInt(others.size()));
                 var client = random.nextBoolean() ? pod : other;
                 var server = client.equals(pod) ? other : pod;
-                var protocol = i % 10 == 0 ? null : TransportProtocol.values()[random.nextInt(3)];
+                var protocol = i % 10 == 0 ? null : List.of(TransportProtocol.values()).get(random.nextInt(3));
                 int port = RandomPolicyWorld.PORTS.get(random.nextInt(5));
                 if (!client.equals(server)) {
                     boolean allowed = expected.allows(client, server, protocol, port);
@@ -529,7 +530,7 @@ class PolicyTableNetnsIT {
     }
 
     private static List<PolicyResource> isolate(IpAddress pod, Hook hook, ChainRule... allowed) {
-        var name = "h" + hook.ordinal() + "_" + pod.bytes().hex();
+        var name = hook.name().toLowerCase(Locale.ROOT) + "_" + pod.bytes().hex();
         var rules = Stream.concat(Stream.of(allowed), Stream.of(DROP)).toList();
         return new ArrayList<>(List.of(new Chain(name, rules), new PodChain(pod, hook, name)));
     }
