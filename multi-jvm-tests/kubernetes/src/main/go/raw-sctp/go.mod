@@ -1,0 +1,3 @@
+module selvedge.io/raw-sctp
+
+go 1.26.0
