@@ -59,7 +59,7 @@ run_conformance_cases() {
     if [[ $each =~ $focus ]]; then selected+=("$each"); else record "not run" "$each" >/dev/null; fi
   done
   [ ${#selected[@]} != 0 ] || return 0
-  on cloud1 "$programs/network-policy-api" -test.v -test.run "^TestConformance\$/^($(IFS='|' && echo "${selected[*]}"))\$" \
+  on cloud1 "$programs/network-policy-api" -test.v=test2json -test.run "^TestConformance\$/^($(IFS='|' && echo "${selected[*]}"))\$" \
     -supported-features ClusterNetworkPolicyNamedPorts &>"$log" || true
   for each in "${selected[@]}"; do
     if grep -q -- "--- PASS: TestConformance/$each " "$log"; then record passed "$each"; else record FAILED "$each" "$log"; fi
@@ -69,7 +69,7 @@ run_conformance_cases() {
 step "starting the lab"
 # The tests run commands in pods, so the API server must reach the kubelets, which NAT would prevent.
 cp multi-jvm-tests/kubernetes/extensions/lab/* "$output/lab" && sed -i 's/nat: true/nat: false/' "$output/lab/lab.yaml"
-lab up -f "$output/lab" --kubelet --timeout 400s >/dev/null
+lab up -f "$output/lab" --kubelet --timeout 900s >/dev/null
 kubectl cordon cloud1 >/dev/null
 # The CRD is installed last, so the run also checks that Selvedge notices a new CRD.
 kubectl apply --server-side -f "$programs/network-policy-api.yaml" >/dev/null
