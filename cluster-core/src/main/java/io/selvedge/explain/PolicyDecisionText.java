@@ -25,8 +25,7 @@ public final class PolicyDecisionText {
                     switch (relation) {
                         case SAME_POD -> "a pod can always reach itself";
                         case FROM_OWN_NODE -> "a node can always reach its own pods";
-                        case TO_OWN_NODE, NONE ->
-                                "a NetworkPolicy cannot block a pod's own node";
+                        case TO_OWN_NODE, NONE -> "a NetworkPolicy cannot block a pod's own node";
                     };
             case PolicyDecision.ByRule by ->
                     "rule %s[%d]%s of %s %s"
@@ -38,7 +37,9 @@ public final class PolicyDecisionText {
                                     !by.allowed() && !unsupportedPeers(by.rule()).isEmpty()
                                             ? "denies everything, because it has the unsupported peer "
                                                     + unsupportedPeers(by.rule()).getFirst()
-                                            : !by.allowed() && by.assumed() ? "may match" : "matches");
+                                            : !by.allowed() && by.assumed()
+                                                    ? "may match"
+                                                    : "matches");
             case PolicyDecision.Isolated isolated ->
                     "%s is isolated for %s by NetworkPolicy %s%s, and no rule allows the connection"
                             .formatted(
@@ -73,7 +74,10 @@ public final class PolicyDecisionText {
         return switch (decision) {
             case PolicyDecision.ByRule by -> List.of(by.policy().id());
             case PolicyDecision.Isolated isolated ->
-                    isolated.policies().stream().limit(MAX_POLICIES).map(NetworkPolicy::id).toList();
+                    isolated.policies().stream()
+                            .limit(MAX_POLICIES)
+                            .map(NetworkPolicy::id)
+                            .toList();
             default -> List.of();
         };
     }

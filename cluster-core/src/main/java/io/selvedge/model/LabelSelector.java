@@ -52,9 +52,12 @@ public record LabelSelector(List<Requirement> requirements) {
         return new LabelSelector(
                 new TreeMap<>(labels)
                         .entrySet().stream()
-                        .map(label -> new Requirement(
-                                label.getKey(), Operator.IN, new TreeSet<>(Set.of(label.getValue()))))
-                        .toList());
+                                .map(label ->
+                                        new Requirement(
+                                                label.getKey(),
+                                                Operator.IN,
+                                                new TreeSet<>(Set.of(label.getValue()))))
+                                .toList());
     }
 
     public boolean matches(Map<String, String> labels) {

@@ -65,14 +65,15 @@ final class NetworkPolicyCodec {
                         .setName(policy.name())
                         .setPriority(policy.priority())
                         .setSubject(selector(policy.subject()));
-        policy.rules().forEach((direction, rules) -> {
-            var encoded = PolicyRulesProto.newBuilder();
-            rules.forEach(rule -> encoded.addRules(rule(rule)));
-            switch (direction) {
-                case INGRESS -> proto.setIngress(encoded);
-                case EGRESS -> proto.setEgress(encoded);
-            }
-        });
+        policy.rules()
+                .forEach((direction, rules) -> {
+                    var encoded = PolicyRulesProto.newBuilder();
+                    rules.forEach(rule -> encoded.addRules(rule(rule)));
+                    switch (direction) {
+                        case INGRESS -> proto.setIngress(encoded);
+                        case EGRESS -> proto.setEgress(encoded);
+                    }
+                });
         return proto.build();
     }
 

@@ -62,7 +62,8 @@ public final class PolicyRecordArbitraries {
     }
 
     static Arbitrary<NodePods> nodePods() {
-        return combine(pods(), integers().between(0, 7), net.jqwik.api.Arbitraries.of(0, 8)).as(NodePods::new);
+        return combine(pods(), integers().between(0, 7), net.jqwik.api.Arbitraries.of(0, 8))
+                .as(NodePods::new);
     }
 
     static Arbitrary<PodAddresses> podAddresses() {
@@ -81,7 +82,10 @@ public final class PolicyRecordArbitraries {
 
     private static Arbitrary<SortedMap<String, PodIdentity>> pods() {
         var ports =
-                combine(names(), net.jqwik.api.Arbitraries.of(TransportProtocol.class), integers().between(1, 0xffff))
+                combine(
+                                names(),
+                                net.jqwik.api.Arbitraries.of(TransportProtocol.class),
+                                integers().between(1, 0xffff))
                         .as(PodIdentity.NamedPort::new);
         var pods =
                 combine(
@@ -112,7 +116,9 @@ public final class PolicyRecordArbitraries {
                                         new Port.Range(protocol, Math.min(a, b), Math.max(a, b))),
                         combine(protocols, names()).as(Port.Named::new),
                         names().map(name -> new Port.Named(null, name)));
-        var rules = combine(texts(), net.jqwik.api.Arbitraries.of(Action.class), few(peers), few(ports)).as(Rule::new);
+        var rules =
+                combine(texts(), net.jqwik.api.Arbitraries.of(Action.class), few(peers), few(ports))
+                        .as(Rule::new);
         return combine(
                         net.jqwik.api.Arbitraries.of(Tier.class),
                         texts(),
@@ -125,7 +131,10 @@ public final class PolicyRecordArbitraries {
 
     private static Arbitrary<PodSelector> selectors() {
         var requirements =
-                combine(names(), net.jqwik.api.Arbitraries.of(LabelSelector.Operator.class), few(texts()))
+                combine(
+                                names(),
+                                net.jqwik.api.Arbitraries.of(LabelSelector.Operator.class),
+                                few(texts()))
                         .as((key, operator, values) ->
                                 new LabelSelector.Requirement(
                                         key, operator, new TreeSet<>(values)));

@@ -202,7 +202,8 @@ public final class IntentReconciler {
     /** Returns the published records of the membership entities whose IDs match the filter. */
     public List<SignedRecord> publishedMemberships(Predicate<String> filter)
             throws NoReplyException, InterruptedException {
-        return published(entities, 
+        return published(
+                entities,
                 directory().named().values().stream()
                         .filter(entity ->
                                 entity.kind() == EntityKind.MEMBERSHIP && filter.test(entity.id()))
@@ -341,8 +342,7 @@ public final class IntentReconciler {
                                 : entities.send(own.outgoing().getFirst()).thenApply(own::and));
     }
 
-    static <T> T await(CompletionStage<T> reply)
-            throws NoReplyException, InterruptedException {
+    static <T> T await(CompletionStage<T> reply) throws NoReplyException, InterruptedException {
         try {
             CompletableFuture<T> future = reply.toCompletableFuture();
             return future.get();

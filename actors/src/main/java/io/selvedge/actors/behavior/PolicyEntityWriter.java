@@ -4,7 +4,6 @@ package io.selvedge.actors.behavior;
 
 import static io.selvedge.actors.behavior.IntentReconciler.await;
 
-import java.util.Objects;
 import io.selvedge.actors.behavior.EntityMessage.Outcome;
 import io.selvedge.actors.behavior.IntentReconciler.NoReplyException;
 import io.selvedge.actors.entity.CommandEnvelope;
@@ -20,6 +19,7 @@ import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;

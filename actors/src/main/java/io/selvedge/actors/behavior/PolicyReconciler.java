@@ -113,7 +113,8 @@ public final class PolicyReconciler {
      *
      * @param undecided the record keys of the nodes that only other cloud nodes know so far
      */
-    private record Group(SortedMap<Subject, Map<String, PodIdentity>> pods, Set<String> undecided) {}
+    private record Group(
+            SortedMap<Subject, Map<String, PodIdentity>> pods, Set<String> undecided) {}
 
     private record Written(Group group, Set<String> problems) {}
 
@@ -251,7 +252,9 @@ public final class PolicyReconciler {
                                     || cloud.cni() == CloudNetwork.Cni.SELVEDGE)) {
                         var pods = intent.policies().podsByNode();
                         group.pods()
-                                .put(subject, pods.getOrDefault(name, Collections.emptySortedMap()));
+                                .put(
+                                        subject,
+                                        pods.getOrDefault(name, Collections.emptySortedMap()));
                         if (removed.remove(subject)) {
                             returned.add(subject);
                         }
@@ -301,7 +304,8 @@ public final class PolicyReconciler {
                     // The first part is published last, because it states the number of parts.
                     for (var part : PolicyPacker.nodePods(pods, problems::add).reversed()) {
                         records.add(
-                                UnsignedRecord.of(new Scope.OfNode(node), part.subject(node), part));
+                                UnsignedRecord.of(
+                                        new Scope.OfNode(node), part.subject(node), part));
                         if (resigned.contains(node)) {
                             again.add(records.getLast().key());
                         }
@@ -327,7 +331,8 @@ public final class PolicyReconciler {
                     .forEach((id, policy) -> {
                         var content =
                                 new PolicyBucket.Content(Map.of(id, policy), Map.of(), Map.of());
-                        digests.put(policy.title(), Sha256.of(Bytes.of(PolicyCodec.encode(content))));
+                        digests.put(
+                                policy.title(), Sha256.of(Bytes.of(PolicyCodec.encode(content))));
                     });
         }
         return digests;

@@ -4,7 +4,9 @@ package io.selvedge.actors.entity;
 
 import io.selvedge.model.Subject;
 
-/** The IDs of the entities for network policies. They are stored in journals and must not change. */
+/**
+ * The IDs of the entities for network policies. They are stored in journals and must not change.
+ */
 public final class PolicyEntityIds {
     /** The entity that journals the changes of policies. Only its events reach the audit log. */
     public static final EntityId HISTORY = new EntityId(EntityKind.POLICY, "network-policies");

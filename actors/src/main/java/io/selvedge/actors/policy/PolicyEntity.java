@@ -71,7 +71,8 @@ public final class PolicyEntity
             case PolicyCommand.Stage(var revision, var records) -> {
                 var missing =
                         records.stream()
-                                .filter(record -> !state.staged().containsKey(record.digest().hex()))
+                                .filter(record ->
+                                        !state.staged().containsKey(record.digest().hex()))
                                 .toList();
                 if (revision == state.revision() && !missing.isEmpty()) {
                     builder.emit(new Staged(missing));

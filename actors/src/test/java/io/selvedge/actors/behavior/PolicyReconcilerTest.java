@@ -101,7 +101,13 @@ class PolicyReconcilerTest {
 
     @Test
     void limitsSnapshotsUnderPodChurnWithoutDelayingPoliciesOrNodePods() throws Exception {
-        assertThat(Objects.requireNonNull(desired(FABRIC, PolicyIntent.EMPTY).intent().nodes().get(CLOUD)).roles())
+        assertThat(
+                        Objects.requireNonNull(
+                                        desired(FABRIC, PolicyIntent.EMPTY)
+                                                .intent()
+                                                .nodes()
+                                                .get(CLOUD))
+                                .roles())
                 .doesNotContain(Role.EDGE);
         apply(intent(1, "a", CLOUD, "web"));
         var records = new ArrayList<SignedRecord>();
@@ -187,7 +193,8 @@ class PolicyReconcilerTest {
     }
 
     @Test
-    void aRestartedSenderDoesNotRestoreAPolicyWhoseDeletionAnotherSenderObserved() throws Exception {
+    void aRestartedSenderDoesNotRestoreAPolicyWhoseDeletionAnotherSenderObserved()
+            throws Exception {
         apply(intent(3, "a", EDGE, "web"));
         apply(intent(2, "a", EDGE, "web"));
 
@@ -216,12 +223,16 @@ class PolicyReconcilerTest {
     @Test
     void publishesPodsOfUndeclaredNodesOnlyFromAManifestDirectory() throws Exception {
         var directory = intent(1, "a", "undeclared", "web");
-        apply(new PolicyIntent(true, true, directory.policies(), new TreeMap<>(), directory.podsByNode()));
+        apply(
+                new PolicyIntent(
+                        true, true, directory.policies(), new TreeMap<>(), directory.podsByNode()));
         assertThat(completeIndex().buckets()).hasSize(1);
 
         apply(directory);
 
-        assertThat(completeIndex().buckets()).containsKey(PolicyBucket.bucketOf("shop/web")).hasSize(2);
+        assertThat(completeIndex().buckets())
+                .containsKey(PolicyBucket.bucketOf("shop/web"))
+                .hasSize(2);
     }
 
     /** Reconciles a number of policies while changes are unconfirmed, and returns the result. */
@@ -366,7 +377,9 @@ class PolicyReconcilerTest {
                     .untilAsserted(() -> {
                         assertThat(ReconcilerFixtures.count(journal, "SELECT count(*) " + events))
                                 .isLessThan(500);
-                        assertThat(ReconcilerFixtures.count(journal, "SELECT count(*) " + snapshots))
+                        assertThat(
+                                        ReconcilerFixtures.count(
+                                                journal, "SELECT count(*) " + snapshots))
                                 .isLessThanOrEqualTo(4);
                     });
         }
@@ -391,7 +404,10 @@ class PolicyReconcilerTest {
                 .forEach((number, entry) -> {
                     var content = new ByteArrayOutputStream();
                     for (int part = 0; part < entry.parts(); part++) {
-                        content.writeBytes(Objects.requireNonNull(parts.get(number + "." + part)).data().toArray());
+                        content.writeBytes(
+                                Objects.requireNonNull(parts.get(number + "." + part))
+                                        .data()
+                                        .toArray());
                     }
                     assertThat(PolicyIndex.Entry.of(entry.parts(), content.toByteArray()))
                             .isEqualTo(entry);

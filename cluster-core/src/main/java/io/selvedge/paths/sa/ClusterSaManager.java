@@ -139,9 +139,7 @@ public final class ClusterSaManager {
             Tunnel tunnel, List<IkeSa> usable, long now, List<PathAction> actions) {
         var newest = usable.getLast();
         long since =
-                Math.max(
-                        rekeyedAt,
-                        usable.stream().mapToLong(activity::since).max().orElseThrow());
+                Math.max(rekeyedAt, usable.stream().mapToLong(activity::since).max().orElseThrow());
         boolean crossed = false;
         for (var older : usable.subList(0, usable.size() - 1)) {
             if (!activity.isIdle(older, now)) {

@@ -34,7 +34,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>Another node can assign only addresses of its own pod CIDRs, and only to pods that the
  *       authority lists on that node.
  *   <li>A cloud pod cannot have an address in the CIDRs of a node whose pods Selvedge attaches. Any
- *       other address in those CIDRs is an unknown pod, except the node's gateway and probe address.
+ *       other address in those CIDRs is an unknown pod, except the node's gateway and probe
+ *       address.
  *   <li>An address that several pods claim is an unknown pod, unless policies cannot distinguish
  *       those pods.
  * </ul>
@@ -157,20 +158,22 @@ public final class PodResolver {
 
     private void updateNodes(PolicyInputs inputs, Set<IpAddress> touched) {
         var now = new HashMap<Subject, NodeRecords>();
-        inputs.nodes().forEach((node, grant) -> {
-            var pods = inputs.policies().nodePods().get(node);
-            if (node.equals(inputs.self())) {
-                now.put(node, new NodeRecords(grant.podCidrs(), null, null));
-            } else if (grant.edge() || pods != null) {
-                var addresses = inputs.policies().podAddresses().get(node);
-                now.put(node, new NodeRecords(grant.podCidrs(), pods, addresses));
-            }
-        });
+        inputs.nodes()
+                .forEach((node, grant) -> {
+                    var pods = inputs.policies().nodePods().get(node);
+                    if (node.equals(inputs.self())) {
+                        now.put(node, new NodeRecords(grant.podCidrs(), null, null));
+                    } else if (grant.edge() || pods != null) {
+                        var addresses = inputs.policies().podAddresses().get(node);
+                        now.put(node, new NodeRecords(grant.podCidrs(), pods, addresses));
+                    }
+                });
         boolean cidrsChanged = false;
         for (var node : BucketedMap.changedKeys(nodes, now)) {
             var before = nodes.get(node);
             var after = now.get(node);
-            cidrsChanged |= before == null || after == null || !before.cidrs().equals(after.cidrs());
+            cidrsChanged |=
+                    before == null || after == null || !before.cidrs().equals(after.cidrs());
             claimNodePods(before, false, touched);
             claimNodePods(after, true, touched);
         }
@@ -211,14 +214,16 @@ public final class PodResolver {
                     break;
                 }
                 var pod = listed(pods, entry.pod(), entry.uid());
-                claim.accept(pod == null ? PolicyPod.UNKNOWN : PolicyPod.of(pod), entry.addresses());
+                claim.accept(
+                        pod == null ? PolicyPod.UNKNOWN : PolicyPod.of(pod), entry.addresses());
             }
         } else if (pods != null) {
             pods.pods().values().forEach(pod -> claim.accept(PolicyPod.of(pod), pod.addresses()));
         }
     }
 
-    private void claimCloudPod(@Nullable PodIdentity identity, boolean add, Set<IpAddress> touched) {
+    private void claimCloudPod(
+            @Nullable PodIdentity identity, boolean add, Set<IpAddress> touched) {
         if (identity != null) {
             var pod = PolicyPod.of(identity);
             identity.addresses().forEach(address -> claim(cloudClaims, address, pod, add));

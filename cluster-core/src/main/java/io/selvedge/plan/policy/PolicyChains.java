@@ -354,7 +354,9 @@ final class PolicyChains {
         return name;
     }
 
-    /** Returns a chain with these rules. Directions share no chain, as drops are counted by each. */
+    /**
+     * Returns a chain with these rules. Directions share no chain, as drops are counted by each.
+     */
     private String sharedChain(Direction direction, List<ChainRule> rules) {
         var name =
                 PolicySet.uniqueName(

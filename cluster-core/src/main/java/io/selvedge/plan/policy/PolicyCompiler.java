@@ -3,8 +3,8 @@
 package io.selvedge.plan.policy;
 
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.NetworkPolicy.Tier;
 import io.selvedge.model.NetworkPolicy;
+import io.selvedge.model.NetworkPolicy.Tier;
 import io.selvedge.model.PodSelector;
 import io.selvedge.plan.policy.PolicyResource.AddressElement;
 import io.selvedge.plan.policy.PolicyResource.Chain;
@@ -124,11 +124,12 @@ public final class PolicyCompiler {
     }
 
     private void recordNetworkSets(int sign) {
-        group(sets, "").forEach((name, set) -> {
-            if (set instanceof PolicySet.Fixed) {
-                allElements(name, set, element -> record(element, sign));
-            }
-        });
+        group(sets, "")
+                .forEach((name, set) -> {
+                    if (set instanceof PolicySet.Fixed) {
+                        allElements(name, set, element -> record(element, sign));
+                    }
+                });
     }
 
     private void updatePods(Map<IpAddress, @Nullable PolicyPod> previous, Set<IpAddress> stale) {
@@ -173,14 +174,18 @@ public final class PolicyCompiler {
                     .anyMatch(policy -> affected.test(policy.subject()))) {
                 localPods.keySet().stream().filter(members::containsKey).forEach(stale::add);
             }
-            forEachCandidate(sets, namespace, (name, set) -> {
-                if (set instanceof PolicySet.Selected(var selector, _) && affected.test(selector)) {
-                    members.forEach((address, pod) -> {
-                        elements(name, set, before, address, pod, each -> record(each, -1));
-                        elements(name, set, now, address, pod, each -> record(each, 1));
+            forEachCandidate(
+                    sets,
+                    namespace,
+                    (name, set) -> {
+                        if (set instanceof PolicySet.Selected(var selector, _)
+                                && affected.test(selector)) {
+                            members.forEach((address, pod) -> {
+                                elements(name, set, before, address, pod, each -> record(each, -1));
+                                elements(name, set, now, address, pod, each -> record(each, 1));
+                            });
+                        }
                     });
-                }
-            });
         }
         matcher = now;
     }
@@ -279,12 +284,15 @@ public final class PolicyCompiler {
 
     private List<PolicyChains.Selection> selections(PolicyPod pod) {
         var selections = new ArrayList<PolicyChains.Selection>();
-        forEachCandidate(policiesByNamespace, pod.namespace(), (_, policy) -> {
-            var match = matcher.match(policy.subject(), pod);
-            if (match != Certainty.NO) {
-                selections.add(new PolicyChains.Selection(policy, match == Certainty.YES));
-            }
-        });
+        forEachCandidate(
+                policiesByNamespace,
+                pod.namespace(),
+                (_, policy) -> {
+                    var match = matcher.match(policy.subject(), pod);
+                    if (match != Certainty.NO) {
+                        selections.add(new PolicyChains.Selection(policy, match == Certainty.YES));
+                    }
+                });
         selections.sort(Comparator.comparing(PolicyChains.Selection::policy, NetworkPolicy.ORDER));
         return selections;
     }

@@ -49,12 +49,15 @@ public record PolicyInputs(
     /** Returns the nodes of a view that belong to the same cluster as {@code self}. */
     public static Map<Subject, NodeCidrs> nodes(Subject self, View view) {
         var nodes = new HashMap<Subject, NodeCidrs>();
-        view.grants().forEach((node, trusted) -> {
-            var grant = trusted.payload();
-            if (node.cluster().equals(self.cluster())) {
-                nodes.put(node, new NodeCidrs(grant.roles().contains(Role.EDGE), grant.podCidrs()));
-            }
-        });
+        view.grants()
+                .forEach((node, trusted) -> {
+                    var grant = trusted.payload();
+                    if (node.cluster().equals(self.cluster())) {
+                        nodes.put(
+                                node,
+                                new NodeCidrs(grant.roles().contains(Role.EDGE), grant.podCidrs()));
+                    }
+                });
         return nodes;
     }
 }

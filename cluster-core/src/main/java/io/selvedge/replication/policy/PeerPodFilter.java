@@ -47,28 +47,30 @@ final class PeerPodFilter {
         removed.removeAll(current);
         var after = new HashMap<String, Result>();
         var selected = new HashMap<String, PodIdentity>();
-        intent.podsByNode().forEach((node, pods) -> {
-            if (!cloudNodes.contains(node)) {
-                return;
-            }
-            pods.forEach((id, pod) -> {
-                var namespace = namespaceLabels(intent, pod.namespace());
-                var old = results.get(id);
-                PodSelector match;
-                if (old == null
-                        || !Objects.equals(old.pod(), pod)
-                        || !Objects.equals(old.namespace(), namespace)
-                        || (!removed.isEmpty() && removed.contains(old.match()))) {
-                    match = all.find(pod, namespace);
-                } else {
-                    match = old.match() == null ? added.find(pod, namespace) : old.match();
-                }
-                after.put(id, new Result(pod, namespace, match));
-                if (!pod.addresses().isEmpty() && (match != null || hasPort(pod, portNames))) {
-                    selected.put(id, pod);
-                }
-            });
-        });
+        intent.podsByNode()
+                .forEach((node, pods) -> {
+                    if (!cloudNodes.contains(node)) {
+                        return;
+                    }
+                    pods.forEach((id, pod) -> {
+                        var namespace = namespaceLabels(intent, pod.namespace());
+                        var old = results.get(id);
+                        PodSelector match;
+                        if (old == null
+                                || !Objects.equals(old.pod(), pod)
+                                || !Objects.equals(old.namespace(), namespace)
+                                || (!removed.isEmpty() && removed.contains(old.match()))) {
+                            match = all.find(pod, namespace);
+                        } else {
+                            match = old.match() == null ? added.find(pod, namespace) : old.match();
+                        }
+                        after.put(id, new Result(pod, namespace, match));
+                        if (!pod.addresses().isEmpty()
+                                && (match != null || hasPort(pod, portNames))) {
+                            selected.put(id, pod);
+                        }
+                    });
+                });
         selectors = current;
         results = after;
         return selected;

@@ -166,7 +166,9 @@ public final class PolicyPacker {
         int[] used = new int[count];
         for (var pod : sizes.entrySet().stream().sorted(Map.Entry.comparingByValue()).toList()) {
             int part = PolicyBucket.bucketOf(pod.getKey()) % count;
-            for (int tries = 1; tries < count && used[part] + pod.getValue() > PART_BYTES; tries++) {
+            for (int tries = 1;
+                    tries < count && used[part] + pod.getValue() > PART_BYTES;
+                    tries++) {
                 part = (part + 1) % count;
             }
             if (used[part] + pod.getValue() <= PART_BYTES) {

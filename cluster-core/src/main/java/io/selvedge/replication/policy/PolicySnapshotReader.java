@@ -164,8 +164,8 @@ final class PolicySnapshotReader {
             updating = writer != null && index == null;
             return;
         }
-        targets.removeIf(each ->
-                !each.writer().equals(writer) || each.record().equals(index.record()));
+        targets.removeIf(
+                each -> !each.writer().equals(writer) || each.record().equals(index.record()));
         targets.addFirst(index);
         if (targets.size() > MAX_TARGETS) {
             targets.removeLast();
@@ -244,8 +244,8 @@ final class PolicySnapshotReader {
                 replace(number, PolicyBucket.Content.EMPTY, List.of());
             }
         }
-        replacements.forEach((number, bucket) ->
-                replace(number, bucket.content(), bucket.records()));
+        replacements.forEach(
+                (number, bucket) -> replace(number, bucket.content(), bucket.records()));
         if (current != null) {
             removed.add(current.record().hash());
         }

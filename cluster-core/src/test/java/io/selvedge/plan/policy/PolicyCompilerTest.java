@@ -105,17 +105,19 @@ class PolicyCompilerTest {
         var self = RandomPolicyWorld.SELF;
         var attachments =
                 localPods.values().stream()
-                        .map(pod -> new PodAttachment(
-                                "veth-" + pod.name(),
-                                pod.namespace(),
-                                pod.name(),
-                                pod.uid(),
-                                pod.addresses()))
+                        .map(pod ->
+                                new PodAttachment(
+                                        "veth-" + pod.name(),
+                                        pod.namespace(),
+                                        pod.name(),
+                                        pod.uid(),
+                                        pod.addresses()))
                         .toList();
         return new PolicyInputs(
                 self,
                 Map.of(self, RandomPolicyWorld.cidrs(1)),
-                new TrustedPolicies(snapshot, false, Map.of(self, new NodePods(localPods)), Map.of()),
+                new TrustedPolicies(
+                        snapshot, false, Map.of(self, new NodePods(localPods)), Map.of()),
                 attachments,
                 List.of());
     }

@@ -51,7 +51,8 @@ class PolicyEvaluatorTest {
         assertThat(with().evaluate(HTTP, INGRESS)).isEqualTo(new PolicyDecision.NoPolicy());
         assertThat(with(ISOLATE).evaluate(HTTP, INGRESS))
                 .isEqualTo(new PolicyDecision.Isolated(List.of(ISOLATE), false));
-        assertThat(with(ISOLATE).allows(tcp(/* client= */ SERVER, /* server= */ CLIENT, 80))).isTrue();
+        assertThat(with(ISOLATE).allows(tcp(/* client= */ SERVER, /* server= */ CLIENT, 80)))
+                .isTrue();
 
         var second = rule(ACCEPT, app("x", "client"));
         var allow = policy("y", "allow", INGRESS, rule(ACCEPT, app("y", "client")), second);

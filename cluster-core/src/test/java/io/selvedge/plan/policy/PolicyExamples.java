@@ -74,7 +74,8 @@ final class PolicyExamples {
     }
 
     /** Returns a ClusterNetworkPolicy for all pods. */
-    static NetworkPolicy clusterPolicy(Tier tier, int priority, Direction direction, Rule... rules) {
+    static NetworkPolicy clusterPolicy(
+            Tier tier, int priority, Direction direction, Rule... rules) {
         return new NetworkPolicy(
                 tier,
                 "",

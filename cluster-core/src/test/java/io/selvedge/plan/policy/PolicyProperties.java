@@ -4,11 +4,11 @@ package io.selvedge.plan.policy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.List;
 import io.selvedge.model.NetworkPolicy.Direction;
 import io.selvedge.model.TransportProtocol;
 import java.util.Collections;
 import java.util.HashSet;
+import java.util.List;
 import java.util.SplittableRandom;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
@@ -65,7 +65,8 @@ class PolicyProperties {
         }
     }
 
-    private static PolicyConnection.End complete(RandomPolicyWorld world, PolicyConnection.End end) {
+    private static PolicyConnection.End complete(
+            RandomPolicyWorld world, PolicyConnection.End end) {
         var pod = end.pod();
         return pod == null ? end : new PolicyConnection.End(world.complete(pod), end.address());
     }

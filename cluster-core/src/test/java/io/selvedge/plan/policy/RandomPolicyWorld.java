@@ -90,7 +90,8 @@ public final class RandomPolicyWorld {
     }
 
     public static PolicyInputs.NodeCidrs cidrs(int node) {
-        var both = Set.of(Cidr.of(address(node, 0, false), 24), Cidr.of(address(node, 0, true), 64));
+        var both =
+                Set.of(Cidr.of(address(node, 0, false), 24), Cidr.of(address(node, 0, true), 64));
         return new PolicyInputs.NodeCidrs(true, new TreeSet<>(both));
     }
 
@@ -155,7 +156,9 @@ public final class RandomPolicyWorld {
         }
     }
 
-    /** Returns a pod that has the known attributes of the given pod, and random other attributes. */
+    /**
+     * Returns a pod that has the known attributes of the given pod, and random other attributes.
+     */
     PolicyPod complete(PolicyPod pod) {
         return new PolicyPod(
                 pod.namespace().isEmpty() ? pick(NAMESPACES) : pod.namespace(),
@@ -233,10 +236,11 @@ public final class RandomPolicyWorld {
         }
         return new PodAddresses(
                 pods.stream()
-                        .map(pod -> new PodAddresses.Entry(
-                                pod.id(),
-                                pod.uid(),
-                                pod(random.nextInt(6) == 0 ? CLOUD : node).addresses()))
+                        .map(pod ->
+                                new PodAddresses.Entry(
+                                        pod.id(),
+                                        pod.uid(),
+                                        pod(random.nextInt(6) == 0 ? CLOUD : node).addresses()))
                         .toList());
     }
 

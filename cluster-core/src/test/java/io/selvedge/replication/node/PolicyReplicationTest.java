@@ -207,7 +207,11 @@ class PolicyReplicationTest {
     void revokedAuthoritysSnapshotStaysUntilNextIsComplete() {
         store(snapshot(FIRST, "web", "a", "b"));
         store(nodePods(FIRST, 3));
-        store(List.of(inFabric("key:" + FIRST.key().hex(), new Payload.Revocation(FIRST.key(), ""))));
+        store(
+                List.of(
+                        inFabric(
+                                "key:" + FIRST.key().hex(),
+                                new Payload.Revocation(FIRST.key(), ""))));
         assertThat(replica.records().recordsOf(FIRST.key())).isEmpty();
         assertThat(policies.nodePods()).containsKey(PEER);
 

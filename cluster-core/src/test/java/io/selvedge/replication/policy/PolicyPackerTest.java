@@ -50,7 +50,8 @@ class PolicyPackerTest {
             var intent = intent(policies.values(), pods.values());
             var cloud = random.nextInt(10) == 0 ? Set.<String>of() : CLOUD;
 
-            assertThat(packer.pack(intent, cloud)).isEqualTo(new PolicyPacker().pack(intent, cloud));
+            assertThat(packer.pack(intent, cloud))
+                    .isEqualTo(new PolicyPacker().pack(intent, cloud));
         }
     }
 

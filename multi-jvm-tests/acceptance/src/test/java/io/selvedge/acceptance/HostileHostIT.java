@@ -202,7 +202,10 @@ class HostileHostIT extends HostileHost {
     void recreatesDeletedConfigurationFiles() throws IOException {
         var node = fabric.lab().files().resolve("nodes/edge1");
         for (var name :
-                List.of("cni/net.d/10-selvedge.conflist", "data/boot.nft", "data/boot.nft.policy")) {
+                List.of(
+                        "cni/net.d/10-selvedge.conflist",
+                        "data/boot.nft",
+                        "data/boot.nft.policy")) {
             var file = node.resolve(name);
             var before = Files.readString(file);
             Files.delete(file);

@@ -82,8 +82,7 @@ class NetworkPolicyIT {
         Files.writeString(
                 manifests.resolve("nodes.yaml"),
                 Files.readString(examples.resolve("nodes.yaml"))
-                        .replaceAll(
-                                "10\\.244\\.([1-4])\\.0/24", "$0, 'fd00:244:0:$1::/64'"));
+                        .replaceAll("10\\.244\\.([1-4])\\.0/24", "$0, 'fd00:244:0:$1::/64'"));
         fabric = LabUnderTest.up("policies", manifests);
         new ServiceManifest("db", DB_SERVICE, "", "", List.of("db")).apply(lab());
         new ServiceManifest("web", WEB_SERVICE, "", "", List.of("web2")).apply(lab());
@@ -217,8 +216,7 @@ class NetworkPolicyIT {
         expect("web2>db", "job2>db job1>web1");
         await().atMost(TIMEOUT)
                 .untilAsserted(() ->
-                        assertThat(selvedge("doctor").text())
-                                .contains("'nodes' is not supported"));
+                        assertThat(selvedge("doctor").text()).contains("'nodes' is not supported"));
     }
 
     @Test
@@ -387,7 +385,14 @@ class NetworkPolicyIT {
         // A node that has just joined the Akka cluster may miss a query.
         await().atMost(TIMEOUT)
                 .untilAsserted(() ->
-                        assertThat(selvedge("why-not", "shop/web2", "shop/db", "--port", "query").text())
+                        assertThat(
+                                        selvedge(
+                                                        "why-not",
+                                                        "shop/web2",
+                                                        "shop/db",
+                                                        "--port",
+                                                        "query")
+                                                .text())
                                 .containsPattern("ingress on edge1: allowed: .*shop/web-to-db")
                                 .contains("ingress[0]"));
 
@@ -406,7 +411,8 @@ class NetworkPolicyIT {
 
     private static long deniedPackets() {
         try {
-            return Pattern.compile("(?m)^selvedge_policy_denied_packets_total\\{.*ingress.*\\} (\\d+)")
+            return Pattern.compile(
+                            "(?m)^selvedge_policy_denied_packets_total\\{.*ingress.*\\} (\\d+)")
                     .matcher(fabric.query("edge1", "metrics"))
                     .results()
                     .mapToLong(match -> Long.parseLong(match.group(1)))

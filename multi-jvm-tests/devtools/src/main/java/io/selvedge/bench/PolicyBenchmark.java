@@ -160,11 +160,10 @@ record PolicyBenchmark(Size size, Duration settleTime, ProgressPrinter progress)
         var with = NetnsProcesses.of(lab.netns(EDGE)).jvm();
         var without = NetnsProcesses.of(lab.netns(CONTROL_EDGE)).jvm();
         var differences =
-                DoubleStream.generate(
-                        () -> {
-                            Await.sleep(Duration.ofSeconds(1));
-                            return (double) (with.bytes("VmRSS") - without.bytes("VmRSS"));
-                        });
+                DoubleStream.generate(() -> {
+                    Await.sleep(Duration.ofSeconds(1));
+                    return (double) (with.bytes("VmRSS") - without.bytes("VmRSS"));
+                });
         return List.of(
                 new Measurement(
                         "rssMiB",

@@ -121,8 +121,7 @@ record ServiceBenchmark(ProgressPrinter progress) implements Benchmark {
         var file = Files.createTempDirectory("selvedge-bench").resolve("all.yaml");
         var labFile = file.resolveSibling("lab.yaml");
         try (var own =
-                Objects.requireNonNull(
-                        ServiceBenchmark.class.getResourceAsStream(resource))) {
+                Objects.requireNonNull(ServiceBenchmark.class.getResourceAsStream(resource))) {
             var texts = new String(own.readAllBytes(), StandardCharsets.UTF_8).split("---\n", 2);
             Files.writeString(labFile, texts[0].formatted(pods.collect(Collectors.joining(", "))));
             Files.writeString(file, texts[1]);

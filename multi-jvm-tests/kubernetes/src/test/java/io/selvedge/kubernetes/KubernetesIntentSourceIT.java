@@ -131,12 +131,7 @@ class KubernetesIntentSourceIT extends IntentSourceContract {
             KubeApiConnectionConfig access, Supplier<List<DeclaredObject>> stored) {
         var version = new ClusterVersionFile(state.resolve("version"));
         return new KubernetesIntentSource(
-                access,
-                EnumSet.allOf(IntentKind.class),
-                stored,
-                version,
-                0.5,
-                ObjectListener.NONE);
+                access, EnumSet.allOf(IntentKind.class), stored, version, 0.5, ObjectListener.NONE);
     }
 
     @Override
@@ -275,7 +270,8 @@ class KubernetesIntentSourceIT extends IntentSourceContract {
         add(POLICY.formatted("deleted"));
         var backup = KUBERNETES.get().backup();
         add(POLICY.formatted("lost"));
-        var stored = declaredAfterRestart(List.of(), now -> !now.lacks("NetworkPolicy", "default/lost"));
+        var stored =
+                declaredAfterRestart(List.of(), now -> !now.lacks("NetworkPolicy", "default/lost"));
 
         kubectl("delete", "networkpolicy/deleted");
         stored = declaredAfterRestart(stored, now -> now.lacks("NetworkPolicy", "default/deleted"));
@@ -298,7 +294,8 @@ class KubernetesIntentSourceIT extends IntentSourceContract {
                 () -> last() instanceof DeclaredObjects.Snapshot now ? now.declarations() : stored;
         try (var source = source(ChartDeployer.cloudNodeAccess(KUBERNETES.get()), onDisk)) {
             source.start(updates::add);
-            await().until(() -> last() instanceof DeclaredObjects.Snapshot now && condition.test(now));
+            await().until(() ->
+                    last() instanceof DeclaredObjects.Snapshot now && condition.test(now));
         }
         return ((DeclaredObjects.Snapshot) last()).declarations();
     }
@@ -317,7 +314,12 @@ class KubernetesIntentSourceIT extends IntentSourceContract {
             assertThat(updates).as("no update enables policies without pods").hasSize(2);
 
             kubectl("annotate", "pod/till", "example.com/note=irrelevant");
-            kubectl("patch", "pod/till", "--subresource=status", "--patch", "status: { phase: Failed }");
+            kubectl(
+                    "patch",
+                    "pod/till",
+                    "--subresource=status",
+                    "--patch",
+                    "status: { phase: Failed }");
             await().until(() -> !last().toString().contains("OfPod"));
             assertThat(updates).hasSize(3);
         }

@@ -207,7 +207,10 @@ public final class Simulation {
                     clusterSet::checkGlobalNames);
         }
         if (scenario.hasPolicies()) {
-            await("policy verdicts are correct", POLICY_TIMEOUT_MILLIS, policyChecks::checkVerdicts);
+            await(
+                    "policy verdicts are correct",
+                    POLICY_TIMEOUT_MILLIS,
+                    policyChecks::checkVerdicts);
         }
         awaitSteadyState();
         if (scenario.hasPolicies()) {

@@ -127,8 +127,8 @@ class NetworkPolicySimulationTest {
     @Test
     void detectsLiftedIsolation() {
         var code =
-                changeSnapshot(snapshot ->
-                        isLast(snapshot) ? with(snapshot, false, Map.of()) : snapshot);
+                changeSnapshot(
+                        snapshot -> isLast(snapshot) ? with(snapshot, false, Map.of()) : snapshot);
 
         assertThat(violation(scenario(), code)).startsWith("an isolated pod is never unfiltered");
     }

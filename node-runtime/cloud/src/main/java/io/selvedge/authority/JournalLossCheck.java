@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.authority;
 
-import java.util.Objects;
 import io.selvedge.actors.behavior.IntentReconciler;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
@@ -15,6 +14,7 @@ import io.selvedge.replication.record.SignedRecord;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -124,7 +124,8 @@ final class JournalLossCheck {
         var records = storedRecords();
         var unchecked =
                 records.stream()
-                        .filter(record -> !Objects.equals(record.hash(), checked.get(record.slotHash())))
+                        .filter(record ->
+                                !Objects.equals(record.hash(), checked.get(record.slotHash())))
                         .toList();
         reconciler.recoverRecords(unchecked);
         checked.keySet()

@@ -113,7 +113,8 @@ public final class OfflineAuthorityRunner {
                                         registrations.withoutRevoked(
                                                 hasPolicies
                                                         ? intent
-                                                        : intent.withPolicies(PolicyIntent.UNKNOWN)),
+                                                        : intent.withPolicies(
+                                                                PolicyIntent.UNKNOWN)),
                                         registrations.byNode(),
                                         new ReservedCidrs(good).withRoutes(localRoutes)),
                                 registrations.problems());

@@ -122,7 +122,11 @@ public record DryRunResult(
         add(summary, "nodes", nodes, NodeChange::action);
         add(summary, "tunnels", tunnels, TunnelChange::action);
         add(summary, "filter pairs", pairs, PairChange::action);
-        add(summary, "groups of connections", policies.changes(), PolicyDiff.ConnectionChange::action);
+        add(
+                summary,
+                "groups of connections",
+                policies.changes(),
+                PolicyDiff.ConnectionChange::action);
         return summary.isEmpty()
                 ? "no changes to nodes, tunnels or filter pairs (firewall rules that allow"
                         + " traffic between two CIDRs)"

@@ -25,7 +25,11 @@ public record PolicyDiff(List<ConnectionChange> changes, List<String> notes, boo
      * a group of pods or addresses.
      */
     public record ConnectionChange(
-            Action action, List<String> clients, List<String> servers, String ports, String reason) {
+            Action action,
+            List<String> clients,
+            List<String> servers,
+            String ports,
+            String reason) {
         public ConnectionChange {
             clients = List.copyOf(clients);
             servers = List.copyOf(servers);

@@ -125,7 +125,11 @@ final class PolicyDiffCalculator {
             servers.forEach((clients, names) ->
                     changes.add(
                             new ConnectionChange(
-                                    effect.action(), clients, names, effect.ports(), effect.reason())));
+                                    effect.action(),
+                                    clients,
+                                    names,
+                                    effect.ports(),
+                                    effect.reason())));
         });
         changes.sort(Comparator.comparing(change -> change.action() != Action.REMOVE));
         return new PolicyDiff(changes, notes(members, old, current, complete), complete);
@@ -161,7 +165,8 @@ final class PolicyDiffCalculator {
                 side(group, group.cni(), Direction.INGRESS, old, current),
                 !Objects.equals(group.before(), group.after())
                         || !Objects.equals(
-                                before.namespaces().get(namespace), after.namespaces().get(namespace)),
+                                before.namespaces().get(namespace),
+                                after.namespaces().get(namespace)),
                 nodes,
                 reachable);
     }
@@ -266,11 +271,24 @@ final class PolicyDiffCalculator {
         var changed = new LinkedHashMap<Effect, List<PortSpan>>();
         for (var span : spans) {
             evaluations++;
-            var old = decide(client.egress().before(), source, server.ingress().before(), destination, span);
-            var current = decide(client.egress().after(), source, server.ingress().after(), destination, span);
+            var old =
+                    decide(
+                            client.egress().before(),
+                            source,
+                            server.ingress().before(),
+                            destination,
+                            span);
+            var current =
+                    decide(
+                            client.egress().after(),
+                            source,
+                            server.ingress().after(),
+                            destination,
+                            span);
             boolean allowed = allows(current);
             if (allows(old) != allowed) {
-                // The reason comes from the first direction that denies, before or after the change.
+                // The reason comes from the first direction that denies, before or after the
+                // change.
                 int index = (allowed ? old : current).getFirst().allowed() ? 1 : 0;
                 var reason =
                         PolicyDecisionText.reason(
@@ -286,7 +304,10 @@ final class PolicyDiffCalculator {
         var effects = new ArrayList<Effect>();
         changed.forEach((effect, ports) ->
                 effects.add(
-                        new Effect(effect.action(), PortSpan.describe(ports, spans), effect.reason())));
+                        new Effect(
+                                effect.action(),
+                                PortSpan.describe(ports, spans),
+                                effect.reason())));
         return effects;
     }
 
@@ -335,7 +356,8 @@ final class PolicyDiffCalculator {
                             .filter(group ->
                                     Stream.of(Direction.values())
                                             .anyMatch(each ->
-                                                    side(group, Cni.CALICO, each, old, current).changed()))
+                                                    side(group, Cni.CALICO, each, old, current)
+                                                            .changed()))
                             .map(Group::name)
                             .toList();
             if (!selected.isEmpty()) {

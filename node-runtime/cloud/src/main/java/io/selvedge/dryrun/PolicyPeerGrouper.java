@@ -54,7 +54,8 @@ final class PolicyPeerGrouper {
     /**
      * Pods or addresses that the policies treat alike.
      *
-     * @param before the representative pod before the change; null for addresses outside the cluster
+     * @param before the representative pod before the change; null for addresses outside the
+     *     cluster
      * @param addresses one representative address for each IP family
      * @param nodes the nodes of the pods; empty if they are unknown
      * @param cni the CNI plugin that attaches the pods
@@ -92,8 +93,8 @@ final class PolicyPeerGrouper {
                 }
             }
         }
-        selectors.forEach(selector ->
-                selector.requirements().forEach(each -> labelKeys.add(each.key())));
+        selectors.forEach(
+                selector -> selector.requirements().forEach(each -> labelKeys.add(each.key())));
     }
 
     /** Returns the groups of addresses outside the cluster. */
@@ -153,9 +154,11 @@ final class PolicyPeerGrouper {
                                     true));
         });
         var groups = members.values().stream().map(this::merge).toList();
-        var counts = groups.stream().collect(Collectors.groupingBy(Group::name, Collectors.counting()));
+        var counts =
+                groups.stream().collect(Collectors.groupingBy(Group::name, Collectors.counting()));
         return groups.stream()
-                .map(group -> counts.getOrDefault(group.name(), 0L) > 1 ? group.withExample() : group)
+                .map(group ->
+                        counts.getOrDefault(group.name(), 0L) > 1 ? group.withExample() : group)
                 .toList();
     }
 
@@ -169,8 +172,11 @@ final class PolicyPeerGrouper {
         }
         var namespaces = new TreeSet<>(after.namespaces().keySet());
         policies().map(NetworkPolicy::namespace).forEach(namespaces::add);
-        var pods = declared.stream().flatMap(group -> Stream.of(group.before(), group.after()))
-                .filter(Objects::nonNull).toList();
+        var pods =
+                declared.stream()
+                        .flatMap(group -> Stream.of(group.before(), group.after()))
+                        .filter(Objects::nonNull)
+                        .toList();
         pods.forEach(pod -> namespaces.add(pod.namespace()));
         namespaces.remove("");
         if (namespaces.isEmpty()) {
@@ -196,7 +202,10 @@ final class PolicyPeerGrouper {
                     && pods.stream()
                             .noneMatch(pod ->
                                     matching.contains(pod.namespace())
-                                            && selector.pods().matches(Objects.requireNonNull(pod.labels())))) {
+                                            && selector.pods()
+                                                    .matches(
+                                                            Objects.requireNonNull(
+                                                                    pod.labels())))) {
                 addUndeclared(matching.first(), labels, groups);
             }
         }
@@ -260,14 +269,16 @@ final class PolicyPeerGrouper {
     private BitSet matches(Map<String, String> labels) {
         var relevant = new HashMap<>(labels);
         relevant.keySet().retainAll(labelKeys);
-        return matchesByLabels.computeIfAbsent(relevant, _ -> {
-            var matches = new BitSet();
-            int index = 0;
-            for (var selector : selectors) {
-                matches.set(index++, selector.matches(relevant));
-            }
-            return matches;
-        });
+        return matchesByLabels.computeIfAbsent(
+                relevant,
+                _ -> {
+                    var matches = new BitSet();
+                    int index = 0;
+                    for (var selector : selectors) {
+                        matches.set(index++, selector.matches(relevant));
+                    }
+                    return matches;
+                });
     }
 
     /** Returns the IP family of an address and the policies' CIDRs that contain the address. */

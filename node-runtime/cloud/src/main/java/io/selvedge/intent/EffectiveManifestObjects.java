@@ -142,7 +142,9 @@ final class EffectiveManifestObjects {
                 .toList();
     }
 
-    /** Returns the declarations of one kind that are in effect, which is faster than {@link #all}. */
+    /**
+     * Returns the declarations of one kind that are in effect, which is faster than {@link #all}.
+     */
     <T extends DeclaredObject> List<T> inKeyOrder(Class<T> kind) {
         return effective.values().stream()
                 .map(AcceptedObject::declaration)

@@ -137,7 +137,11 @@ public enum IntentKind implements ApiKind {
     /** Returns whether objects of this kind belong to a namespace. */
     @Override
     public boolean isNamespaced() {
-        return this == SERVICE || this == ENDPOINTS || this == POLICY || this == POD || this == GLOBAL_SERVICE;
+        return this == SERVICE
+                || this == ENDPOINTS
+                || this == POLICY
+                || this == POD
+                || this == GLOBAL_SERVICE;
     }
 
     /**
@@ -152,7 +156,11 @@ public enum IntentKind implements ApiKind {
 
     /** Returns whether the kind is optional: a cluster may lack it and install it later. */
     public boolean isOptional() {
-        return group.equals(CALICO) || this == SERVICE_CIDR || this == CLUSTER || this == CLUSTER_POLICY || !isSupported();
+        return group.equals(CALICO)
+                || this == SERVICE_CIDR
+                || this == CLUSTER
+                || this == CLUSTER_POLICY
+                || !isSupported();
     }
 
     /**

@@ -63,7 +63,9 @@ final class PolicyAssembler {
         var before = last.objects().get(EffectiveManifestObjects.FABRIC);
         // A declaration that was loaded from disk has the location of its stored copy.
         boolean isKubernetes =
-                (before != null && before.declaration().equals(fabric.declaration()) ? before : fabric)
+                (before != null && before.declaration().equals(fabric.declaration())
+                                ? before
+                                : fabric)
                         .file()
                         .contains("/");
         if (!isKubernetes && lacksFabric(read, fabric.file())) {
@@ -165,9 +167,9 @@ final class PolicyAssembler {
     }
 
     /**
-     * Adds the policies of one namespace up to its size limit, the smallest first. Every node stores
-     * every policy, so one namespace could otherwise exhaust the memory of all nodes. The policies
-     * above the limit are replaced by one policy that isolates the whole namespace.
+     * Adds the policies of one namespace up to its size limit, the smallest first. Every node
+     * stores every policy, so one namespace could otherwise exhaust the memory of all nodes. The
+     * policies above the limit are replaced by one policy that isolates the whole namespace.
      */
     private void addNamespace(String namespace, List<OfPolicy> declared) {
         record Sized(OfPolicy declared, int bytes) {}
@@ -195,7 +197,8 @@ final class PolicyAssembler {
                                     ("the policies of namespace %s need more than %d bytes on each"
                                                     + " node, so this policy allows nothing and"
                                                     + " isolates all pods of the namespace")
-                                            .formatted(namespace, PolicySizeLimit.MAX_NAMESPACE_BYTES),
+                                            .formatted(
+                                                    namespace, PolicySizeLimit.MAX_NAMESPACE_BYTES),
                                     "delete or shorten policies of this namespace"));
         }
         if (!isolated.isEmpty()) {
@@ -241,11 +244,18 @@ final class PolicyAssembler {
         if (!PolicySizeLimit.fits(pod.labels(), pod.ports())) {
             var labels = selected(pod.labels());
             var ports =
-                    pod.ports().stream().filter(port -> selectedPorts.contains(port.name())).toList();
+                    pod.ports().stream()
+                            .filter(port -> selectedPorts.contains(port.name()))
+                            .toList();
             pod =
                     PolicySizeLimit.fits(labels, ports) && !pod.isOversized()
                             ? new PodIdentity(
-                                    pod.namespace(), pod.name(), pod.uid(), labels, ports, pod.addresses())
+                                    pod.namespace(),
+                                    pod.name(),
+                                    pod.uid(),
+                                    labels,
+                                    ports,
+                                    pod.addresses())
                             : pod.asOversized();
         }
         if (pod.isOversized()) {

@@ -44,7 +44,9 @@ public final class PolicySizeLimit {
                 size += OVERHEAD + rule.name().getBytes(StandardCharsets.UTF_8).length;
                 size += rule.peers().stream().mapToInt(PolicySizeLimit::size).sum();
                 for (var port : rule.ports()) {
-                    size += OVERHEAD + (port instanceof Port.Named(_, var name) ? name.length() : 6);
+                    size +=
+                            OVERHEAD
+                                    + (port instanceof Port.Named(_, var name) ? name.length() : 6);
                 }
             }
         }

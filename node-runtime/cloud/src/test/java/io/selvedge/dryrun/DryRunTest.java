@@ -261,17 +261,25 @@ class DryRunTest {
         assertThat(connections(isolated, shop(true, "old", dbPolicy(WEB))))
                 .containsExactly("- [shop/{app=old} (2 pods)] to [shop/db] on 5432/tcp");
         var disabled = shop(false, "web", dbPolicy(WEB));
-        assertThat(connections(isolated, disabled)).isEqualTo(connections(isolated, shop(true, "web")));
-        assertThat(forecast(isolated, disabled).policies().notes()).singleElement().asString().contains("disabled");
+        assertThat(connections(isolated, disabled))
+                .isEqualTo(connections(isolated, shop(true, "web")));
+        assertThat(forecast(isolated, disabled).policies().notes())
+                .singleElement()
+                .asString()
+                .contains("disabled");
     }
 
     @Test
     void predictsEffectOnAddressesOutsideCluster() throws Exception {
         var office =
                 new NetworkPolicy.Peer.Network(
-                        Cidr.parse("192.0.2.0/24"), new TreeSet<>(Set.of(Cidr.parse("192.0.2.0/25"))));
+                        Cidr.parse("192.0.2.0/24"),
+                        new TreeSet<>(Set.of(Cidr.parse("192.0.2.0/25"))));
 
-        assertThat(connections(shop(true, "web", dbPolicy(WEB)), shop(true, "web", dbPolicy(WEB, office))))
+        assertThat(
+                        connections(
+                                shop(true, "web", dbPolicy(WEB)),
+                                shop(true, "web", dbPolicy(WEB, office))))
                 .containsExactly("+ [the rest of 192.0.2.0/24] to [shop/db] on 5432/tcp");
     }
 
@@ -294,15 +302,30 @@ class DryRunTest {
         var flannel = new CloudNetwork(CloudNetwork.Cni.FLANNEL, new TreeSet<>(), new TreeMap<>());
         var fabric =
                 new FabricIntent(
-                        CLUSTER, old.clusterCidrs(), old.serviceCidrs(), old.connectors(), old.podPools(), null, flannel, null);
+                        CLUSTER,
+                        old.clusterCidrs(),
+                        old.serviceCidrs(),
+                        old.connectors(),
+                        old.podPools(),
+                        null,
+                        flannel,
+                        null);
         var proposed =
                 new Intent(fabric, nodes, communities)
                         .withPolicies(
-                                new PolicyIntent(true, true, isolated.policies().policies(), isolated.policies().namespaces(), pods));
+                                new PolicyIntent(
+                                        true,
+                                        true,
+                                        isolated.policies().policies(),
+                                        isolated.policies().namespaces(),
+                                        pods));
 
         var diff =
                 PolicyDiffCalculator.compare(
-                        PolicyIntent.EMPTY, proposed, View.of(SignedRecords.decoded(records()), root.key()), 1_000);
+                        PolicyIntent.EMPTY,
+                        proposed,
+                        View.of(SignedRecords.decoded(records()), root.key()),
+                        1_000);
 
         assertThat(diff.changes()).isEmpty();
         assertThat(diff.notes()).singleElement().asString().contains("Flannel: shop/db");
@@ -366,7 +389,8 @@ class DryRunTest {
     }
 
     private static PodIdentity pod(String name, String app) {
-        return new PodIdentity("shop", name, "", new TreeMap<>(Map.of("app", app)), List.of(), List.of());
+        return new PodIdentity(
+                "shop", name, "", new TreeMap<>(Map.of("app", app)), List.of(), List.of());
     }
 
     private static PodSelector app(String name) {
@@ -379,7 +403,9 @@ class DryRunTest {
 
     private static NetworkPolicy policy(String app, NetworkPolicy.Peer... clients) {
         var port = new NetworkPolicy.Port.Range(TransportProtocol.TCP, 5432, 5432);
-        var rule = new NetworkPolicy.Rule("", NetworkPolicy.Action.ACCEPT, List.of(clients), List.of(port));
+        var rule =
+                new NetworkPolicy.Rule(
+                        "", NetworkPolicy.Action.ACCEPT, List.of(clients), List.of(port));
         return new NetworkPolicy(
                 NetworkPolicy.Tier.NAMESPACE,
                 "shop",

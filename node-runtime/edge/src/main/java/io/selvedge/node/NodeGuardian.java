@@ -306,7 +306,8 @@ final class NodeGuardian extends AbstractBehavior<NodeGuardian.Message> {
         var self = getContext().getSelf();
         return getContext()
                 .spawn(
-                        supervised(behavior.apply(input -> self.tell(new InputReceived(input))), self),
+                        supervised(
+                                behavior.apply(input -> self.tell(new InputReceived(input))), self),
                         name,
                         DispatcherSelector.fromConfig("selvedge.blocking"));
     }

@@ -69,13 +69,17 @@ class PodAttachmentNetnsIT {
         await().during(Duration.ofMillis(100)).until(() -> !result.isDone());
         source.acknowledge(pod.hostInterface());
 
-        assertThat(result.get(5, TimeUnit.SECONDS).addresses()).hasSize(2).isEqualTo(pod.addresses());
+        assertThat(result.get(5, TimeUnit.SECONDS).addresses())
+                .hasSize(2)
+                .isEqualTo(pod.addresses());
         assertThat(pod.id()).isEqualTo("default/web");
         var restarted = source().read(NETWORK, true, Set.of());
         assertThat(restarted.attachments()).containsExactly(pod);
         assertThat(restarted.acknowledged()).containsExactly(pod.hostInterface());
 
-        node.exec("ip neigh replace 10.244.1.2 lladdr 02:00:00:00:00:01 nud stale dev " + NETWORK.bridge());
+        node.exec(
+                "ip neigh replace 10.244.1.2 lladdr 02:00:00:00:00:01 nud stale dev "
+                        + NETWORK.bridge());
         source.announce(pod.hostInterface());
         await().until(() -> !node.exec("ip neigh show 10.244.1.2").contains("02:00:00:00:00:01"));
 

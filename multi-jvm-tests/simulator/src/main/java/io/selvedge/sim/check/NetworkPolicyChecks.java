@@ -226,8 +226,8 @@ public final class NetworkPolicyChecks {
     }
 
     /**
-     * Returns a verdict of a table that a version cannot explain, or null if there is none. The node
-     * may lack the labels of a pod and may know an outdated owner of a remote address.
+     * Returns a verdict of a table that a version cannot explain, or null if there is none. The
+     * node may lack the labels of a pod and may know an outdated owner of a remote address.
      */
     private @Nullable String findDifference(SimNode node, List<Sandbox> open, int version) {
         var evaluator = evaluator(version);
@@ -266,7 +266,8 @@ public final class NetworkPolicyChecks {
                 || owner.policyHost().history().stream()
                         .filter(each -> each.address().equals(flow.peer().address()))
                         .anyMatch(each ->
-                                flow.withPeer(PolicyPod.of(each.pod())).isAllowed(evaluator, false));
+                                flow.withPeer(PolicyPod.of(each.pod()))
+                                        .isAllowed(evaluator, false));
     }
 
     private @Nullable String compareMarkers(
@@ -399,7 +400,8 @@ public final class NetworkPolicyChecks {
         var flows = new ArrayList<Flow>();
         if (!Objects.equals(local.address(), peer.address())) {
             for (var direction : Direction.values()) {
-                SimPolicies.PORTS.forEach(port -> flows.add(new Flow(local, peer, direction, port)));
+                SimPolicies.PORTS.forEach(
+                        port -> flows.add(new Flow(local, peer, direction, port)));
             }
         }
         return flows;

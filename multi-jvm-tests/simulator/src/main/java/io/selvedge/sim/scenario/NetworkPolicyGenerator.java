@@ -45,7 +45,9 @@ public final class NetworkPolicyGenerator {
         for (int i = random.nextInt(3); i > 0; i--) {
             events.add(
                     new ScenarioEvent.ApiDataLost(
-                            time(), pick(ScenarioEvent.DataLoss.values()), random.nextLong(20_000)));
+                            time(),
+                            pick(ScenarioEvent.DataLoss.values()),
+                            random.nextLong(20_000)));
         }
         return base.withEvents(events);
     }
@@ -89,7 +91,8 @@ public final class NetworkPolicyGenerator {
                         crash, node, 1 + random.nextInt(20), random.nextBoolean()));
         events.add(new ScenarioEvent.NodeIsolated(crash + 1_000, node));
         events.add(new ScenarioEvent.NodeStarted(crash + 3_000, node));
-        events.add(new ScenarioEvent.NodeReconnected(crash + 4_000 + random.nextLong(20_000), node));
+        events.add(
+                new ScenarioEvent.NodeReconnected(crash + 4_000 + random.nextLong(20_000), node));
     }
 
     /** Returns a time that leaves room for an interruption before the faults stop. */

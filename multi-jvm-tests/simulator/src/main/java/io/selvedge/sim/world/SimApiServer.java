@@ -159,7 +159,9 @@ final class SimApiServer {
                 .forEach((name, labels) ->
                         all.put(
                                 new Key(IntentKind.NAMESPACE, name),
-                                single(new DeclaredObject.OfNamespace(name, location(name), labels))));
+                                single(
+                                        new DeclaredObject.OfNamespace(
+                                                name, location(name), labels))));
         for (var node : desired.podsByNode().entrySet()) {
             for (var pod : node.getValue().values()) {
                 all.put(

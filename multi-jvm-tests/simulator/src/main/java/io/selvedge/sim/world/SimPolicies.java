@@ -169,7 +169,8 @@ public final class SimPolicies {
         var namespaces = new TreeMap<String, SortedMap<String, String>>();
         for (var name : NAMESPACES) {
             namespaces.put(
-                    name, new TreeMap<>(Map.of(PodSelector.NAMESPACE_NAME_LABEL, name, "team", name)));
+                    name,
+                    new TreeMap<>(Map.of(PodSelector.NAMESPACE_NAME_LABEL, name, "team", name)));
         }
         var podsByNode = new TreeMap<>(written.podsByNode());
         for (var node : world.nodes()) {

@@ -87,7 +87,8 @@ public final class SimProcess {
     }
 
     /**
-     * Returns the number of operations applied to the host so far, including Service and policy rules.
+     * Returns the number of operations applied to the host so far, including Service and policy
+     * rules.
      */
     public long operations() {
         return host.operations() + services.operations() + policies.operations();

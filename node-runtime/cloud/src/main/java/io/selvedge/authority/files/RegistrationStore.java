@@ -65,7 +65,12 @@ public record RegistrationStore(Path directory) {
                 return new CommunityIntent(name, members);
             });
             return new Intent(
-                    intent.fabric(), nodes, communities, intent.services(), intent.clusterSet(), intent.policies());
+                    intent.fabric(),
+                    nodes,
+                    communities,
+                    intent.services(),
+                    intent.clusterSet(),
+                    intent.policies());
         }
     }
 

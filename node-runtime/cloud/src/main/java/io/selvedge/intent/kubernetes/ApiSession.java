@@ -322,7 +322,8 @@ final class ApiSession implements AutoCloseable {
         }
         var declared = ManifestReader.read(location, manifest);
         if (declared.declarations().stream()
-                .anyMatch(each -> each instanceof DeclaredObject.OfPod pod && pod.node().isEmpty())) {
+                .anyMatch(
+                        each -> each instanceof DeclaredObject.OfPod pod && pod.node().isEmpty())) {
             return new DeclaredObjects.Snapshot(List.of(), List.of());
         }
         if (kind == IntentKind.FABRIC

@@ -22,7 +22,8 @@ public record ClusterVersionFile(Path path) {
 
     /** Returns the file for the version up to which all changes of one kind were accepted. */
     ClusterVersionFile of(IntentKind kind) {
-        return new ClusterVersionFile(path.resolveSibling(path.getFileName() + "." + kind.plural()));
+        return new ClusterVersionFile(
+                path.resolveSibling(path.getFileName() + "." + kind.plural()));
     }
 
     /** Returns the stored resource version, or 0 if it is unknown. */

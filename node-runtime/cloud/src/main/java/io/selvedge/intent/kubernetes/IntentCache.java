@@ -31,8 +31,8 @@ import java.util.function.Supplier;
  * <p>Deletions take effect immediately, with two exceptions that a user must confirm by annotating
  * a Fabric with a confirmation code. If a list may be wrong, the objects retain their last good
  * state, and a network policy that is merely absent from a list is never trusted to be deleted. If
- * many Nodes are deleted at once, they lose their access but retain their keys, because
- * the revocation of a key cannot be undone. Not thread-safe.
+ * many Nodes are deleted at once, they lose their access but retain their keys, because the
+ * revocation of a key cannot be undone. Not thread-safe.
  */
 public final class IntentCache {
     /** The Fabric annotation with which users confirm changes that look like a mistake. */

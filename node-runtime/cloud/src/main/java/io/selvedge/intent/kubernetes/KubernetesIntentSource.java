@@ -159,8 +159,10 @@ public final class KubernetesIntentSource implements IntentSource {
         } while (!closing && backOff());
     }
 
-    /** Lists and watches all kinds until the session fails, the source is closed, or network
-     * policies are enabled or disabled. */
+    /**
+     * Lists and watches all kinds until the session fails, the source is closed, or network
+     * policies are enabled or disabled.
+     */
     private void follow(ApiSession session, Consumer<DeclaredObjects> listener)
             throws InterruptedException {
         var watched = EnumSet.noneOf(IntentKind.class);
@@ -222,7 +224,10 @@ public final class KubernetesIntentSource implements IntentSource {
     private void storeAcceptedVersions() {
         storedVersions.replaceAll((kind, before) -> {
             long version = cache.acceptedVersion(kind);
-            if (closing || version == 0 || version == before || !cache.matches(kind, stored.get())) {
+            if (closing
+                    || version == 0
+                    || version == before
+                    || !cache.matches(kind, stored.get())) {
                 return before;
             }
             versionFile.of(kind).write(version);

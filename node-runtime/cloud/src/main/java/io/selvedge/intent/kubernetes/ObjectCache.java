@@ -302,7 +302,8 @@ final class ObjectCache {
         var before = objects.get(object.name());
         if (before == null) {
             var declared = object.declared();
-            boolean hasEffect = !declared.declarations().isEmpty() || !declared.rejections().isEmpty();
+            boolean hasEffect =
+                    !declared.declarations().isEmpty() || !declared.rejections().isEmpty();
             return hasEffect ? Anomaly.REAPPEARED : null;
         }
         boolean contentChanged =

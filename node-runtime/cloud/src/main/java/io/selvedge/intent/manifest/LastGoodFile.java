@@ -25,7 +25,8 @@ import org.jspecify.annotations.Nullable;
  * its source file, and one per host name, with its addresses. Only the file's owner may read it.
  *
  * <p>Policies, Namespaces and Pods are in a second file, which earlier releases ignore. Pods change
- * constantly, so changes are appended to that file, and it is rewritten once it has doubled in size.
+ * constantly, so changes are appended to that file, and it is rewritten once it has doubled in
+ * size.
  */
 public record LastGoodFile(Path path) {
     private static final int LENGTH_MAX = 64 << 20;
@@ -90,7 +91,9 @@ public record LastGoodFile(Path path) {
         return addresses;
     }
 
-    /** Returns whether the objects for network policies have been stored, even if there are none. */
+    /**
+     * Returns whether the objects for network policies have been stored, even if there are none.
+     */
     boolean hasPolicies() {
         return Files.exists(policyPath());
     }
@@ -115,17 +118,24 @@ public record LastGoodFile(Path path) {
         var changes = new StringBuilder();
         var objects = texts.of(good).iterator();
         var files = texts.files(good);
-        good.objects().forEach((key, object) -> {
-            // The file entry and the object are both single-line YAML mappings. Drop the closing
-            // brace of the file entry, and append the object as another field.
-            var file = Objects.requireNonNull(files.get(object.file()));
-            var line = "--- " + file.substring(0, file.length() - 1) + ", object: " + objects.next() + "}\n";
-            boolean isPolicy = IntentKind.isPolicyKey(key);
-            (isPolicy ? policies : others).append(line);
-            if (isPolicy && stored != null && !isSame(stored.objects().get(key), object)) {
-                changes.append(line);
-            }
-        });
+        good.objects()
+                .forEach((key, object) -> {
+                    // The file entry and the object are both single-line YAML mappings. Drop the
+                    // closing
+                    // brace of the file entry, and append the object as another field.
+                    var file = Objects.requireNonNull(files.get(object.file()));
+                    var line =
+                            "--- "
+                                    + file.substring(0, file.length() - 1)
+                                    + ", object: "
+                                    + objects.next()
+                                    + "}\n";
+                    boolean isPolicy = IntentKind.isPolicyKey(key);
+                    (isPolicy ? policies : others).append(line);
+                    if (isPolicy && stored != null && !isSame(stored.objects().get(key), object)) {
+                        changes.append(line);
+                    }
+                });
         good.hosts()
                 .forEach((host, addresses) -> {
                     var addressTexts = addresses.stream().map(IpAddress::toString).toList();

@@ -101,7 +101,10 @@ public final class ManifestReader {
     }
 
     private static @Nullable AccessRestriction invalidPolicy(ManifestObject object) {
-        var kind = object.kind().equals("NetworkPolicy") ? IntentKind.POLICY : IntentKind.CLUSTER_POLICY;
+        var kind =
+                object.kind().equals("NetworkPolicy")
+                        ? IntentKind.POLICY
+                        : IntentKind.CLUSTER_POLICY;
         var substitute = PolicyManifestParser.substitute(object.fields(), kind.isNamespaced());
         return substitute == null || isOfOtherGroup(object, kind)
                 ? null

@@ -358,7 +358,12 @@ final class PolicyManifestParser {
             }
         }
         return new NetworkPolicy(
-                tier(spec), "", ManifestValueParser.name(name), priority(spec), subject(spec), rules);
+                tier(spec),
+                "",
+                ManifestValueParser.name(name),
+                priority(spec),
+                subject(spec),
+                rules);
     }
 
     private static Tier tier(YamlField spec) throws ManifestException {

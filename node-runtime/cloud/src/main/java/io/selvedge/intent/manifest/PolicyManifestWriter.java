@@ -38,21 +38,23 @@ final class PolicyManifestWriter {
                                         .toList())
                         : fields(
                                 "tier",
-                                Objects.requireNonNull(PolicyManifestParser.TIERS.get(policy.tier())),
+                                Objects.requireNonNull(
+                                        PolicyManifestParser.TIERS.get(policy.tier())),
                                 "priority",
                                 policy.priority(),
                                 "subject",
                                 clusterSelector(policy.subject()));
-        policy.rules().forEach((direction, rules) -> {
-            var peers = PolicyManifestParser.peersField(direction);
-            var items =
-                    rules.stream()
-                            .map(rule ->
-                                    isNamespaced
-                                            ? rule(rule, peers, policy.namespace())
-                                            : clusterRule(rule, peers));
-            spec.putAll(fields(PolicyManifestParser.rulesField(direction), items.toList()));
-        });
+        policy.rules()
+                .forEach((direction, rules) -> {
+                    var peers = PolicyManifestParser.peersField(direction);
+                    var items =
+                            rules.stream()
+                                    .map(rule ->
+                                            isNamespaced
+                                                    ? rule(rule, peers, policy.namespace())
+                                                    : clusterRule(rule, peers));
+                    spec.putAll(fields(PolicyManifestParser.rulesField(direction), items.toList()));
+                });
         return ManifestWriter.object(
                 declared.kind().apiVersion(), declared.kind().kindName(), metadata, spec);
     }

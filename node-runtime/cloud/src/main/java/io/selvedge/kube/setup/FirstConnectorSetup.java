@@ -163,7 +163,8 @@ public record FirstConnectorSetup(KubeApiClient cluster, String node, Path confi
             new NodeEnrollment(
                             authority,
                             manifests,
-                            new OfflineGrantAwaiter(journal, UsedHostPrefixes.read(), /* hasPolicies= */ false))
+                            new OfflineGrantAwaiter(
+                                    journal, UsedHostPrefixes.read(), /* hasPolicies= */ false))
                     .enroll(new TreeMap<>(Map.of(node, enrollment)));
         } finally {
             HostInstaller.delete(manifests);

@@ -132,9 +132,7 @@ record AcceptedConditions(ClusterIntent desired) {
         if (!kind.isSupported()) {
             return new StatusCondition(Status.FALSE, "Unsupported", truncate(text));
         }
-        if (kind.isPolicy()
-                && desired.intent() != null
-                && !desired.intent().policies().enabled()) {
+        if (kind.isPolicy() && desired.intent() != null && !desired.intent().policies().enabled()) {
             return new StatusCondition(Status.FALSE, "NotEnforced", truncate(text));
         }
         var effect = truncate(effect(kind, location, outcome), LENGTH_MAX / 4);

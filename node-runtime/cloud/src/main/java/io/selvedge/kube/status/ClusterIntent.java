@@ -78,11 +78,11 @@ record ClusterIntent(
                         all,
                         AcceptanceOutcome.of(declared, all, good),
                         new Intent(
-                                intent.fabric(),
-                                intent.nodes(),
-                                intent.communities(),
-                                new TreeMap<>(),
-                                intent.clusterSet())
+                                        intent.fabric(),
+                                        intent.nodes(),
+                                        intent.communities(),
+                                        new TreeMap<>(),
+                                        intent.clusterSet())
                                 .withPolicies(
                                         intent.policies().enabled()
                                                 ? PolicyIntent.EMPTY

@@ -62,7 +62,7 @@ final class WarningEventSchedule {
         return due.stream()
                 .sorted(
                         Comparator.comparing(this::lastFailedAttempt)
-                                .thenComparing(event -> 
+                                .thenComparing(event ->
                                         event.object().kind().isPolicy()
                                                 || !event.object().kind().isSupported()))
                 .limit(BATCH_SIZE)

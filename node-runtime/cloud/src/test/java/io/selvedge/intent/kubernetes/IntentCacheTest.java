@@ -392,8 +392,10 @@ class IntentCacheTest {
     @Test
     void policyThatAListLacksRemainsUntilItsDeletionIsObservedOrConfirmed() {
         var kept = policy("c", 30, "Ingress");
-        restartWithPolicies(List.of(policy("a", 10, "Ingress"), policy("b", 20, "Ingress"), kept), kept);
-        assertThat(unconfirmedKeys()).containsExactly("NetworkPolicy default/a", "NetworkPolicy default/b");
+        restartWithPolicies(
+                List.of(policy("a", 10, "Ingress"), policy("b", 20, "Ingress"), kept), kept);
+        assertThat(unconfirmedKeys())
+                .containsExactly("NetworkPolicy default/a", "NetworkPolicy default/b");
         assertThat(cache.replayVersion(IntentKind.POLICY)).isEqualTo(100);
         assertThat(cache.acceptedVersion(IntentKind.POLICY)).isZero();
 
@@ -422,15 +424,22 @@ class IntentCacheTest {
 
     @Test
     void restoredFabricDoesNotDisablePolicies() {
-        var manifest = new HashMap<>(ManifestWriter.write(fabric(1, "").declared().declarations().getFirst()));
-        var spec = new HashMap<Object, Object>((Map<?, ?>) Objects.requireNonNull(manifest.get("spec")));
+        var manifest =
+                new HashMap<>(
+                        ManifestWriter.write(fabric(1, "").declared().declarations().getFirst()));
+        var spec =
+                new HashMap<Object, Object>(
+                        (Map<?, ?>) Objects.requireNonNull(manifest.get("spec")));
         spec.put("networkPolicy", Map.of("enabled", false));
         manifest.put("spec", spec);
 
         for (long version : List.of(50L, 150L)) {
             cache = restartedCache(5, fabric(90, ""));
             cache.acceptedUpTo(IntentKind.FABRIC, 100);
-            cache.apply(IntentKind.FABRIC, list(200, cachedObject("beijing", version, "", manifest)), now);
+            cache.apply(
+                    IntentKind.FABRIC,
+                    list(200, cachedObject("beijing", version, "", manifest)),
+                    now);
             assertThat(cache.needsPods()).as("at version %d", version).isEqualTo(version < 100);
         }
     }
@@ -449,7 +458,8 @@ class IntentCacheTest {
     }
 
     private static CachedObject policy(String name, long version, String type) {
-        var declared = object(IntentKind.POLICY, name, Map.of("policyTypes", List.of(type))).declared();
+        var declared =
+                object(IntentKind.POLICY, name, Map.of("policyTypes", List.of(type))).declared();
         return new CachedObject("default/" + name, version, declared, "");
     }
 

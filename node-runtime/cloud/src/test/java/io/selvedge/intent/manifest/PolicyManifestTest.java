@@ -97,9 +97,11 @@ class PolicyManifestTest {
         assertThat(rule.peers())
                 .containsExactly(
                         new Peer.Pods(
-                                PodSelector.inNamespace("shop", LabelSelector.of(Map.of("app", "a")))),
+                                PodSelector.inNamespace(
+                                        "shop", LabelSelector.of(Map.of("app", "a")))),
                         new Peer.Pods(
-                                new PodSelector(new LabelSelector(List.of(notB)), LabelSelector.ALL)),
+                                new PodSelector(
+                                        new LabelSelector(List.of(notB)), LabelSelector.ALL)),
                         new Peer.Network(
                                 Cidr.parse("10.0.0.0/8"),
                                 new TreeSet<>(Set.of(Cidr.parse("10.1.0.0/16")))));
@@ -122,9 +124,14 @@ class PolicyManifestTest {
         "::ffff:10.1.2.3/24, ::/24"
     })
     void readsCidrsLikeKubernetes(String written, String read) throws IOException {
-        var rule = firstRule(policy("ingress: [{ from: [{ ipBlock: { cidr: '%s' } }] }]".formatted(written)));
+        var rule =
+                firstRule(
+                        policy(
+                                "ingress: [{ from: [{ ipBlock: { cidr: '%s' } }] }]"
+                                        .formatted(written)));
 
-        assertThat(rule.peers()).containsExactly(new Peer.Network(Cidr.parse(read), new TreeSet<>()));
+        assertThat(rule.peers())
+                .containsExactly(new Peer.Network(Cidr.parse(read), new TreeSet<>()));
     }
 
     @ParameterizedTest
@@ -141,7 +148,8 @@ class PolicyManifestTest {
                                         """)
                                 .replace("v1beta1", version));
 
-        assertThat(List.<Object>of(policy.tier(), policy.priority())).containsExactly(Tier.BASELINE, 7);
+        assertThat(List.<Object>of(policy.tier(), policy.priority()))
+                .containsExactly(Tier.BASELINE, 7);
         var rules = Objects.requireNonNull(policy.rules().get(Direction.EGRESS));
         assertThat(rules).extracting(Rule::action).containsExactly(Action.PASS, Action.DENY);
         assertThat(rules.getFirst().ports())
@@ -150,7 +158,8 @@ class PolicyManifestTest {
                         new Port.Range(TransportProtocol.UDP, 5, 9),
                         new Port.Named(null, "dns"));
         assertThat(rules.getLast().peers())
-                .containsExactly(new Peer.Unsupported("domainNames"), new Peer.Unsupported("unknown"));
+                .containsExactly(
+                        new Peer.Unsupported("domainNames"), new Peer.Unsupported("unknown"));
         assertThat(errors)
                 .hasSize(2)
                 .allMatch(error -> error.isWarning() && error.problem().contains("denies all"));
@@ -209,13 +218,20 @@ class PolicyManifestTest {
 
     @Test
     void invalidClusterPolicyDeniesOnlyInDirectionsThatItRestricts() throws IOException {
-        var rules = only(clusterPolicy("ingress: [{ action: Accept }], egress: [{ action: Deny }]")).rules();
+        var rules =
+                only(clusterPolicy("ingress: [{ action: Accept }], egress: [{ action: Deny }]"))
+                        .rules();
 
         assertThat(rules)
                 .isEqualTo(
                         Map.of(
                                 Direction.EGRESS,
-                                List.of(new Rule("invalid-policy", Action.DENY, List.of(), List.of()))));
+                                List.of(
+                                        new Rule(
+                                                "invalid-policy",
+                                                Action.DENY,
+                                                List.of(),
+                                                List.of()))));
     }
 
     @Test
@@ -318,7 +334,9 @@ class PolicyManifestTest {
                         Map.of("name", "huge", "labels", labels),
                         Map.of("nodeName", "node1"));
         var others = new DeclaredObjects.Snapshot(effective.accepted(), List.of());
-        var all = DeclaredObjects.Snapshot.concat(List.of(others, ManifestReader.read("huge", object)));
+        var all =
+                DeclaredObjects.Snapshot.concat(
+                        List.of(others, ManifestReader.read("huge", object)));
 
         assertThat(effective.update("kubernetes", all).errors())
                 .singleElement()
@@ -326,12 +344,18 @@ class PolicyManifestTest {
                 .contains("treat them as unknown");
         var stored = storedAfterRestart();
         assertThat(stored.namespaces()).isEmpty();
-        assertThat(pods(stored)).hasSize(kind.equals("Pod") ? 1 : 0).allMatch(PodIdentity::isOversized);
+        assertThat(pods(stored))
+                .hasSize(kind.equals("Pod") ? 1 : 0)
+                .allMatch(PodIdentity::isOversized);
     }
 
     @Test
     void policiesAboveTheLimitOfANamespaceIsolateOnlyThatNamespace() throws IOException {
-        var large = policy(DENY_ALL + ", egress: [{ ports: [%s] }]".formatted(repeat(8_000, "{ port: 1%d }")));
+        var large =
+                policy(
+                        DENY_ALL
+                                + ", egress: [{ ports: [%s] }]"
+                                        .formatted(repeat(8_000, "{ port: 1%d }")));
         for (int i = 0; i < 5; i++) {
             write("large" + i + ".yaml", large.replace("name: p,", "name: a" + i + ","));
         }
@@ -350,7 +374,8 @@ class PolicyManifestTest {
                         "shop/p",
                         "shop/selvedge-size-limit-exceeded");
         var isolation = policies.lastEntry().getValue();
-        assertThat(isolation.subject()).isEqualTo(PodSelector.inNamespace("shop", LabelSelector.ALL));
+        assertThat(isolation.subject())
+                .isEqualTo(PodSelector.inNamespace("shop", LabelSelector.ALL));
         assertThat(isolation.rules())
                 .isEqualTo(Map.of(Direction.INGRESS, List.of(), Direction.EGRESS, List.of()));
         assertThat(errors).singleElement().asString().contains("large4.yaml", "namespace shop");
@@ -358,7 +383,10 @@ class PolicyManifestTest {
 
     @Test
     void disabledFabricIsStoredWithoutAFieldThatEarlierReleasesReject() throws IOException {
-        write("fabric.yaml", SampleManifests.fabric().replace("spec:\n", "spec:\n  networkPolicy: { enabled: false }\n"));
+        write(
+                "fabric.yaml",
+                SampleManifests.fabric()
+                        .replace("spec:\n", "spec:\n  networkPolicy: { enabled: false }\n"));
         load();
 
         assertThat(state.resolve("good"))
@@ -370,7 +398,10 @@ class PolicyManifestTest {
 
     @Test
     void disabledFabricReportsItsPolicies() throws IOException {
-        write("fabric.yaml", SampleManifests.fabric().replace("spec:\n", "spec:\n  networkPolicy: { enabled: false }\n"));
+        write(
+                "fabric.yaml",
+                SampleManifests.fabric()
+                        .replace("spec:\n", "spec:\n  networkPolicy: { enabled: false }\n"));
         write("policy.yaml", policy(DENY_ALL));
 
         assertThat(load()).isEqualTo(PolicyIntent.DISABLED);
@@ -402,8 +433,12 @@ class PolicyManifestTest {
         Files.delete(state.resolve("good.policies"));
         assertThat(storedAfterRestart().unknown()).isTrue();
 
-        var denied = new Rejection("Pod ", new SourceLocation("pods", 0, 0, "").error("denied", ""));
-        var result = effective.update("kubernetes", new DeclaredObjects.Snapshot(effective.accepted(), List.of(denied)));
+        var denied =
+                new Rejection("Pod ", new SourceLocation("pods", 0, 0, "").error("denied", ""));
+        var result =
+                effective.update(
+                        "kubernetes",
+                        new DeclaredObjects.Snapshot(effective.accepted(), List.of(denied)));
         assertThat(ManifestDirectoryTest.loaded(result).policies().unknown()).isTrue();
     }
 
@@ -445,7 +480,9 @@ class PolicyManifestTest {
     }
 
     private static String repeat(int count, String format) {
-        return IntStream.range(0, count).mapToObj(format::formatted).collect(Collectors.joining(", "));
+        return IntStream.range(0, count)
+                .mapToObj(format::formatted)
+                .collect(Collectors.joining(", "));
     }
 
     private static String policy(String spec) {

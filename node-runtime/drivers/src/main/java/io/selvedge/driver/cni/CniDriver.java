@@ -73,7 +73,8 @@ public final class CniDriver implements Driver<Conflist> {
     }
 
     /** Creates a driver that awaits a check before it creates the conflist. */
-    public CniDriver(Path confDir, Path ipamDir, @Nullable Path binDir, Precondition beforeFirstPod) {
+    public CniDriver(
+            Path confDir, Path ipamDir, @Nullable Path binDir, Precondition beforeFirstPod) {
         this.beforeFirstPod = beforeFirstPod;
         this.directory = confDir;
         this.file = confDir.resolve(FILE);
@@ -91,7 +92,9 @@ public final class CniDriver implements Driver<Conflist> {
         if (Files.exists(file)) {
             var read = ConflistJson.parse(readConflist(), scripts);
             keys.add(
-                    scripts.areInstalled() ? read.map(Conflist::key).orElse(ALTERED_KEY) : ALTERED_KEY);
+                    scripts.areInstalled()
+                            ? read.map(Conflist::key).orElse(ALTERED_KEY)
+                            : ALTERED_KEY);
         }
         return keys;
     }

@@ -81,7 +81,8 @@ public final class KernelMonitor implements AutoCloseable {
             Pattern.compile("Deleted .* (?:table|lookup) (\\d+)\\b.*");
 
     /** Matches the start of the {@code ip monitor} line for a link. Group 1 is its name. */
-    private static final Pattern LINK = Pattern.compile("(?:Deleted )?\\d+: ([^ :@]+)(?:@\\S+)?: <");
+    private static final Pattern LINK =
+            Pattern.compile("(?:Deleted )?\\d+: ([^ :@]+)(?:@\\S+)?: <");
 
     private static final List<String> IP_MONITOR_COMMAND =
             List.of("ip", "-o", "monitor", "link", "address", "route", "rule", "netconf");

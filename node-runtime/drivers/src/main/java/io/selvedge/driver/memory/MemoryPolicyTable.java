@@ -37,7 +37,9 @@ import org.jspecify.annotations.Nullable;
  * inconsistent, and is then unchanged. Thread-safe.
  */
 public final class MemoryPolicyTable implements PolicyTable {
-    /** The nesting that compiled chains may use. The table needs the rest of nftables' 16 levels. */
+    /**
+     * The nesting that compiled chains may use. The table needs the rest of nftables' 16 levels.
+     */
     private static final int DEPTH_MAX = 10;
 
     private final Map<DropReason, Long> dropped = new EnumMap<>(DropReason.class);

@@ -187,7 +187,10 @@ public final class HostAttachmentSource implements AttachmentSource {
         try (var files = Files.newDirectoryStream(leases, names)) {
             for (var file : files) {
                 if (PodSandboxes.address(file.getFileName().toString()).anyMatch(address::equals)) {
-                    return BoundedFileReader.head(file, MAX_FILE_BYTES).lines().findFirst().orElse("");
+                    return BoundedFileReader.head(file, MAX_FILE_BYTES)
+                            .lines()
+                            .findFirst()
+                            .orElse("");
                 }
             }
         } catch (IOException | DirectoryIteratorException none) {
@@ -314,7 +317,8 @@ public final class HostAttachmentSource implements AttachmentSource {
             var owners = addresses.stream().map(this::leaseOwner).collect(Collectors.toSet());
             if (overdue.contains(port)
                     && owners.size() == 1
-                    && addresses.stream().allMatch(each -> Collections.frequency(used, each) == 1)) {
+                    && addresses.stream()
+                            .allMatch(each -> Collections.frequency(used, each) == 1)) {
                 var pod = new PodAttachment(port, "", "", "", addresses);
                 add(new Entry(pod, owners.iterator().next(), null, Map.of()));
             }

@@ -14,9 +14,9 @@ import io.selvedge.plan.policy.PolicyEvaluator;
 import io.selvedge.plan.policy.RandomPolicyWorld;
 import java.io.IOException;
 import java.util.HashSet;
+import java.util.List;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
-import java.util.List;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
@@ -49,7 +49,8 @@ class CompiledPolicyProperties {
             for (var other : RandomPolicyWorld.addresses(pod.isV6())) {
                 for (int i = 0; i < 3 && !other.equals(pod); i++) {
                     int kind = random.nextInt(10);
-                    var protocol = kind == 0 ? null : List.of(TransportProtocol.values()).get(kind % 3);
+                    var protocol =
+                            kind == 0 ? null : List.of(TransportProtocol.values()).get(kind % 3);
                     int port = RandomPolicyWorld.PORTS.get(random.nextInt(4));
                     var client = random.nextBoolean() ? pod : other;
                     var server = client.equals(pod) ? other : pod;

@@ -134,7 +134,8 @@ record ConnectionEndLocator(
     }
 
     private boolean isAttached(@Nullable Subject node) {
-        return node != null && statusRegistry.policyState().policies().podAddresses().containsKey(node);
+        return node != null
+                && statusRegistry.policyState().policies().podAddresses().containsKey(node);
     }
 
     /**
@@ -154,7 +155,8 @@ record ConnectionEndLocator(
                             .filter(entry -> grant != null && entry.pod().equals(id))
                             .flatMap(entry -> entry.addresses().stream())
                             .filter(each ->
-                                    contains(DiagnosticsService.grant(state, node).podCidrs(), each))
+                                    contains(
+                                            DiagnosticsService.grant(state, node).podCidrs(), each))
                             .forEach(addresses::add);
                 });
         if (!addresses.isEmpty()) {
@@ -184,7 +186,8 @@ record ConnectionEndLocator(
                                     .forEach(pod ->
                                             found.add(
                                                     located(
-                                                            ConnectivityExplainer.find(state.view(), node),
+                                                            ConnectivityExplainer.find(
+                                                                    state.view(), node),
                                                             pod))));
         }
         var policies = statusRegistry.policyState().policies();
@@ -228,7 +231,9 @@ record ConnectionEndLocator(
                                                 .formatted(
                                                         mode == PolicyState.Mode.ENFORCING
                                                                 ? " on this node"
-                                                                : " (" + mode.description() + ")")));
+                                                                : " ("
+                                                                        + mode.description()
+                                                                        + ")")));
     }
 
     private static QueryException isService(String text, String name) {

@@ -107,7 +107,9 @@ final class LocalPolicyExplainer {
             case CLOSED -> new PolicyCheck(Outcome.CLOSED, mode.description(), WAITING_FIX);
             case DISABLED ->
                     new PolicyCheck(
-                            Outcome.UNENFORCED, mode.description(), "set spec.networkPolicy.enabled to true in the Fabric");
+                            Outcome.UNENFORCED,
+                            mode.description(),
+                            "set spec.networkPolicy.enabled to true in the Fabric");
             case NO_PODS -> decided.asExpected(Outcome.UNENFORCED, mode.description(), "");
         };
     }

@@ -180,7 +180,8 @@ public final class NodeStatusBuilder {
         policy.put("pods", state.attachments().size());
         var samples = statusRegistry.policyLatencies().samples();
         policy.put(
-                "changes", Map.of("count", samples.count(), "recentMicros", samples.recentMicros()));
+                "changes",
+                Map.of("count", samples.count(), "recentMicros", samples.recentMicros()));
         return policy;
     }
 

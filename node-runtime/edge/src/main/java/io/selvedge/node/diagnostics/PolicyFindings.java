@@ -44,15 +44,17 @@ record PolicyFindings(List<String> errors, List<String> warnings) {
         var attaching =
                 view.grants().values().stream()
                         .map(grant -> grant.payload())
-                        .filter(grant -> !cloud.usesForeignCni(grant) && !grant.podCidrs().isEmpty())
+                        .filter(grant ->
+                                !cloud.usesForeignCni(grant) && !grant.podCidrs().isEmpty())
                         .map(grant -> grant.name())
                         .collect(Collectors.toSet());
         findings.addNodes(
-                nodes,
-                attaching,
-                "",
-                "an older version of Selvedge runs there; upgrade it");
-        for (var mode : List.of(PolicyState.Mode.WAITING, PolicyState.Mode.CLOSED, PolicyState.Mode.DISABLED)) {
+                nodes, attaching, "", "an older version of Selvedge runs there; upgrade it");
+        for (var mode :
+                List.of(
+                        PolicyState.Mode.WAITING,
+                        PolicyState.Mode.CLOSED,
+                        PolicyState.Mode.DISABLED)) {
             findings.addNodes(
                     nodes,
                     attaching,
@@ -103,30 +105,32 @@ record PolicyFindings(List<String> errors, List<String> warnings) {
                         .sorted()
                         .toList();
         if (!names.isEmpty()) {
-            errors.add("network policies are not enforced on %s: %s".formatted(list(names), reason));
+            errors.add(
+                    "network policies are not enforced on %s: %s".formatted(list(names), reason));
         }
     }
 
     private static List<String> unsupportedPeers(NetworkPolicy policy) {
         var messages = new ArrayList<String>();
-        policy.rules().forEach((direction, rules) -> {
-            for (int index = 0; index < rules.size(); index++) {
-                var rule = rules.get(index);
-                var fields = PolicyDecisionText.unsupportedPeers(rule);
-                if (!fields.isEmpty()) {
-                    messages.add(
-                            "rule %s[%d] of %s has the unsupported peer %s, so %s: use networks, pods or namespaces instead"
-                                    .formatted(
-                                            PolicyDecisionText.name(direction),
-                                            index,
-                                            PolicyDecisionText.name(policy),
-                                            fields.getFirst(),
-                                            rule.action() == NetworkPolicy.Action.ACCEPT
-                                                    ? "that peer allows nothing"
-                                                    : "the rule denies everything"));
-                }
-            }
-        });
+        policy.rules()
+                .forEach((direction, rules) -> {
+                    for (int index = 0; index < rules.size(); index++) {
+                        var rule = rules.get(index);
+                        var fields = PolicyDecisionText.unsupportedPeers(rule);
+                        if (!fields.isEmpty()) {
+                            messages.add(
+                                    "rule %s[%d] of %s has the unsupported peer %s, so %s: use networks, pods or namespaces instead"
+                                            .formatted(
+                                                    PolicyDecisionText.name(direction),
+                                                    index,
+                                                    PolicyDecisionText.name(policy),
+                                                    fields.getFirst(),
+                                                    rule.action() == NetworkPolicy.Action.ACCEPT
+                                                            ? "that peer allows nothing"
+                                                            : "the rule denies everything"));
+                        }
+                    }
+                });
         return messages;
     }
 

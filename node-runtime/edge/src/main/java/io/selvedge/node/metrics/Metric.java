@@ -138,24 +138,17 @@ enum Metric {
             "Time from receiving a change on a healthy node until the node is healthy again"),
 
     POLICY_ENFORCING(
-            Type.GAUGE,
-            "1 if the node enforces its current network policies, otherwise 0"),
+            Type.GAUGE, "1 if the node enforces its current network policies, otherwise 0"),
     POLICY_PUBLISHED_TIMESTAMP_SECONDS(
             Type.GAUGE,
             "Time at which the authority published the node's network policies; absent if it has none"),
-    POLICY_ISOLATED_PODS(
-            Type.GAUGE,
-            "Number of local pods that a network policy selects"),
+    POLICY_ISOLATED_PODS(Type.GAUGE, "Number of local pods that a network policy selects"),
     POLICY_CLOSED_PODS(
             Type.GAUGE,
             "Number of local pods that have no connectivity until their network policies are applied"),
     POLICY_DENIED_PACKETS_TOTAL(
-            Type.COUNTER,
-            "Number of packets dropped by network policies, by reason",
-            "reason"),
-    POLICY_ERRORS_TOTAL(
-            Type.COUNTER,
-            "Number of failed attempts to apply the network policies"),
+            Type.COUNTER, "Number of packets dropped by network policies, by reason", "reason"),
+    POLICY_ERRORS_TOTAL(Type.COUNTER, "Number of failed attempts to apply the network policies"),
     POLICY_CHANGE_TO_KERNEL_SECONDS(
             Type.HISTOGRAM,
             "Time from receiving a change of policies or pods until the kernel enforces it"),

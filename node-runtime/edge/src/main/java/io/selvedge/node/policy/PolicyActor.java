@@ -126,8 +126,8 @@ public final class PolicyActor extends AbstractBehavior<PolicyActor.Command> {
     }
 
     public static Behavior<Command> create(Dependencies deps) {
-        return Behaviors.setup(context ->
-                Behaviors.withTimers(timers -> new PolicyActor(context, timers, deps)));
+        return Behaviors.setup(
+                context -> Behaviors.withTimers(timers -> new PolicyActor(context, timers, deps)));
     }
 
     @Override

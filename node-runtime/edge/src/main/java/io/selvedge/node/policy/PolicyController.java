@@ -69,7 +69,9 @@ public final class PolicyController {
     /** The longest time for which enabling waits for the peers' pods and for unidentified ports. */
     static final long MAX_ENABLE_MILLIS = 10_000;
 
-    /** The longest time for which the first rules wait for the labels from the container runtime. */
+    /**
+     * The longest time for which the first rules wait for the labels from the container runtime.
+     */
     static final long RUNTIME_MILLIS = 3_000;
 
     /** The longest time for which a later change waits for those labels. */
@@ -420,7 +422,9 @@ public final class PolicyController {
                         && plan.peers().keySet().stream()
                                 .allMatch(peer -> {
                                     var grant = grants.get(peer);
-                                    return grant == null || !grant.edge() || known.containsKey(peer);
+                                    return grant == null
+                                            || !grant.edge()
+                                            || known.containsKey(peer);
                                 });
         return !isBefore(now, enablingSince + (complete ? MIN_ENABLE_MILLIS : MAX_ENABLE_MILLIS));
     }

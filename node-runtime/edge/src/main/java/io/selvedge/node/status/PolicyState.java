@@ -30,7 +30,8 @@ public record PolicyState(
         int isolatedPods,
         long errors) {
     public static final PolicyState INITIAL =
-            new PolicyState(Mode.WAITING, TrustedPolicies.NONE, List.of(), Set.of(), Map.of(), 0, 0);
+            new PolicyState(
+                    Mode.WAITING, TrustedPolicies.NONE, List.of(), Set.of(), Map.of(), 0, 0);
 
     public PolicyState {
         attachments = List.copyOf(attachments);
@@ -65,7 +66,9 @@ public record PolicyState(
         return mode == Mode.ENFORCING;
     }
 
-    /** Returns the time at which the authority published the policies, or null if there are none. */
+    /**
+     * Returns the time at which the authority published the policies, or null if there are none.
+     */
     public @Nullable Instant publishedAt() {
         var snapshot = policies.snapshot();
         return snapshot == null ? null : Instant.ofEpochSecond(snapshot.publishedAt());

@@ -15,10 +15,14 @@ class PolicyStatusTableTest {
                 node(
                         "edge1",
                         Map.of(
-                                "state", "enforcing",
-                                "policies", 3,
-                                "ageSeconds", 7_300,
-                                "closedPods", List.of("shop/db")));
+                                "state",
+                                "enforcing",
+                                "policies",
+                                3,
+                                "ageSeconds",
+                                7_300,
+                                "closedPods",
+                                List.of("shop/db")));
         var waiting = node("edge2", Map.of("state", "waiting", "message", "no policies yet"));
         var cloud = node("cloud1", Map.of("state", "no-pods"));
 

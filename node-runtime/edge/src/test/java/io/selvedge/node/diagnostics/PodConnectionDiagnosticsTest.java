@@ -98,10 +98,16 @@ class PodConnectionDiagnosticsTest {
 
     @Test
     void namesTierOfClusterPolicyForAddressOutsideCluster() {
-        add(Tier.ADMIN, "lock", "web", Direction.EGRESS, new Rule("all", Action.DENY, List.of(), List.of()));
+        add(
+                Tier.ADMIN,
+                "lock",
+                "web",
+                Direction.EGRESS,
+                new Rule("all", Action.DENY, List.of(), List.of()));
 
         assertThat(whyNot(1, "shop/web 192.0.2.1:443"))
-                .contains("rule egress[0] (all) of ClusterNetworkPolicy lock (Admin tier, priority 0)")
+                .contains(
+                        "rule egress[0] (all) of ClusterNetworkPolicy lock (Admin tier, priority 0)")
                 .doesNotContain("ingress on", "path")
                 .endsWith("exit 1");
     }
@@ -119,7 +125,9 @@ class PodConnectionDiagnosticsTest {
         assertThat(whyNot(0, "10.244.1.5 10.244.2.5"))
                 .contains("partial: allowed on 5432/tcp; otherwise")
                 .endsWith("exit 0");
-        assertThat(whyNot(0, "10.244.1.6 10.244.2.5")).contains("deny connections").endsWith("exit 1");
+        assertThat(whyNot(0, "10.244.1.6 10.244.2.5"))
+                .contains("deny connections")
+                .endsWith("exit 1");
         assertThat(whyNot(0, "node1 node2")).doesNotContain("polic");
     }
 
@@ -127,7 +135,10 @@ class PodConnectionDiagnosticsTest {
     void reportsViewOfEnforcingNode() {
         withoutPeerPods.add(2);
         assertThat(whyNot(0, "shop/web shop/db:sql"))
-                .contains("denied", "the labels of the pod at 10.244.1.5 are unknown", "Pod manifest");
+                .contains(
+                        "denied",
+                        "the labels of the pod at 10.244.1.5 are unknown",
+                        "Pod manifest");
 
         withoutPeerPods.clear();
         closedPorts.add("veth-db");
@@ -148,7 +159,9 @@ class PodConnectionDiagnosticsTest {
                 .endsWith("exit 3");
 
         serverReply = (query, reply) -> query.startsWith("policy") ? "" : reply;
-        assertThat(whyNot(1, "shop/batch shop/db:sql")).contains("older version").endsWith("exit 3");
+        assertThat(whyNot(1, "shop/batch shop/db:sql"))
+                .contains("older version")
+                .endsWith("exit 3");
     }
 
     @Test
@@ -198,7 +211,12 @@ class PodConnectionDiagnosticsTest {
         modes.put(1, Mode.FAILED);
         modes.put(3, Mode.WAITING);
         var unsupported = List.<Peer>of(new Peer.Unsupported("domainNames"));
-        add(Tier.ADMIN, "dns", "web", Direction.EGRESS, new Rule("", Action.DENY, unsupported, List.of()));
+        add(
+                Tier.ADMIN,
+                "dns",
+                "web",
+                Direction.EGRESS,
+                new Rule("", Action.DENY, unsupported, List.of()));
 
         assertThat(run(new DoctorCommand(client(0))))
                 .contains(
@@ -306,14 +324,19 @@ class PodConnectionDiagnosticsTest {
         });
         long publishedAt = Instant.now().getEpochSecond() - 600;
         var snapshot =
-                new TrustedPolicies.Snapshot(true, false, publishedAt, policies, Map.of(), Map.of());
+                new TrustedPolicies.Snapshot(
+                        true, false, publishedAt, policies, Map.of(), Map.of());
         return new PolicyState(
                 modes.getOrDefault(node, Mode.ENFORCING),
                 new TrustedPolicies(snapshot, false, nodePods, Map.of()),
                 PODS.getOrDefault(node, List.of()).stream()
                         .map(pod ->
                                 new PodAttachment(
-                                        "veth-" + pod.name(), "shop", pod.name(), "", pod.addresses()))
+                                        "veth-" + pod.name(),
+                                        "shop",
+                                        pod.name(),
+                                        "",
+                                        pod.addresses()))
                         .toList(),
                 closedPorts,
                 Map.of(),

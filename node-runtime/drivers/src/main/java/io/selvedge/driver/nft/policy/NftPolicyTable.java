@@ -99,14 +99,19 @@ public final class NftPolicyTable implements PolicyTable {
         generation = netlink.generation();
         int before = generation;
         var found = new EnumMap<Family, PolicyTableState>(Family.class);
-        var fixed = install(bridge, podCidrs, (rules, family) -> found.put(family, repair(rules, family)));
+        var fixed =
+                install(
+                        bridge,
+                        podCidrs,
+                        (rules, family) -> found.put(family, repair(rules, family)));
         var next = new PolicyTranslator(fixed);
         var desired = next.apply(List.of(), all);
         var inet = found.getOrDefault(Family.INET, new PolicyTableState()).sets();
         var opened =
-                addresses(all).filter(address ->
-                        !inet.getOrDefault(address.isV6() ? "used6" : "used4", Set.of())
-                                .contains(Element.of(address.bytes())));
+                addresses(all)
+                        .filter(address ->
+                                !inet.getOrDefault(address.isV6() ? "used6" : "used4", Set.of())
+                                        .contains(Element.of(address.bytes())));
         int operations = generation - before;
         podBridge.prepare(bridge, opened.toList());
         operations += write(found, withoutSenders(desired));
@@ -331,19 +336,28 @@ public final class NftPolicyTable implements PolicyTable {
             var port = Element.of(Bytes.of(Arrays.copyOf(key, 16)));
             if (open.contains(port)) {
                 valid.addAll(
-                        List.of(sender, port, Element.of(Bytes.of(Arrays.copyOfRange(key, 16, 22)))));
+                        List.of(
+                                sender,
+                                port,
+                                Element.of(Bytes.of(Arrays.copyOfRange(key, 16, 22)))));
             }
         }
         var retained = new PolicyTableState();
-        found.sets().forEach((name, elements) ->
-                retained.sets()
-                        .put(name, elements.stream().filter(valid::contains).collect(Collectors.toSet())));
+        found.sets()
+                .forEach((name, elements) ->
+                        retained.sets()
+                                .put(
+                                        name,
+                                        elements.stream()
+                                                .filter(valid::contains)
+                                                .collect(Collectors.toSet())));
         return write(Map.of(Family.BRIDGE, found), Map.of(Family.BRIDGE, retained));
     }
 
     private static Stream<IpAddress> addresses(Collection<PolicyResource> resources) {
         return resources.stream()
-                .flatMap(each -> each instanceof OpenPort port ? Stream.of(port.address()) : Stream.empty());
+                .flatMap(each ->
+                        each instanceof OpenPort port ? Stream.of(port.address()) : Stream.empty());
     }
 
     private int write(Map<Family, PolicyTableState> from, Map<Family, PolicyTableState> to)
@@ -354,14 +368,17 @@ public final class NftPolicyTable implements PolicyTable {
             return operations;
         } catch (Netlink.RejectedException rejected) {
             throw new IOException(
-                    "failed to update the nftables tables %s: %s".formatted(NAME, rejected.getMessage()),
+                    "failed to update the nftables tables %s: %s"
+                            .formatted(NAME, rejected.getMessage()),
                     rejected);
         }
     }
 
     private void writeBootFile(PolicyFixedRules rules) throws IOException {
-        var script = rules.families().stream().map(rules::closedScript).collect(Collectors.joining());
-        if (!isEnforcing() || !BoundedFileReader.head(bootFile, MAX_BOOT_FILE_BYTES).equals(script)) {
+        var script =
+                rules.families().stream().map(rules::closedScript).collect(Collectors.joining());
+        if (!isEnforcing()
+                || !BoundedFileReader.head(bootFile, MAX_BOOT_FILE_BYTES).equals(script)) {
             AtomicFile.write(bootFile, script);
         }
     }

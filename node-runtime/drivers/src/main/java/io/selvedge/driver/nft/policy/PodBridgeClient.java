@@ -73,7 +73,11 @@ record PodBridgeClient(Netlink netlink) {
     }
 
     private static byte[] pair(int first, int second) {
-        return ByteBuffer.allocate(8).order(ByteOrder.nativeOrder()).putInt(first).putInt(second).array();
+        return ByteBuffer.allocate(8)
+                .order(ByteOrder.nativeOrder())
+                .putInt(first)
+                .putInt(second)
+                .array();
     }
 
     private static NetlinkRequest link(int type, String name) {

@@ -129,8 +129,9 @@ record PolicyFixedRules(
     /** Returns the comments of the rules in each fixed chain, other than the base chains. */
     Map<String, List<String>> comments(Family family) {
         var comments = new LinkedHashMap<String, List<String>>();
-        chains(family).forEach((name, rules) ->
-                comments.put(name, Collections.nCopies(rules.size(), comment(rules))));
+        chains(family)
+                .forEach((name, rules) ->
+                        comments.put(name, Collections.nCopies(rules.size(), comment(rules))));
         return comments;
     }
 
@@ -138,14 +139,19 @@ record PolicyFixedRules(
     String script(Family family) {
         var text = new StringBuilder("table " + family.table + " {\n");
         DROPS.forEach(name -> text.append("counter %s { }\n".formatted(name)));
-        sets(family).forEach((name, type) ->
-                text.append(
-                        "%s %s { %s; }\n"
-                                .formatted(type.endsWith("verdict") ? "map" : "set", name, type)));
-        baseChains(family).forEach((name, hook) ->
-                text.append(
-                        "chain %s { type filter hook %s; policy accept; }\n"
-                                .formatted(name, hook)));
+        sets(family)
+                .forEach((name, type) ->
+                        text.append(
+                                "%s %s { %s; }\n"
+                                        .formatted(
+                                                type.endsWith("verdict") ? "map" : "set",
+                                                name,
+                                                type)));
+        baseChains(family)
+                .forEach((name, hook) ->
+                        text.append(
+                                "chain %s { type filter hook %s; policy accept; }\n"
+                                        .formatted(name, hook)));
         var chains = chains(family);
         chains.keySet().forEach(name -> text.append("chain %s { }\n".formatted(name)));
         text.append("}\n");
@@ -214,7 +220,9 @@ record PolicyFixedRules(
                         "ct original IP saddr vmap @egressN"));
         chains.put(
                 "egress_stateless",
-                expand(DISCOVERY + " accept", "IP saddr . IP saddr @egress_podsN goto drop_egress"));
+                expand(
+                        DISCOVERY + " accept",
+                        "IP saddr . IP saddr @egress_podsN goto drop_egress"));
         chains.put(
                 "egress_related",
                 expand(
@@ -259,7 +267,9 @@ record PolicyFixedRules(
                 expand(
                         // Frames to 01:80:c2:00:00:0x reach the host without passing the bridge.
                         "meta pkttype multicast iifname @open_ports goto drop_closed",
-                        "meta pkttype multicast iifname \"veth*\" " + LINK_LOCAL + " goto drop_closed",
+                        "meta pkttype multicast iifname \"veth*\" "
+                                + LINK_LOCAL
+                                + " goto drop_closed",
                         "iifname != \"%s\" accept".formatted(bridge),
                         "jump check_source",
                         STATELESS + " goto input_stateless",

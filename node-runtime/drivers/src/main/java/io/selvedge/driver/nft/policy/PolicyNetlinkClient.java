@@ -62,7 +62,10 @@ record PolicyNetlinkClient(Netlink netlink) {
         if (!exists(family)) {
             return state;
         }
-        dump(GET_CHAIN, family, chain -> state.chains().put(chain.get(3).text(), new ArrayList<>()));
+        dump(
+                GET_CHAIN,
+                family,
+                chain -> state.chains().put(chain.get(3).text(), new ArrayList<>()));
         dump(
                 GET_RULE,
                 family,
@@ -160,7 +163,8 @@ record PolicyNetlinkClient(Netlink netlink) {
         int operations = 0;
         for (var table : to.entrySet()) {
             var installed = from.getOrDefault(table.getKey(), new PolicyTableState());
-            operations += new TableWriter(request, table.getKey()).write(installed, table.getValue());
+            operations +=
+                    new TableWriter(request, table.getKey()).write(installed, table.getValue());
         }
         if (operations > 0) {
             netlink.execute(request.acknowledged().message(BATCH_END, 0, 0, NFTABLES), _ -> {});
@@ -183,23 +187,25 @@ record PolicyNetlinkClient(Netlink netlink) {
         int write(PolicyTableState from, PolicyTableState to) {
             var rewritten = new ArrayList<>(minus(to.chains().keySet(), from.chains().keySet()));
             rewritten.forEach(chain -> message(NEW_CHAIN, NetlinkRequest.CREATE).text(3, chain));
-            from.chains().forEach((chain, rules) -> {
-                var desired = to.chains().get(chain);
-                if (desired == null || !haveSameComments(rules, desired)) {
-                    message(DELETE_RULE, 0).text(2, chain);
-                    rewritten.add(chain);
-                }
-            });
-            to.sets().forEach((set, desired) -> {
-                var installed = from.sets().get(set);
-                if (installed == null) {
-                    createSet(set);
-                    writeElements(NEW_ELEMENTS, set, List.copyOf(desired));
-                } else if (!installed.equals(desired)) {
-                    writeElements(DELETE_ELEMENTS, set, minus(installed, desired));
-                    writeElements(NEW_ELEMENTS, set, minus(desired, installed));
-                }
-            });
+            from.chains()
+                    .forEach((chain, rules) -> {
+                        var desired = to.chains().get(chain);
+                        if (desired == null || !haveSameComments(rules, desired)) {
+                            message(DELETE_RULE, 0).text(2, chain);
+                            rewritten.add(chain);
+                        }
+                    });
+            to.sets()
+                    .forEach((set, desired) -> {
+                        var installed = from.sets().get(set);
+                        if (installed == null) {
+                            createSet(set);
+                            writeElements(NEW_ELEMENTS, set, List.copyOf(desired));
+                        } else if (!installed.equals(desired)) {
+                            writeElements(DELETE_ELEMENTS, set, minus(installed, desired));
+                            writeElements(NEW_ELEMENTS, set, minus(desired, installed));
+                        }
+                    });
             for (var chain : rewritten) {
                 to.chains().getOrDefault(chain, List.of()).forEach(rule -> appendRule(chain, rule));
             }
@@ -300,7 +306,8 @@ record PolicyNetlinkClient(Netlink netlink) {
                 });
     }
 
-    private static NetlinkRequest start(NetlinkRequest request, int type, int flags, Family family) {
+    private static NetlinkRequest start(
+            NetlinkRequest request, int type, int flags, Family family) {
         return request.message(NFTABLES << 8 | type, flags, family.number, 0)
                 .text(1, NftPolicyTable.NAME);
     }

@@ -132,7 +132,8 @@ final class PolicyTranslator {
     }
 
     private Set<Element> copy(String set, Map<String, Set<Element>> copies) {
-        return copies.computeIfAbsent(set, _ -> new HashSet<>(elements.getOrDefault(set, Set.of())));
+        return copies.computeIfAbsent(
+                set, _ -> new HashSet<>(elements.getOrDefault(set, Set.of())));
     }
 
     private void addChains(PolicyTableState table) {

@@ -22,7 +22,11 @@ final class CraftedPackets {
 
     /** Returns the first packet of a connection, or an echo request if the protocol is null. */
     static byte[] request(
-            @Nullable TransportProtocol protocol, IpAddress from, int source, IpAddress to, int port) {
+            @Nullable TransportProtocol protocol,
+            IpAddress from,
+            int source,
+            IpAddress to,
+            int port) {
         return switch (protocol) {
             case null -> icmp(from, to, from.isV6() ? 128 : 8, "%04x0001".formatted(source));
             case TCP -> tcp(from, source, to, port, 0x02);
@@ -39,7 +43,10 @@ final class CraftedPackets {
     }
 
     static byte[] tcp(IpAddress from, int source, IpAddress to, int port, int flags) {
-        var body = hex("%04x%04x 00000001 00000000 50%02x ffff 00000000".formatted(source, port, flags));
+        var body =
+                hex(
+                        "%04x%04x 00000001 00000000 50%02x ffff 00000000"
+                                .formatted(source, port, flags));
         return ip(from, to, TCP, withChecksum(body, 16, pseudoHeader(from, to, TCP, body)), 0);
     }
 
@@ -71,7 +78,12 @@ final class CraftedPackets {
     static byte[] icmp(IpAddress from, IpAddress to, int type, String content) {
         var body = hex("%02x000000%s".formatted(type, content));
         return from.isV6()
-                ? ip(from, to, ICMPV6, withChecksum(body, 2, pseudoHeader(from, to, ICMPV6, body)), 0)
+                ? ip(
+                        from,
+                        to,
+                        ICMPV6,
+                        withChecksum(body, 2, pseudoHeader(from, to, ICMPV6, body)),
+                        0)
                 : ip(from, to, ICMP, withChecksum(body, 2, new byte[0]), 0);
     }
 
@@ -83,17 +95,25 @@ final class CraftedPackets {
         return ByteBuffer.allocate(one.length + other.length).put(one).put(other).array();
     }
 
-    private static byte[] ip(IpAddress from, IpAddress to, int protocol, byte[] body, int fragment) {
+    private static byte[] ip(
+            IpAddress from, IpAddress to, int protocol, byte[] body, int fragment) {
         var addresses = from.bytes().hex() + to.bytes().hex();
         if (from.isV6()) {
-            return concat(hex("86dd 60000000 %04x %02x ff".formatted(body.length, protocol) + addresses), body);
+            return concat(
+                    hex("86dd 60000000 %04x %02x ff".formatted(body.length, protocol) + addresses),
+                    body);
         }
-        var header = "4500 %04x 0001 %04x ff %02x 0000".formatted(20 + body.length, fragment, protocol);
-        return concat(concat(hex("0800"), withChecksum(hex(header + addresses), 10, new byte[0])), body);
+        var header =
+                "4500 %04x 0001 %04x ff %02x 0000".formatted(20 + body.length, fragment, protocol);
+        return concat(
+                concat(hex("0800"), withChecksum(hex(header + addresses), 10, new byte[0])), body);
     }
 
     private static byte[] pseudoHeader(IpAddress from, IpAddress to, int protocol, byte[] body) {
-        return hex(from.bytes().hex() + to.bytes().hex() + "%04x%04x".formatted(protocol, body.length));
+        return hex(
+                from.bytes().hex()
+                        + to.bytes().hex()
+                        + "%04x%04x".formatted(protocol, body.length));
     }
 
     private static byte[] withChecksum(byte[] bytes, int offset, byte[] prefix) {

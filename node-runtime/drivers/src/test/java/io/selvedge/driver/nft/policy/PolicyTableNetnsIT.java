@@ -14,7 +14,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import java.util.Locale;
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.PolicyTable.DropReason;
 import io.selvedge.driver.memory.MemoryPolicyTable;
@@ -50,6 +49,7 @@ import java.util.Arrays;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.SplittableRandom;
@@ -115,10 +115,10 @@ class PolicyTableNetnsIT {
                 route add default via 169.254.0.1 dev veth0 onlink
                 route add ::/0 via fe80::9 dev veth0
                 """);
-        ports.forEach(port -> sockets.put(port, wires.inside(() -> new PacketSocket("wire" + port))));
+        ports.forEach(
+                port -> sockets.put(port, wires.inside(() -> new PacketSocket("wire" + port))));
         table = open(node.commands(), state);
-        await()
-                .pollDelay(Duration.ZERO)
+        await().pollDelay(Duration.ZERO)
                 .until(() -> !node.exec("bridge link").contains("disabled"));
     }
 
@@ -145,7 +145,8 @@ class PolicyTableNetnsIT {
                 world.mutate();
                 var compiled = compiler.update(world.inputs());
                 var change =
-                        new PolicyChange(withoutPorts(compiled.removed()), withoutPorts(compiled.added()));
+                        new PolicyChange(
+                                withoutPorts(compiled.removed()), withoutPorts(compiled.added()));
                 expected.change(change);
                 table.change(change);
             }
@@ -158,18 +159,27 @@ class PolicyTableNetnsIT {
                 var other = others.get(random.nextInt(others.size()));
                 var client = random.nextBoolean() ? pod : other;
                 var server = client.equals(pod) ? other : pod;
-                var protocol = i % 10 == 0 ? null : List.of(TransportProtocol.values()).get(random.nextInt(3));
+                var protocol =
+                        i % 10 == 0
+                                ? null
+                                : List.of(TransportProtocol.values()).get(random.nextInt(3));
                 int port = RandomPolicyWorld.PORTS.get(random.nextInt(5));
                 if (!client.equals(server)) {
                     boolean allowed = expected.allows(client, server, protocol, port);
                     verdicts.merge(allowed, 1, Integer::sum);
-                    assertThat(passes(client, server, request(protocol, client, sourcePort++, server, port)))
+                    assertThat(
+                                    passes(
+                                            client,
+                                            server,
+                                            request(protocol, client, sourcePort++, server, port)))
                             .as("seed %d: %s to %s, %s %d", seed, client, server, protocol, port)
                             .isEqualTo(allowed);
                 }
             }
         }
-        assertThat(verdicts).hasSize(2).allSatisfy((_, count) -> assertThat(count).isGreaterThan(300));
+        assertThat(verdicts)
+                .hasSize(2)
+                .allSatisfy((_, count) -> assertThat(count).isGreaterThan(300));
     }
 
     @ParameterizedTest
@@ -178,20 +188,26 @@ class PolicyTableNetnsIT {
         var server = pod(2, v6);
         var clients = List.of(pod(3, v6), remote(v6), pod(4, v6));
         var all = openPorts(2, 3, 4);
-        all.addAll(isolate(server, Hook.INGRESS, allow(new Match.Address(Side.CLIENT, "a", false))));
+        all.addAll(
+                isolate(server, Hook.INGRESS, allow(new Match.Address(Side.CLIENT, "a", false))));
         all.addAll(isolate(server, Hook.EGRESS));
         clients.forEach(client -> all.add(new AddressElement("a", client)));
         sync(all);
         for (var client : clients) {
             assertThat(passes(client, server, udp(client, 999, server, 80))).isTrue();
             assertThat(passes(server, client, udp(server, 80, client, 999))).isTrue();
-            assertThat(passes(server, client, error(server, client, udp(client, 999, server, 80)))).isTrue();
-            assertThat(passes(client, server, error(client, server, udp(server, 80, client, 999)))).isTrue();
+            assertThat(passes(server, client, error(server, client, udp(client, 999, server, 80))))
+                    .isTrue();
+            assertThat(passes(client, server, error(client, server, udp(server, 80, client, 999))))
+                    .isTrue();
         }
 
-        table.change(new PolicyChange(
-                List.of(new AddressElement("a", pod(3, v6)), new AddressElement("a", remote(v6))),
-                List.of()));
+        table.change(
+                new PolicyChange(
+                        List.of(
+                                new AddressElement("a", pod(3, v6)),
+                                new AddressElement("a", remote(v6))),
+                        List.of()));
 
         for (var client : clients) {
             boolean allowed = client.equals(pod(4, v6));
@@ -222,14 +238,18 @@ class PolicyTableNetnsIT {
         assertThat(receivers(3, BROADCAST, announcement(mac(3), other, other))).contains(2);
         assertThat(receivers(2, BROADCAST, announcement(mac(2), isolated, isolated))).contains(3);
         assertThat(receivers(3, BROADCAST, hex("88b5 0102030405060708"))).isEmpty();
-        assertThat(receivers(3, mac(2), concat(hex("8100 0000"), udp(other, 9, isolated, 80)))).isEmpty();
+        assertThat(receivers(3, mac(2), concat(hex("8100 0000"), udp(other, 9, isolated, 80))))
+                .isEmpty();
         var linkLocal = udp(IpAddress.parse("fe80::3"), 9, IpAddress.parse("fe80::2"), 80);
         assertThat(receivers(3, mac(2), linkLocal)).isEmpty();
 
         // A segment with both SYN and FIN is invalid.
-        assertThat(passes(other, pod(4, v6), CraftedPackets.tcp(other, 9, pod(4, v6), 80, 3))).isTrue();
-        assertThat(passes(other, isolated, CraftedPackets.tcp(other, 9, isolated, 80, 3))).isFalse();
-        assertThat(passes(isolated, other, CraftedPackets.tcp(isolated, 9, other, 80, 3))).isFalse();
+        assertThat(passes(other, pod(4, v6), CraftedPackets.tcp(other, 9, pod(4, v6), 80, 3)))
+                .isTrue();
+        assertThat(passes(other, isolated, CraftedPackets.tcp(other, 9, isolated, 80, 3)))
+                .isFalse();
+        assertThat(passes(isolated, other, CraftedPackets.tcp(isolated, 9, other, 80, 3)))
+                .isFalse();
         var foreign = udp(other, 9, remote(v6), 80);
         assertThat(passes(other, remote(v6), foreign)).isTrue();
         assertThat(passes(isolated, other, error(isolated, other, foreign))).isFalse();
@@ -256,7 +276,8 @@ class PolicyTableNetnsIT {
                 assertThat(receivers(port, mac(4), udp(victim, 9, pod(4, v6), 80))).isEmpty();
                 assertThat(receivers(port, mac(GATEWAY), udp(victim, 9, remote(v6), 80))).isEmpty();
                 for (var source : List.of(victim, pod(port, v6), IpAddress.parse("fe80::2"))) {
-                    assertThat(receivers(port, BROADCAST, announcement(mac(port), source, victim))).isEmpty();
+                    assertThat(receivers(port, BROADCAST, announcement(mac(port), source, victim)))
+                            .isEmpty();
                 }
             }
             var outside = IpAddress.parse(v6 ? "2001:db8::7" : "192.0.2.7");
@@ -313,14 +334,16 @@ class PolicyTableNetnsIT {
         var all = openPorts(2);
         all.addAll(isolate(pod(2, v6), Hook.INGRESS));
         all.addAll(isolate(pod(2, v6), Hook.EGRESS));
-        all.addAll(isolate(pod(2, v6), Hook.EGRESS_TO_NODE, allow(new Match.PortRange(TCP, 53, 53))));
+        all.addAll(
+                isolate(pod(2, v6), Hook.EGRESS_TO_NODE, allow(new Match.PortRange(TCP, 53, 53))));
         sync(all);
 
         for (int port : List.of(53, 80)) {
             var packet = request(TCP, pod(2, v6), 9, pod(GATEWAY, v6), port);
             socket(2).receive();
             socket(2).send(concat(hex(mac(GATEWAY) + mac(2)), packet));
-            boolean reset = socket(2).receive().stream().anyMatch(frame -> frame[v6 ? 20 : 23] == 6);
+            boolean reset =
+                    socket(2).receive().stream().anyMatch(frame -> frame[v6 ? 20 : 23] == 6);
             assertThat(reset).isEqualTo(port == 53);
         }
         long closed = table.droppedPackets().getOrDefault(DropReason.CLOSED_PORT, 0L);
@@ -347,14 +370,17 @@ class PolicyTableNetnsIT {
         var response = CraftedPackets.udp(remote(v6), DnsFallbackPlan.PORT, pod(2, v6), 9, 32);
         assertThat(passes(pod(2, v6), dns, query)).isTrue();
         assertThat(passes(remote(v6), pod(2, v6), response)).isTrue();
-        assertThat(passes(pod(3, v6), dns, CraftedPackets.udp(pod(3, v6), 9, dns, 53, 32))).isFalse();
+        assertThat(passes(pod(3, v6), dns, CraftedPackets.udp(pod(3, v6), 9, dns, 53, 32)))
+                .isFalse();
         var direct = udp(pod(2, v6), 10, remote(v6), DnsFallbackPlan.PORT);
         assertThat(passes(pod(2, v6), remote(v6), direct)).isFalse();
     }
 
     @Test
     void otherBridgesAreNotFiltered() throws IOException {
-        node.exec("ip -batch -", "link add other up type bridge\nlink set veth4 master other\nlink set veth5 master other\n");
+        node.exec(
+                "ip -batch -",
+                "link add other up type bridge\nlink set veth4 master other\nlink set veth5 master other\n");
         sync(openPorts(2));
         var packet = udp(IpAddress.parse("172.17.0.2"), 9, IpAddress.parse("172.17.0.3"), 80);
 
@@ -366,10 +392,16 @@ class PolicyTableNetnsIT {
     void syncRepairsForeignChangesAndTheListingCanBeRestored() throws IOException {
         var server = pod(2, false);
         var all = openPorts(2, 3);
-        all.addAll(isolate(server, Hook.INGRESS,
-                allow(new Match.CidrSet(Side.CLIENT, "c"), new Match.PortSet("p")),
-                allow(new Match.Cidrs(Side.CLIENT, List.of(Cidr.parse("0.0.0.0/0"), Cidr.parse("::/0"))),
-                        new Match.PortRange(TCP, 70, 90))));
+        all.addAll(
+                isolate(
+                        server,
+                        Hook.INGRESS,
+                        allow(new Match.CidrSet(Side.CLIENT, "c"), new Match.PortSet("p")),
+                        allow(
+                                new Match.Cidrs(
+                                        Side.CLIENT,
+                                        List.of(Cidr.parse("0.0.0.0/0"), Cidr.parse("::/0"))),
+                                new Match.PortRange(TCP, 70, 90))));
         all.add(new PortElement("p", server, UDP, 80));
         Stream.of("10.244.2.0/24", "10.244.3.0/24", "224.0.0.0/3")
                 .forEach(cidr -> all.add(new CidrElement("c", Cidr.parse(cidr))));
@@ -468,10 +500,15 @@ class PolicyTableNetnsIT {
         var all = openPorts(2);
         for (int chain = 0; chain < 1_000; chain++) {
             var address = CIDRS.getFirst().address(2 + chain % 250);
-            var rule = allow(new Match.Address(Side.CLIENT, "s" + chain % 200, false), new Match.PortRange(TCP, 80, 80));
+            var rule =
+                    allow(
+                            new Match.Address(Side.CLIENT, "s" + chain % 200, false),
+                            new Match.PortRange(TCP, 80, 80));
             all.add(new Chain("c" + chain, List.of(rule, DROP)));
             if (chain < 500) {
-                all.add(new PodChain(address, chain < 250 ? Hook.INGRESS : Hook.EGRESS, "c" + chain));
+                all.add(
+                        new PodChain(
+                                address, chain < 250 ? Hook.INGRESS : Hook.EGRESS, "c" + chain));
             }
         }
         for (int i = 0; i < 5_000; i++) {
@@ -485,7 +522,8 @@ class PolicyTableNetnsIT {
         for (int i = 0; i < nanos.length; i++) {
             var address = Cidr.parse("10.8.0.0/16").address(i + 1);
             var added = isolate(address, Hook.INGRESS);
-            added.addAll(List.of(new OpenPort("new" + i, address), new AddressElement("s1", address)));
+            added.addAll(
+                    List.of(new OpenPort("new" + i, address), new AddressElement("s1", address)));
             long start = threads.getCurrentThreadCpuTime();
             assertThat(table.change(new PolicyChange(List.of(), added))).isLessThan(20);
             nanos[i] = threads.getCurrentThreadCpuTime() - start;
@@ -510,14 +548,17 @@ class PolicyTableNetnsIT {
         var lines = new StringBuilder();
         for (int host = 2; host < PROBE; host++) {
             for (boolean v6 : List.of(false, true)) {
-                lines.append("neighbor replace %s lladdr 02:00:00:00:00:0%d dev cni0\n".formatted(pod(host, v6), host));
+                lines.append(
+                        "neighbor replace %s lladdr 02:00:00:00:00:0%d dev cni0\n"
+                                .formatted(pod(host, v6), host));
             }
         }
         node.exec("ip -batch -", lines.toString());
     }
 
     private static List<PolicyResource> withoutPorts(List<PolicyResource> compiled) {
-        return new ArrayList<>(compiled.stream().filter(each -> !(each instanceof OpenPort)).toList());
+        return new ArrayList<>(
+                compiled.stream().filter(each -> !(each instanceof OpenPort)).toList());
     }
 
     private static List<PolicyResource> openPorts(int... hosts) {
@@ -552,7 +593,11 @@ class PolicyTableNetnsIT {
     }
 
     private static int portOf(IpAddress address) {
-        return CIDRS.stream().filter(cidr -> cidr.contains(address)).mapToInt(cidr -> (int) cidr.index(address)).findAny().orElse(UPLINK);
+        return CIDRS.stream()
+                .filter(cidr -> cidr.contains(address))
+                .mapToInt(cidr -> (int) cidr.index(address))
+                .findAny()
+                .orElse(UPLINK);
     }
 
     private static byte[] udp(IpAddress from, int source, IpAddress to, int port) {
@@ -565,7 +610,8 @@ class PolicyTableNetnsIT {
 
     private boolean passes(IpAddress from, IpAddress to, byte[] packet) {
         boolean bridged = portOf(from) != UPLINK && portOf(to) != UPLINK;
-        return receivers(portOf(from), mac(bridged ? portOf(to) : GATEWAY), packet).contains(portOf(to));
+        return receivers(portOf(from), mac(bridged ? portOf(to) : GATEWAY), packet)
+                .contains(portOf(to));
     }
 
     /** Sends a packet from a port, and returns the ports at which it arrives. */
@@ -575,8 +621,16 @@ class PolicyTableNetnsIT {
         int tail = Math.min(16, packet.length - 2);
         return sockets.keySet().stream()
                 .filter(port -> port != from)
-                .filter(port -> socket(port).receive().stream().anyMatch(frame ->
-                        Arrays.equals(frame, frame.length - tail, frame.length, packet, packet.length - tail, packet.length)))
+                .filter(port ->
+                        socket(port).receive().stream()
+                                .anyMatch(frame ->
+                                        Arrays.equals(
+                                                frame,
+                                                frame.length - tail,
+                                                frame.length,
+                                                packet,
+                                                packet.length - tail,
+                                                packet.length)))
                 .sorted()
                 .toList();
     }

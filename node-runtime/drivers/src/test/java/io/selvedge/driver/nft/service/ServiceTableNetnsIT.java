@@ -199,15 +199,18 @@ class ServiceTableNetnsIT extends ServiceTableContract {
             policies.sync("cni0", BASE_CONFIG.pods(), all);
 
             assertThat(calls(host.pod, vip, 80, 3)).containsOnlyKeys(server + " sees " + client);
-            assertThat(calls(host.pod, server, 8080, 1)).containsOnlyKeys(server + " sees " + client);
-            assertThat(calls(host.peer, server, 8080, 1)).containsOnlyKeys(server + " sees " + peer);
+            assertThat(calls(host.pod, server, 8080, 1))
+                    .containsOnlyKeys(server + " sees " + client);
+            assertThat(calls(host.peer, server, 8080, 1))
+                    .containsOnlyKeys(server + " sees " + peer);
             for (var exempt : List.of(host.secondPod, host.node)) {
                 assertThat(calls(exempt, vip, 80, 1)).containsOnlyKeys(server + " sees " + gateway);
             }
             assertThat(calls(host.pod, uplink, 30080, 1))
                     .as("a masqueraded client")
                     .containsOnlyKeys(server + " sees " + gateway);
-            assertThat(policies.droppedPackets()).allSatisfy((_, count) -> assertThat(count).isZero());
+            assertThat(policies.droppedPackets())
+                    .allSatisfy((_, count) -> assertThat(count).isZero());
 
             policies.change(new PolicyChange(clients, List.of()));
             var denied = CompletableFuture.supplyAsync(() -> calls(host.lan, uplink, 30080, 1));
