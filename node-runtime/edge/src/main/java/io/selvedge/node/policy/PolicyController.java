@@ -606,6 +606,7 @@ public final class PolicyController {
                     .raise(
                             PORTS_WARNING,
                             ("the bridge ports %s are closed because their pods are unknown;"
+                                            + " if this persists after the pods have started,"
                                             + " set cni.bin-dir to the container runtime's plugin"
                                             + " directory, and restart those pods")
                                     .formatted(String.join(", ", unidentified)));
