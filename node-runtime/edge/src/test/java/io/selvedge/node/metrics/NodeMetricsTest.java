@@ -23,6 +23,7 @@ import io.selvedge.node.status.DnsServerState;
 import io.selvedge.node.status.DriverOperationCounter;
 import io.selvedge.node.status.IntentSourceState;
 import io.selvedge.node.status.QueueStats;
+import io.selvedge.node.status.PolicyState;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.status.StatusRegistry.GossipStats;
 import io.selvedge.node.status.UplinkState;
@@ -36,6 +37,7 @@ import io.selvedge.pki.IkeKeys;
 import io.selvedge.pki.TlsIdentity;
 import io.selvedge.plan.service.ServiceDnsSnapshot;
 import io.selvedge.replication.gossip.RejectionReason;
+import io.selvedge.replication.policy.TrustedPolicies;
 import io.selvedge.replication.service.TrustedServices;
 import io.selvedge.report.Outbox;
 import java.io.IOException;
@@ -49,6 +51,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
@@ -126,6 +129,8 @@ class NodeMetricsTest {
         var scraped = scrape(new FakeDrops());
         assertThat(scraped.family(Metric.HEALTH).value("health=\"degraded\"")).isOne();
         assertThat(scraped.family(Metric.HEALTH).value("health=\"healthy\"")).isZero();
+        assertThat(scraped.family(Metric.POLICY_DENIED_PACKETS_TOTAL).value("reason=\"ingress\""))
+                .isEqualTo(4);
         assertThat(scraped.family(Metric.TUNNELS).value("state=\"up\"")).isEqualTo(TUNNELS - 1);
         assertThat(scraped.family(Metric.TUNNELS).value("state=\"connecting\"")).isZero();
         assertThat(scraped.family(Metric.TUNNELS_BY_HEALTH).value("health=\"down\"")).isOne();
@@ -182,6 +187,14 @@ class NodeMetricsTest {
      */
     private void populateStatus() throws IOException {
         statusRegistry.setIntentSource(() -> Optional.of(new IntentSourceState(2, false)));
+        var snapshot =
+                new TrustedPolicies.Snapshot(
+                        true, true, ISSUED.getEpochSecond(), Map.of(), Map.of(), Map.of());
+        var policies = new TrustedPolicies(snapshot, false, Map.of(), Map.of());
+        statusRegistry.publish(
+                new PolicyState(
+                        PolicyState.Mode.ENFORCING, policies, List.of(), Set.of(), Map.of(), 0, 0));
+        statusRegistry.setPolicyDrops(() -> Map.of("ingress", 4L));
         var budget = new DataBudget(1_000, 1);
         statusRegistry.publish(
                 List.of(
