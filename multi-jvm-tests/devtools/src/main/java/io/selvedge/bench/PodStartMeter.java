@@ -15,7 +15,7 @@ import io.selvedge.bench.Measurement.Unit;
 import io.selvedge.lab.Await;
 import io.selvedge.lab.Lab;
 import io.selvedge.lab.LabException;
-import io.selvedge.lab.UdpEndpoint;
+import io.selvedge.lab.UdpStreamer;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -47,9 +47,9 @@ final class PodStartMeter implements AutoCloseable {
 
     private final Lab lab;
     private final String serverAddress;
-    private final UdpEndpoint restricted;
-    private final UdpEndpoint open;
-    private final UdpEndpoint intruder;
+    private final UdpStreamer restricted;
+    private final UdpStreamer open;
+    private final UdpStreamer intruder;
     private final Map<String, InetSocketAddress> intruderTargets = new ConcurrentHashMap<>();
     private final Queue<String> forbiddenMessages = new ConcurrentLinkedQueue<>();
     private final Queue<Double> startSeconds = new ConcurrentLinkedQueue<>();
@@ -59,15 +59,15 @@ final class PodStartMeter implements AutoCloseable {
         this.lab = lab;
         var server = SyntheticPolicies.name(EDGE, SERVER);
         serverAddress = lab.podAddress(server);
-        restricted = new UdpEndpoint(lab.netns(server), RESTRICTED_PORT);
-        open = new UdpEndpoint(lab.netns(server), OPEN_PORT);
-        intruder = new UdpEndpoint(lab.netns(SyntheticPolicies.name(EDGE, CLIENT)), 0);
+        restricted = new UdpStreamer(lab.netns(server), RESTRICTED_PORT);
+        open = new UdpStreamer(lab.netns(server), OPEN_PORT);
+        intruder = new UdpStreamer(lab.netns(SyntheticPolicies.name(EDGE, CLIENT)), 0);
     }
 
     /** Measures the time from the start of a peer with a new address until the server allows it. */
     List<Measurement> movePeer(int times) {
         var seconds = new ArrayList<Double>();
-        try (var peer = new UdpEndpoint(lab.netns(SyntheticPolicies.PEER), 0)) {
+        try (var peer = new UdpStreamer(lab.netns(SyntheticPolicies.PEER), 0)) {
             for (int i = 0; i < times; i++) {
                 var previous = lab.podAddress(SyntheticPolicies.PEER);
                 seconds.add(restart(SyntheticPolicies.PEER, true, peer, "move" + i, restricted));
@@ -121,7 +121,7 @@ final class PodStartMeter implements AutoCloseable {
     private long restartRepeatedly(int number, int total) {
         var pod = SyntheticPolicies.name(EDGE, number);
         boolean allowed = number < DENIED_BY_INGRESS;
-        try (var endpoint = new UdpEndpoint(lab.netns(pod), RESTRICTED_PORT)) {
+        try (var endpoint = new UdpStreamer(lab.netns(pod), RESTRICTED_PORT)) {
             for (int i = 0; started.getAndIncrement() < total; i++) {
                 if (i % 2 == 0) {
                     intruderTargets.put(
@@ -144,9 +144,9 @@ final class PodStartMeter implements AutoCloseable {
     private double restart(
             String pod,
             boolean newAddress,
-            UdpEndpoint sender,
+            UdpStreamer sender,
             String message,
-            UdpEndpoint receiver) {
+            UdpStreamer receiver) {
         var start = new AtomicLong();
         lab.faultInjector()
                 .reattach(
@@ -172,6 +172,6 @@ final class PodStartMeter implements AutoCloseable {
 
     @Override
     public void close() {
-        List.of(restricted, open, intruder).forEach(UdpEndpoint::close);
+        List.of(restricted, open, intruder).forEach(UdpStreamer::close);
     }
 }

@@ -19,7 +19,7 @@ import java.util.concurrent.locks.LockSupport;
  * that it receives. It never replies, so each direction of a connection can be observed separately.
  * It continues to send while its pod is detached from the network. Thread-safe.
  */
-public final class UdpEndpoint implements AutoCloseable {
+public final class UdpStreamer implements AutoCloseable {
     private static final Duration SEND_INTERVAL = Duration.ofMillis(2);
     private static final int MAX_MESSAGE_BYTES = 64;
 
@@ -31,11 +31,11 @@ public final class UdpEndpoint implements AutoCloseable {
     private record Transmission(String message, List<InetSocketAddress> targets) {}
 
     /** Opens a socket on a port of all addresses of a pod, or on any port if the port is 0. */
-    public UdpEndpoint(Netns pod, int port) {
+    public UdpStreamer(Netns pod, int port) {
         this(pod, new InetSocketAddress(port));
     }
 
-    public UdpEndpoint(Netns pod, InetSocketAddress local) {
+    public UdpStreamer(Netns pod, InetSocketAddress local) {
         socket = pod.inside(() -> new DatagramSocket(local));
         Thread.ofPlatform().daemon().start(this::receive);
         Thread.ofPlatform().daemon().start(this::transmit);
