@@ -9,6 +9,7 @@ import io.selvedge.lab.Netns;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
 /**
@@ -29,9 +30,27 @@ record NftCommitCounter(Netlink netlink) implements AutoCloseable {
      * with a precision of about 1%.
      */
     double untilNext(Runnable action) {
+        return untilNext(action, TIMEOUT);
+    }
+
+    /**
+     * Works like {@link #untilNext(Runnable)}, but repeats the action while it has no effect. The
+     * result is measured from the first attempt.
+     */
+    double untilNext(Runnable action, Duration retryInterval) {
         try {
             int before = netlink.generation();
-            return seconds(action, () -> netlink.generation() != before);
+            var retryAt = new AtomicLong(System.nanoTime() + retryInterval.toNanos());
+            return seconds(
+                    action,
+                    () -> {
+                        boolean committed = netlink.generation() != before;
+                        if (!committed && System.nanoTime() - retryAt.get() > 0) {
+                            retryAt.addAndGet(retryInterval.toNanos());
+                            action.run();
+                        }
+                        return committed;
+                    });
         } catch (IOException failed) {
             throw new UncheckedIOException(failed);
         }

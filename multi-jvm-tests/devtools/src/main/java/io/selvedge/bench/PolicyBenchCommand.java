@@ -42,7 +42,7 @@ final class PolicyBenchCommand extends AbstractBenchCommand {
             names = "--changes",
             paramLabel = "N",
             description = "Number of changes of each kind to time (default: ${DEFAULT-VALUE}).")
-    private int changes = 200;
+    private int changes = 100;
 
     @Option(
             names = "--starts",
@@ -75,7 +75,7 @@ final class PolicyBenchCommand extends AbstractBenchCommand {
     @Override
     Benchmark benchmark(GitCheckout current, ProgressPrinter progress) {
         requireRange("--policies", policies, 20, 10_000);
-        requireRange("--local-pods", localPods, SyntheticPolicies.FIRST_IDLE_POD, 200);
+        requireRange("--local-pods", localPods, SyntheticPolicies.FIRST_IDLE_POD + 1, 200);
         requireRange("--pods", pods, localPods + 2, 15_000);
         requireRange("--changes", changes, 1, 5_000);
         requireRange("--starts", starts, 1, 100_000);

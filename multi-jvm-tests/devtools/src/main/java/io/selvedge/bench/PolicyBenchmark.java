@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.bench;
 
+import static io.selvedge.bench.ClusterSetBenchmark.percentile;
 import static io.selvedge.bench.SyntheticPolicies.CLIENT;
 import static io.selvedge.bench.SyntheticPolicies.EDGE;
 import static io.selvedge.bench.SyntheticPolicies.OPEN_PORT;
@@ -9,6 +10,8 @@ import static io.selvedge.bench.SyntheticPolicies.PEER_EDGE;
 import static io.selvedge.bench.SyntheticPolicies.SERVER;
 
 import io.selvedge.bench.Measurement.Unit;
+import io.selvedge.bench.SyntheticPolicies.Change;
+import io.selvedge.driver.nft.policy.NftPolicyTable;
 import io.selvedge.lab.Await;
 import io.selvedge.lab.Lab;
 import io.selvedge.lab.LabException;
@@ -21,8 +24,10 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.List;
-import java.util.concurrent.locks.LockSupport;
+import java.util.Map;
+import java.util.Objects;
 import java.util.regex.Pattern;
 import java.util.stream.DoubleStream;
 import java.util.stream.IntStream;
@@ -41,12 +46,13 @@ record PolicyBenchmark(Size size, Duration settleTime, ProgressPrinter progress)
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
     private static final Duration LOAD_TIMEOUT = Duration.ofSeconds(30);
     private static final int LOAD_ATTEMPTS = 3;
+    private static final int LOG_LINES = 30;
     private static final int WARM_UP_CHANGES = 20;
     private static final int CONNECT_TIMEOUT_MILLIS = 5_000;
     private static final Duration SLICE = Duration.ofMillis(250);
 
-    /** The pause after each change, which stays below the edge's rate limit for gossip. */
-    private static final Duration CHANGE_INTERVAL = Duration.ofMillis(40);
+    /** The time after which the records of a change are assumed to be lost, and are sent again. */
+    private static final Duration RESEND_INTERVAL = Duration.ofSeconds(2);
 
     /** The size of each part of the benchmark, as described by {@link PolicyBenchCommand}. */
     record Size(
@@ -70,6 +76,10 @@ record PolicyBenchmark(Size size, Duration settleTime, ProgressPrinter progress)
             lab.process(PolicyRecordSender.CONNECTOR).kill();
             try (var sender = new PolicyRecordSender(lab)) {
                 return measure(lab, sender);
+            } catch (RuntimeException failed) {
+                progress.print("last log lines of " + EDGE + ":");
+                lab.process(EDGE).logTail(LOG_LINES).forEach(progress::print);
+                throw failed;
             }
         } catch (IOException failed) {
             throw new LabException("the policy benchmark failed: " + failed.getMessage(), failed);
@@ -83,10 +93,13 @@ record PolicyBenchmark(Size size, Duration settleTime, ProgressPrinter progress)
         var all = load(lab, sender, size.policies(), 0);
         report(results, memory(lab));
         report(results, connectionRate(lab));
-        report(results, changes(lab, sender, all, "", size.policies()));
+        var withAll = timeChanges(lab, sender, all);
+        report(results, latencies(withAll, "", size.policies()));
         int fewer = Math.max(20, size.policies() / 10);
         var few = load(lab, sender, fewer, all.markerPort());
-        report(results, changes(lab, sender, few, "FewPolicies", fewer));
+        var withFew = timeChanges(lab, sender, few);
+        report(results, latencies(withFew, "FewPolicies", fewer));
+        report(results, List.of(growth(withAll, withFew, fewer)));
         load(lab, sender, size.policies(), few.markerPort());
         lab.cut(NetworkPartition.of("cloud", null));
         try (var meter = new PodStartMeter(lab)) {
@@ -124,8 +137,7 @@ record PolicyBenchmark(Size size, Duration settleTime, ProgressPrinter progress)
 
     /** Sends a new set of policies, and waits until the kernel enforces it. */
     private SyntheticPolicies load(
-            Lab lab, PolicyRecordSender sender, int policies, int previousMarkerPort)
-            throws IOException {
+            Lab lab, PolicyRecordSender sender, int policies, int previousMarkerPort) {
         progress.print("loading %d policies and %d pods".formatted(policies, size.pods()));
         var state =
                 new SyntheticPolicies(policies, size.pods(), size.localPods(), previousMarkerPort);
@@ -135,9 +147,7 @@ record PolicyBenchmark(Size size, Duration settleTime, ProgressPrinter progress)
                 return state;
             }
         }
-        throw new LabException(
-                "%s did not enforce the policies; last log lines:%n%s"
-                        .formatted(EDGE, String.join("\n", lab.process(EDGE).logTail(12))));
+        throw new LabException(EDGE + " did not enforce the policies before the timeout");
     }
 
     /**
@@ -234,58 +244,70 @@ record PolicyBenchmark(Size size, Duration settleTime, ProgressPrinter progress)
         accepted.close();
     }
 
-    /** Alternates policy and pod changes, and times each until its nftables transaction. */
-    private List<Measurement> changes(
-            Lab lab,
-            PolicyRecordSender sender,
-            SyntheticPolicies state,
-            String suffix,
-            int policies) {
-        var policyMillis = new ArrayList<Double>();
-        var podMillis = new ArrayList<Double>();
-        var lastAddress = "";
+    /** Alternates the kinds of change, and returns the milliseconds until each was committed. */
+    private Map<Change, List<Double>> timeChanges(
+            Lab lab, PolicyRecordSender sender, SyntheticPolicies state) {
+        var millis = new EnumMap<Change, List<Double>>(Change.class);
         try (var commits = NftCommitCounter.in(lab.netns(EDGE))) {
             for (int i = -WARM_UP_CHANGES; i < size.changes(); i++) {
-                state.changePolicy();
-                double policy = timeChange(commits, sender, state);
-                lastAddress = state.changePod().toString();
-                double pod = timeChange(commits, sender, state);
-                if (i >= 0) {
-                    policyMillis.add(policy);
-                    podMillis.add(pod);
+                for (var change : Change.values()) {
+                    state.apply(change);
+                    var send = sender.prepareChange(state.intent(), EDGE);
+                    double seconds = commits.untilNext(send, RESEND_INTERVAL);
+                    if (i >= 0) {
+                        millis.computeIfAbsent(change, _ -> new ArrayList<>()).add(seconds * 1_000);
+                    }
                 }
             }
         }
-        var ruleset = lab.netns(EDGE).runOrThrow("nft", "list", "ruleset");
-        if (!Pattern.compile(Pattern.quote(lastAddress) + "\\b").matcher(ruleset).find()
-                || !isEnforced(lab, state)) {
+        var table = lab.netns(EDGE).runOrThrow("nft", "list table inet " + NftPolicyTable.NAME);
+        var address = Pattern.compile(Pattern.quote(state.latestAddress().toString()) + "\\b");
+        if (!address.matcher(table).find() || !isEnforced(lab, state)) {
             throw new LabException(
                     "the measurement is invalid: the kernel lacks the latest policy or pod change");
         }
-        double policyP99 = ClusterSetBenchmark.percentile(policyMillis, 99);
-        double podP99 = ClusterSetBenchmark.percentile(podMillis, 99);
-        return List.of(
+        return millis;
+    }
+
+    private static List<Measurement> latencies(
+            Map<Change, List<Double>> samples, String suffix, int policies) {
+        var results = new ArrayList<Measurement>();
+        results.add(
                 millis(
                         "changeP99Millis" + suffix,
                         "%d policies: change until it is in the kernel, p99".formatted(policies),
-                        Math.max(policyP99, podP99)),
-                millis("policyChangeP99Millis" + suffix, "  policy change, p99", policyP99),
-                millis(
-                        "policyChangeMedianMillis" + suffix,
-                        "  policy change, median",
-                        ClusterSetBenchmark.percentile(policyMillis, 50)),
-                millis("podChangeP99Millis" + suffix, "  pod change, p99", podP99),
-                millis(
-                        "podChangeMedianMillis" + suffix,
-                        "  pod change, median",
-                        ClusterSetBenchmark.percentile(podMillis, 50)));
+                        samples.values().stream()
+                                .mapToDouble(values -> percentile(values, 99))
+                                .max()
+                                .orElseThrow()));
+        samples.forEach((change, values) -> {
+            results.add(
+                    millis(
+                            change.key + "P99Millis" + suffix,
+                            "  " + change.label + ", p99",
+                            percentile(values, 99)));
+            results.add(
+                    millis(
+                            change.key + "MedianMillis" + suffix,
+                            "  " + change.label + ", median",
+                            percentile(values, 50)));
+        });
+        return results;
     }
 
-    private static double timeChange(
-            NftCommitCounter commits, PolicyRecordSender sender, SyntheticPolicies state) {
-        var send = sender.prepareChange(state.intent(), EDGE);
-        LockSupport.parkNanos(CHANGE_INTERVAL.toNanos());
-        return commits.untilNext(send) * 1_000;
+    /** Compares medians, because a p99 depends on too few samples to show a trend. */
+    private Measurement growth(
+            Map<Change, List<Double>> withAll, Map<Change, List<Double>> withFew, int fewer) {
+        double ratio = 0;
+        for (var kind : withAll.entrySet()) {
+            var baseline = Objects.requireNonNull(withFew.get(kind.getKey()));
+            ratio = Math.max(ratio, percentile(kind.getValue(), 50) / percentile(baseline, 50));
+        }
+        return new Measurement(
+                "changeGrowthRatio",
+                "median change with %d policies relative to %d".formatted(size.policies(), fewer),
+                Unit.RATIO,
+                ratio);
     }
 
     private static Measurement millis(String name, String label, double value) {

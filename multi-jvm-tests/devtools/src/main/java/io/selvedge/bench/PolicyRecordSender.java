@@ -3,11 +3,11 @@
 package io.selvedge.bench;
 
 import io.selvedge.authority.files.RecordKeyFile;
-import io.selvedge.lab.Await;
 import io.selvedge.lab.Lab;
 import io.selvedge.lab.LabException;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Payload;
+import io.selvedge.model.PodIdentity;
 import io.selvedge.model.PolicyBucket;
 import io.selvedge.model.PolicyIndex;
 import io.selvedge.model.PolicyIntent;
@@ -29,10 +29,13 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.locks.LockSupport;
 
 /**
  * Replaces the cloud in the policy benchmark. It signs policy records with the authority's key and
@@ -45,8 +48,14 @@ final class PolicyRecordSender implements AutoCloseable {
     /** The size above which records are split over several datagrams. */
     private static final int BATCH_BYTES = 15_000;
 
-    /** The pause between the datagrams of a full load, which stays below the edge's rate limits. */
-    private static final Duration LOAD_INTERVAL = Duration.ofMillis(100);
+    /**
+     * The rate at which datagrams are sent. It is 60% of the rate above which an edge drops gossip,
+     * which the changes would otherwise reach because each includes the snapshot's index.
+     */
+    private static final int BYTES_PER_SECOND = 100_000;
+
+    /** The shortest pause before a change, in which the edge finishes its previous work. */
+    private static final Duration MIN_PAUSE = Duration.ofMillis(40);
 
     /** A sequence number above those that the real authority has used. */
     private static final long FIRST_SEQUENCE = 1_000_000;
@@ -57,6 +66,8 @@ final class PolicyRecordSender implements AutoCloseable {
     private final DatagramChannel socket;
     private final int controlPort;
     private final PolicyPacker packer = new PolicyPacker();
+    private final Map<String, Subject> subjects = new HashMap<>();
+    private final Map<String, Map<String, PodIdentity>> publishedPods = new HashMap<>();
     private Map<String, PolicyBucket> published = Map.of();
     private long sequence = FIRST_SEQUENCE;
 
@@ -67,26 +78,23 @@ final class PolicyRecordSender implements AutoCloseable {
                         file(CONNECTOR, "authority/authority.key"), "the lab has no authority");
         this.connector = NodeIdentity.load(file(CONNECTOR, "enrolment"));
         this.controlPort = NodeSettings.load(file(CONNECTOR, "node.conf")).controlPort();
+        for (var node : lab.topology().nodeNames()) {
+            subjects.put(node, NodeIdentity.load(file(node, "enrolment")).subject());
+        }
         this.socket =
                 lab.netns(CONNECTOR).inside(() -> DatagramChannel.open().bind(at(CONNECTOR, 0)));
     }
 
     /** Sends the whole snapshot and the pods of the connector and the edges to those edges. */
-    void load(PolicyIntent intent, List<String> edges) throws IOException {
-        var records = new ArrayList<Bytes>();
-        var nodes = new ArrayList<>(edges);
-        nodes.add(CONNECTOR);
-        for (var name : nodes) {
-            var node = NodeIdentity.load(file(name, "enrolment")).subject();
-            var pods = intent.podsByNode().getOrDefault(name, new TreeMap<>());
-            for (var part : PolicyPacker.nodePods(pods, PolicyRecordSender::fail)) {
-                records.add(sign(part.subject(node), new Scope.OfNode(node), part));
-            }
-        }
-        records.addAll(snapshot(intent, true));
+    void load(PolicyIntent intent, List<String> edges) {
+        published = Map.of();
+        publishedPods.clear();
+        var records = new ArrayList<>(changedPods(intent, CONNECTOR));
+        edges.forEach(edge -> records.addAll(changedPods(intent, edge)));
+        records.addAll(changedSnapshot(intent));
         for (var datagram : datagrams(records)) {
+            pauseFor(List.of(datagram));
             edges.forEach(edge -> send(datagram, edge));
-            Await.sleep(LOAD_INTERVAL);
         }
     }
 
@@ -94,24 +102,52 @@ final class PolicyRecordSender implements AutoCloseable {
         throw new LabException(problem);
     }
 
-    /** Signs the records that changed since the last call, and returns a task that sends them. */
+    /**
+     * Signs the records that changed since the last call, waits until the edge's rate limit has room
+     * for them, and returns a task that sends them.
+     */
     Runnable prepareChange(PolicyIntent intent, String edge) {
-        var datagrams = datagrams(snapshot(intent, false));
+        var records = new ArrayList<>(changedSnapshot(intent));
+        records.addAll(changedPods(intent, edge));
+        var datagrams = datagrams(records);
+        pauseFor(datagrams);
         return () -> datagrams.forEach(datagram -> send(datagram, edge));
     }
 
-    private List<Bytes> snapshot(PolicyIntent intent, boolean includeUnchanged) {
+    private static void pauseFor(List<Bytes> datagrams) {
+        long bytes = datagrams.stream().mapToLong(each -> SignedDatagram.cost(each.size())).sum();
+        long nanos = Math.max(MIN_PAUSE.toNanos(), bytes * 1_000_000_000 / BYTES_PER_SECOND);
+        long end = System.nanoTime() + nanos;
+        while (end - System.nanoTime() > 0) {
+            LockSupport.parkNanos(end - System.nanoTime());
+        }
+    }
+
+    private List<Bytes> changedPods(PolicyIntent intent, String name) {
+        var pods = intent.podsByNode().getOrDefault(name, new TreeMap<>());
+        if (Objects.equals(publishedPods.put(name, pods), pods)) {
+            return List.of();
+        }
+        var node = Objects.requireNonNull(subjects.get(name));
+        return PolicyPacker.nodePods(pods, PolicyRecordSender::fail).stream()
+                .map(part -> sign(part.subject(node), new Scope.OfNode(node), part))
+                .toList();
+    }
+
+    private List<Bytes> changedSnapshot(PolicyIntent intent) {
         var cluster = connector.subject().cluster();
         var packed = packer.pack(intent, Set.of(SyntheticPolicies.CLOUD_NODE));
         var records = new ArrayList<Bytes>();
         for (var bucket : packed.buckets().values()) {
-            if (includeUnchanged || !bucket.equals(published.get(bucket.name()))) {
+            if (!bucket.equals(published.get(bucket.name()))) {
                 records.add(sign(bucket.subject(cluster), bucket.scope(), bucket));
             }
         }
+        if (!packed.buckets().equals(published)) {
+            var index = packed.index().at(Instant.now().getEpochSecond());
+            records.add(sign(PolicyIndex.subject(cluster), PolicyIndex.SCOPE, index));
+        }
         published = packed.buckets();
-        var index = packed.index().at(Instant.now().getEpochSecond());
-        records.add(sign(PolicyIndex.subject(cluster), PolicyIndex.SCOPE, index));
         return records;
     }
 

@@ -15,11 +15,12 @@ import io.selvedge.model.PolicyIntent;
 import io.selvedge.model.TransportProtocol;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Generates the policies and pods of the policy benchmark. Every policy selects a pod of the
+ * Generates the policies and pods of the policy benchmark. The policies select the pods of the
  * measured edge, and every cloud pod is a peer in some policy, so the edge needs all of them.
  *
  * <p>The first local pods have roles: a client, a server, and four pods that restart. Two of those
@@ -48,6 +49,8 @@ final class SyntheticPolicies {
     static final int OPEN_PORT = 9001;
 
     private static final int NAMESPACES = 20;
+    private static final Map.Entry<String, String> TEMPLATE_LABEL =
+            Map.entry("pod-template-hash", "7d9c5b6f48");
     private static final int FIRST_MARKER_PORT = 10_000;
 
     private final SortedMap<String, NetworkPolicy> policies = new TreeMap<>();
@@ -58,6 +61,22 @@ final class SyntheticPolicies {
     private final int groups;
     private int markerPort;
     private int podChanges;
+
+    /** A kind of change. Every change requires one nftables transaction on the edge. */
+    enum Change {
+        POLICY_EDIT("policyEdit", "edited policy"),
+        POLICY_ADD_OR_DELETE("policyAddOrDelete", "added or deleted policy"),
+        CLOUD_POD_ADDRESS("podAddress", "new address of a cloud pod"),
+        LOCAL_POD_LABEL("podLabel", "changed label of a local pod");
+
+        final String key;
+        final String label;
+
+        Change(String key, String label) {
+            this.key = key;
+            this.label = label;
+        }
+    }
 
     /**
      * Generates the given numbers of policies and pods.
@@ -98,7 +117,13 @@ final class SyntheticPolicies {
                 rule(labeled("role", "allowed"), port(TransportProtocol.UDP, RESTRICTED_PORT)),
                 rule(labeled("role", "allowed"), port(TransportProtocol.TCP, OPEN_PORT)),
                 rule(List.of(), openUdp));
-        changePolicy();
+        editPolicy();
+        add(
+                "canary",
+                namespace(FIRST_IDLE_POD),
+                Map.of("track", "canary"),
+                Direction.INGRESS,
+                rule(labeled("app", "a" + SERVER)));
         for (int pod = FIRST_RESTARTING_POD; pod < FIRST_IDLE_POD; pod++) {
             add("deny-all", pod, Direction.INGRESS);
         }
@@ -126,17 +151,44 @@ final class SyntheticPolicies {
         return markerPort;
     }
 
+    /** Returns the address that the latest {@link Change#CLOUD_POD_ADDRESS} assigned. */
+    IpAddress latestAddress() {
+        return address(128, podChanges);
+    }
+
+    void apply(Change change) {
+        switch (change) {
+            case POLICY_EDIT -> editPolicy();
+            case POLICY_ADD_OR_DELETE -> addOrDeletePolicy();
+            case CLOUD_POD_ADDRESS ->
+                    putCloudPod(++podChanges * 7_919 % cloudPodCount, latestAddress());
+            case LOCAL_POD_LABEL -> toggleLabel();
+        }
+    }
+
     /** Changes a policy of the server, so that it allows the next {@link #markerPort}. */
-    void changePolicy() {
+    private void editPolicy() {
         var port = port(TransportProtocol.TCP, ++markerPort);
         add("marker", SERVER, Direction.INGRESS, rule(labeled("app", "a" + CLIENT), port));
     }
 
-    /** Gives one cloud pod a new address, and returns that address. */
-    IpAddress changePod() {
-        var address = address(128, podChanges);
-        putCloudPod(podChanges++ * 7_919 % cloudPodCount, address);
-        return address;
+    /** Adds or deletes a policy with its own selector, which the edge must match with all pods. */
+    private void addOrDeletePolicy() {
+        if (!policies.values().removeIf(policy -> policy.name().equals("extra"))) {
+            var peers = labeled(Map.ofEntries(Map.entry("group", "g0"), TEMPLATE_LABEL));
+            add("extra", FIRST_IDLE_POD, Direction.INGRESS, rule(peers));
+        }
+    }
+
+    /** Adds or removes the label by which a further policy selects a local pod. */
+    private void toggleLabel() {
+        var name = name(EDGE, FIRST_IDLE_POD);
+        var before = Objects.requireNonNull(localPods.get(namespace(FIRST_IDLE_POD) + "/" + name));
+        var labels = new TreeMap<>(before.labels());
+        if (labels.remove("track") == null) {
+            labels.put("track", "canary");
+        }
+        localPods.put(before.id(), pod(FIRST_IDLE_POD, name, labels, List.of()));
     }
 
     PolicyIntent intent() {
@@ -153,7 +205,7 @@ final class SyntheticPolicies {
                 pod(
                         number,
                         "till%d-7d9c5b6f48-x2k4p".formatted(number),
-                        Map.of("group", "g" + number % groups, "pod-template-hash", "7d9c5b6f48"),
+                        Map.ofEntries(Map.entry("group", "g" + number % groups), TEMPLATE_LABEL),
                         List.of(address));
         cloudPods.put(pod.id(), pod);
     }
@@ -169,15 +221,22 @@ final class SyntheticPolicies {
     }
 
     private void add(String name, int pod, Direction direction, Rule... rules) {
-        var namespace = namespace(pod);
+        add(name, namespace(pod), Map.of("app", "a" + pod), direction, rules);
+    }
+
+    private void add(
+            String name,
+            String namespace,
+            Map<String, String> labels,
+            Direction direction,
+            Rule... rules) {
         var policy =
                 new NetworkPolicy(
                         NetworkPolicy.Tier.NAMESPACE,
                         namespace,
                         name,
                         0,
-                        PodSelector.inNamespace(
-                                namespace, LabelSelector.of(Map.of("app", "a" + pod))),
+                        PodSelector.inNamespace(namespace, LabelSelector.of(labels)),
                         new TreeMap<>(Map.of(direction, List.of(rules))));
         policies.put(policy.id(), policy);
     }
@@ -187,7 +246,11 @@ final class SyntheticPolicies {
     }
 
     private static List<Peer> labeled(String key, String value) {
-        var pods = LabelSelector.of(Map.of(key, value));
+        return labeled(Map.of(key, value));
+    }
+
+    private static List<Peer> labeled(Map<String, String> labels) {
+        var pods = LabelSelector.of(labels);
         return List.of(new Peer.Pods(new PodSelector(LabelSelector.ALL, pods)));
     }
 

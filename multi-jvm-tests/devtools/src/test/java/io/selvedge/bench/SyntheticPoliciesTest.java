@@ -4,16 +4,31 @@ package io.selvedge.bench;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.selvedge.model.Cidr;
+import io.selvedge.model.NodePods;
 import io.selvedge.model.PolicyBucket;
+import io.selvedge.model.PolicyIntent;
+import io.selvedge.model.Subject;
+import io.selvedge.plan.policy.PodAttachment;
+import io.selvedge.plan.policy.PolicyCompiler;
+import io.selvedge.plan.policy.PolicyInputs;
 import io.selvedge.replication.policy.PolicyPacker;
+import io.selvedge.replication.policy.TrustedPolicies;
+import io.selvedge.wire.MalformedRecord;
+import io.selvedge.wire.PolicyCodec;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the input of {@code selvedge bench policy}. */
 class SyntheticPoliciesTest {
     private final SyntheticPolicies state = new SyntheticPolicies(1_000, 5_000, 100, 0);
-    private final PolicyPacker packer = new PolicyPacker();
 
     @Test
     void generatesTheRequestedNumbers() {
@@ -25,20 +40,64 @@ class SyntheticPoliciesTest {
                 .isEqualTo(5_000);
     }
 
-    @Test
-    void everyChangeReachesTheSnapshot() {
-        for (int i = 0; i < 20; i++) {
-            var before = buckets();
-            state.changePod();
-            var afterPod = buckets();
-            state.changePolicy();
+    /** The benchmark waits for a transaction after each change, so no change may be empty. */
+    @ParameterizedTest
+    @CsvSource({"1000, 5000, 100", "100, 5000, 100", "20, 9, 7"})
+    void everyChangeAltersTheCompiledRules(int policies, int pods, int localPods) {
+        var changing = new SyntheticPolicies(policies, pods, localPods, 0);
+        var compiler = new PolicyCompiler();
+        compiler.update(inputs(changing.intent()));
 
-            assertThat(afterPod.equals(before)).isFalse();
-            assertThat(buckets().equals(afterPod)).isFalse();
+        for (int i = 0; i < 4; i++) {
+            for (var change : SyntheticPolicies.Change.values()) {
+                changing.apply(change);
+
+                assertThat(compiler.update(inputs(changing.intent())).isEmpty())
+                        .as("%s is empty", change)
+                        .isFalse();
+            }
         }
     }
 
-    private Map<String, PolicyBucket> buckets() {
-        return packer.pack(state.intent(), Set.of(SyntheticPolicies.CLOUD_NODE)).buckets();
+    @Test
+    void snapshotIncludesEveryCloudPod() {
+        var buckets =
+                new PolicyPacker()
+                        .pack(state.intent(), Set.of(SyntheticPolicies.CLOUD_NODE))
+                        .buckets();
+
+        assertThat(buckets.values().stream().mapToInt(SyntheticPoliciesTest::countPods).sum())
+                .isEqualTo(5_000 - 100 - 1);
+    }
+
+    private static int countPods(PolicyBucket bucket) {
+        try {
+            return PolicyCodec.decode(bucket.data().toArray()).pods().size();
+        } catch (MalformedRecord malformed) {
+            throw new AssertionError(malformed);
+        }
+    }
+
+    private static PolicyInputs inputs(PolicyIntent intent) {
+        var self = new Subject("beijing", SyntheticPolicies.EDGE);
+        var cidr = Cidr.parse("10.244.1.0/24");
+        var local = Objects.requireNonNull(intent.podsByNode().get(SyntheticPolicies.EDGE));
+        var cloud = Objects.requireNonNull(intent.podsByNode().get(SyntheticPolicies.CLOUD_NODE));
+        var attachments = new ArrayList<PodAttachment>();
+        for (var pod : local.values()) {
+            var address = cidr.address(2 + attachments.size());
+            attachments.add(
+                    new PodAttachment(
+                            pod.name(), pod.namespace(), pod.name(), "", List.of(address)));
+        }
+        var snapshot =
+                new TrustedPolicies.Snapshot(
+                        true, true, 0, intent.policies(), intent.namespaces(), cloud);
+        return new PolicyInputs(
+                self,
+                Map.of(self, new PolicyInputs.NodeCidrs(true, new TreeSet<>(Set.of(cidr)))),
+                new TrustedPolicies(snapshot, false, Map.of(self, new NodePods(local)), Map.of()),
+                attachments,
+                List.of());
     }
 }

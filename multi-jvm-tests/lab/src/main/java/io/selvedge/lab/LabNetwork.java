@@ -197,8 +197,9 @@ final class LabNetwork {
 
     /** Kills every process in the given network namespaces and then deletes the namespaces. */
     static void destroy(List<Netns> namespaces) {
-        long deadline = System.nanoTime() + Duration.ofSeconds(10).toNanos();
         var remaining = kill(namespaces);
+        // With hundreds of namespaces, the first pass alone can take longer than the timeout.
+        long deadline = System.nanoTime() + Duration.ofSeconds(10).toNanos();
         while (!remaining.isEmpty() && System.nanoTime() < deadline) {
             LockSupport.parkNanos(
                     Duration.ofMillis(20).toNanos()); // wait for the processes to exit

@@ -23,6 +23,12 @@ public final class UdpStreamer implements AutoCloseable {
     private static final Duration SEND_INTERVAL = Duration.ofMillis(2);
     private static final int MAX_MESSAGE_BYTES = 64;
 
+    /**
+     * The size of the send buffer. With the default size, the datagrams that wait for the ARP reply
+     * of one absent target would block the datagrams to all other targets.
+     */
+    private static final int SEND_BUFFER_BYTES = 4 << 20;
+
     private final DatagramSocket socket;
     private final Map<String, Long> received = new ConcurrentHashMap<>();
     private final AtomicLong sent = new AtomicLong();
@@ -36,7 +42,12 @@ public final class UdpStreamer implements AutoCloseable {
     }
 
     public UdpStreamer(Netns pod, InetSocketAddress local) {
-        socket = pod.inside(() -> new DatagramSocket(local));
+        socket =
+                pod.inside(() -> {
+                    var opened = new DatagramSocket(local);
+                    opened.setSendBufferSize(SEND_BUFFER_BYTES);
+                    return opened;
+                });
         Thread.ofPlatform().daemon().start(this::receive);
         Thread.ofPlatform().daemon().start(this::transmit);
     }
