@@ -79,10 +79,12 @@ mapfile -t end_to_end_cases < <(jq -r '.[].SpecReports[] | select(.LeafNodeType 
   | .ContainerHierarchyTexts + [.LeafNodeText] | join(" ") | sub(".*NetworkPolicy between "; "")' "$output/cases.json" | sort)
 [ ${#end_to_end_cases[@]} = 48 ] || fail "expected 48 end-to-end cases, but found ${#end_to_end_cases[@]}"
 
-step "running the tests"
-run_conformance_cases &
-run_end_to_end_cases &
-wait
+# The suites must not overlap. An end-to-end case starts dozens of commands in pods at once, which delays the probes of the
+# conformance suite beyond their fixed limit of 10 s.
+step "running the conformance tests"
+run_conformance_cases
+step "running the end-to-end tests"
+run_end_to_end_cases
 for each in CNP{Admin,Baseline}TierEgressNodePeers; do record "not run" "$each (experimental; Selvedge does not support node peers)"; done
 
 step "results of ${#end_to_end_cases[@]} end-to-end cases, and of 24 standard and 6 experimental conformance cases:"
