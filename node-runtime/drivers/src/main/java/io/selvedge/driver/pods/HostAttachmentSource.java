@@ -387,8 +387,10 @@ public final class HostAttachmentSource implements AttachmentSource {
     }
 
     private void announce(String namespace, String device, String mac) {
+        // Runtimes report paths in /var/run, which is not a link to /run in the agent's container.
+        var path = namespace.replaceFirst("^/var/run/", "/run/");
         try {
-            host.run("", "nsenter", "--net=" + namespace, "sh", "-c", ANNOUNCE, device, mac);
+            host.run("", "nsenter", "--net=" + path, "sh", "-c", ANNOUNCE, device, mac);
         } catch (IOException deleted) {
             LOG.atDebug().setCause(deleted).log("failed to announce the pod in {}", namespace);
         }
