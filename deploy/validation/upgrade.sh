@@ -5,6 +5,7 @@
 name=upgrade && . "$(dirname "$0")/common.sh"
 previous="$(build_of "$(<deploy/former-release)")" edges=(edge1 edge2 edge3 edge4)
 tunnels() { for each in cloud1 "${edges[@]}"; do status "$each" | jq -c '.tunnels[] | [.peer, .ikeIds, .childIds]'; done; }
+enforcing() { for each in "$@"; do [ "$(status "$each" | jq -r .networkPolicy.state)" = enforcing ] || return; done; }
 
 switch_build() { # BUILD NODE...
   for node in "${@:2}"; do
@@ -33,6 +34,8 @@ for order in "edge1 edge3,edge2 edge4,cloud1" "cloud1,edge2 edge4,edge1 edge3"; 
   IFS=, read -ra groups <<<"$order"
   for build in "$PWD" "$previous"; do
     for group in "${groups[@]}"; do switch_build "$build" $group; change; done
+    # The pings must also survive the activation of the port filter, which starts a few seconds after the upgrade.
+    [ "$build" = "$previous" ] || await enforcing cloud1 "${edges[@]}"
   done
 done
 assert_no_ping_lost

@@ -185,10 +185,16 @@ class OperationsIT {
                     "edge1",
                     "ip route add default via 192.168.50.1 table 99; ip rule add priority 209 to 10.244.4.99 table 99");
             runIgnoringFailure("edge1-a", "ping -c1 -W1 10.244.4.99");
-            runIgnoringFailure(
-                    "edge1-b",
+            var spoof =
                     "ip address add 10.244.3.99/32 dev eth0; ping -c1 -W1 -I 10.244.3.99 "
-                            + fabric.lab().podAddress("cloud1-a"));
+                            + fabric.lab().podAddress("cloud1-a");
+            // The port filter drops the packet of a pod. It does not check the probe pod, so that
+            // pod's packet reaches the firewall. The alert must fire for each of the two counters.
+            runIgnoringFailure("edge4-a", spoof);
+            runIgnoringFailure(
+                    "edge1",
+                    "nsenter --net=/run/netns/%s-probe sh -c '%s'"
+                            .formatted(fabric.lab().netns("edge1").name(), spoof));
             runIgnoringFailure(
                     "edge4",
                     "timeout 2 socat -b64 -u /dev/zero UDP-SENDTO:%s:7946,bind=%s"
@@ -203,6 +209,7 @@ class OperationsIT {
                                     "SelvedgeCloudUnreachable edge3",
                                     "SelvedgeClearTextStopped edge1",
                                     "SelvedgeSpoofing edge1",
+                                    "SelvedgeSpoofing edge4",
                                     "SelvedgeFlood cloud1"));
             var fired = new HashSet<String>();
             awaitFired(prometheus, fired, expected);

@@ -102,6 +102,12 @@ class KubernetesIntentSourceIT extends IntentSourceContract {
     static void deploy() throws IOException {
         Awaitility.setDefaultTimeout(Duration.ofMinutes(1));
         ChartDeployer.apply(KUBERNETES.get());
+        try {
+            // The source reports the deletion of a namespace that an earlier test class has used.
+            kubectl("wait", "--for=delete", "namespace/shop", "--timeout=30s");
+        } catch (IOException _) {
+            // A namespace that remains causes no update.
+        }
     }
 
     @AfterAll
