@@ -224,7 +224,7 @@ class NetworkPolicyIT {
     void stopsForbiddenConnectionsInBothDirectionsAndLeavesOthers() {
         apply(WEB_TO_DB);
         expect("web2>db", "job2>db");
-        lab().podManager().label("job2", Map.of("app", "web"));
+        lab().podEditor().label("job2", Map.of("app", "web"));
         try (var server = new UdpStreamer(lab().netns("db"), PORT);
                 var client = new UdpStreamer(lab().netns("job2"), PORT);
                 var other = ping("web2", "db")) {
@@ -233,7 +233,7 @@ class NetworkPolicyIT {
             server.send("reply", at("job2"));
             awaitIncrease(() -> client.received("reply"));
 
-            lab().podManager().label("job2", Map.of("app", "job"));
+            lab().podEditor().label("job2", Map.of("app", "job"));
 
             expect("web2>db", "job2>db");
             assertConstant(() -> server.received("request") + client.received("reply"));
@@ -246,7 +246,7 @@ class NetworkPolicyIT {
     void isolatesFirstPacketOfPodThatReusesAnAllowedAddress() {
         apply(WEB_TO_DB);
         expect("web1>db", "job1>db");
-        lab().podManager()
+        lab().podEditor()
                 .add(new LabTopology.Pod("old", "edge1", "shop", Map.of("app", "web"), List.of()));
         fabric.reload();
         var reused = lab().podAddresses("old");
@@ -259,7 +259,7 @@ class NetworkPolicyIT {
                 awaitIncrease(() -> client.received("reply"));
             }
             successor.send("forbidden", at("db"));
-            lab().podManager().remove("old");
+            lab().podEditor().remove("old");
             fabric.reload();
 
             lab().faultInjector().reattach("job1", true, () -> reserve(reused, "shop/job1"));

@@ -187,8 +187,8 @@ public final class Lab {
     }
 
     /** Returns the operations that add, label and remove pods, and that inform the authority. */
-    public LabPodManager podManager() {
-        return new LabPodManager(paths, this);
+    public LabPodEditor podEditor() {
+        return new LabPodEditor(paths, this);
     }
 
     /** Replaces the lab's topology file, and returns the lab with that topology. */

@@ -278,6 +278,9 @@ final class LabManifestParser {
         if (name.equals(LabTopology.WAN) || name.startsWith("box-")) {
             return "'%s' is reserved for the lab's routers".formatted(name);
         }
+        if (nodes.stream().anyMatch(node -> name.equals(node.name() + "-probe"))) {
+            return "'%s' is reserved for the probe pod of a node".formatted(name);
+        }
         boolean taken =
                 nodes.stream().anyMatch(node -> node.name().equals(name))
                         || pods.stream().anyMatch(pod -> pod.name().equals(name));

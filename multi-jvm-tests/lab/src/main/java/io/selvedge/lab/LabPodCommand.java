@@ -17,7 +17,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParentCommand;
 
-/** Implements {@code selvedge lab pod}, which changes pods through {@link LabPodManager}. */
+/** Implements {@code selvedge lab pod}, which changes pods through {@link LabPodEditor}. */
 @Command(
         name = "pod",
         description = "Add, label and remove the pods of the running lab.",
@@ -68,7 +68,7 @@ final class LabPodCommand extends CommandGroup {
                         ports == null
                                 ? List.of()
                                 : ports.stream().map(LabPodCommand::parsePort).toList());
-        var lab = parent.lab().podManager().add(pod);
+        var lab = parent.lab().podEditor().add(pod);
         return parent.printSummary(
                 "started pod %s on %s with address %s"
                         .formatted(pod.id(), node, lab.podAddress(name)),
@@ -93,13 +93,13 @@ final class LabPodCommand extends CommandGroup {
         var lab = parent.lab();
         var pod = lab.topology().pod(name);
         var labels = changeLabels(pod.labels(), changes);
-        lab.podManager().label(name, labels);
+        lab.podEditor().label(name, labels);
         return parent.printSummary("pod %s now has the labels %s".formatted(pod.id(), labels));
     }
 
     @Command(description = "Stop and delete a pod.", footer = "  selvedge lab pod remove web")
     int remove(@Parameters(paramLabel = "POD", description = "Name of the pod.") String name) {
-        parent.lab().podManager().remove(name);
+        parent.lab().podEditor().remove(name);
         return parent.printSummary("removed pod " + name);
     }
 

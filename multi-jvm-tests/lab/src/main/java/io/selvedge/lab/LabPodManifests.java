@@ -9,6 +9,7 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -70,7 +71,11 @@ record LabPodManifests(LabPaths paths) {
         ProcessRunner.run(lab.kubectl(List.of("create", "namespace", pod.namespace())), "");
         ProcessRunner.run(
                 lab.kubectl(List.of("create", "serviceaccount", "default", namespace)), "");
-        var apply = List.of("apply", "-f", "-", "-o", "jsonpath={.metadata.uid}");
+        var apply = new ArrayList<>(List.of("apply", "-f", "-", "-o", "jsonpath={.metadata.uid}"));
+        if (Files.exists(paths.podUid(pod.name()))) {
+            // The node of a Pod is immutable, so a pod that has moved must be replaced.
+            apply.addAll(List.of("--force", "--grace-period=0"));
+        }
         var uid = ProcessRunner.runOrThrow(lab.kubectl(apply), manifest(pod, "", "{}"));
         write(paths.podUid(pod.name()), uid.strip());
     }

@@ -42,8 +42,8 @@ record NetworkPolicyStep() implements DemoStep {
         }
         var pair = pairs.getFirst();
         var other = PingStream.firstPod(context.lab(), pair.a());
-        var lab = context.lab().podManager().add(pod(SERVER, pair.b()));
-        lab = lab.podManager().add(pod(CLIENT, pair.a()));
+        var lab = context.lab().podEditor().add(pod(SERVER, pair.b()));
+        lab = lab.podEditor().add(pod(CLIENT, pair.a()));
         var address = lab.podAddress(SERVER);
         var allowed = new ServiceConnectionTester(lab.netns(CLIENT), address, 8080);
         var denied = new ServiceConnectionTester(lab.netns(other), address, 8080);
@@ -62,7 +62,7 @@ record NetworkPolicyStep() implements DemoStep {
             }
         } finally {
             lab.deleteManifest(FILE, POLICY);
-            lab.podManager().remove(CLIENT).podManager().remove(SERVER);
+            lab.podEditor().remove(CLIENT).podEditor().remove(SERVER);
         }
         return "%s on %s accepts %s from %s, and no longer accepts %s from the same node"
                 .formatted(SERVER, pair.b(), CLIENT, pair.a(), other);

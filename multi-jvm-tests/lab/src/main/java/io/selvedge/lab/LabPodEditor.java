@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
  * updates the API server or the manifests. It does not wait for the nodes to receive the change.
  * Each method returns the lab with its updated topology.
  */
-public final class LabPodManager {
+public final class LabPodEditor {
     private static final String LABEL_WORD = "[A-Za-z0-9]([\\w.-]{0,61}[A-Za-z0-9])?";
     private static final Pattern LABEL =
             Pattern.compile("([a-z0-9.-]{1,253}/)?" + LABEL_WORD + "=(" + LABEL_WORD + ")?");
@@ -20,7 +20,7 @@ public final class LabPodManager {
     private final LabPods pods;
     private final LabPodManifests manifests;
 
-    LabPodManager(LabPaths paths, Lab lab) {
+    LabPodEditor(LabPaths paths, Lab lab) {
         if (LabKubelets.isEnabled(paths)) {
             throw new LabException(
                     ExitCode.USAGE,
@@ -53,11 +53,19 @@ public final class LabPodManager {
         return updated;
     }
 
-    /** Replaces the labels of a pod, and reports its current addresses. */
+    /**
+     * Replaces the labels of a pod, and reports its current addresses. If the API server assigns a
+     * new UID, the pod is attached again, because its node identifies it by that UID.
+     */
     public Lab label(String name, Map<String, String> labels) {
         requireValid(labels);
         var pod = lab.topology().pod(name).withLabels(labels);
+        var uid = manifests.uid(pod);
         manifests.declare(lab, pod);
+        if (!uid.equals(manifests.uid(pod))) {
+            pods.detach(pod);
+            pods.attach(pod);
+        }
         manifests.reportAddresses(lab, pod);
         return lab.save(lab.topology().withPod(pod));
     }
