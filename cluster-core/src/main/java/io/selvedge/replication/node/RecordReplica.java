@@ -6,19 +6,15 @@ import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.PodAddresses;
 import io.selvedge.model.RecordPublicKey;
-import io.selvedge.model.RecordSlot;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
-import io.selvedge.ratelimit.BoundedCache;
 import io.selvedge.ratelimit.RecordQuota;
-import io.selvedge.replication.gossip.ClusterSetQuotas;
 import io.selvedge.replication.gossip.Gossip;
 import io.selvedge.replication.gossip.GossipRateLimitTier;
 import io.selvedge.replication.gossip.GossipSettings;
 import io.selvedge.replication.gossip.RejectionReason;
-import io.selvedge.replication.gossip.SignedDatagram;
 import io.selvedge.replication.index.RecordSet;
 import io.selvedge.replication.policy.PolicyReader;
 import io.selvedge.replication.record.DecodedRecord;
@@ -26,20 +22,14 @@ import io.selvedge.replication.record.Sha256;
 import io.selvedge.replication.record.SignatureVerifier;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.Signer;
-import io.selvedge.replication.service.ExportReader;
 import io.selvedge.replication.service.ServiceReader;
-import io.selvedge.replication.trust.ClusterSetRules;
 import io.selvedge.replication.trust.View;
 import io.selvedge.wire.GossipMessage;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Collections;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -61,17 +51,9 @@ public final class RecordReplica {
     /** The interval between a node's LAN announcements, in ticks. */
     static final int ANNOUNCE_TICKS = 20;
 
-    /**
-     * The maximum number of new or invalid LAN announcements processed per tick. Known records need
-     * no signature check and are not counted, so replaying old announcements cannot block LAN
-     * discovery.
-     */
-    static final int MAX_ANNOUNCEMENTS_PER_TICK = 64;
-
-    private static final int SIGNED_CACHE_SIZE = 64;
-
     private final Identity self;
     private final SignatureVerifier verifier;
+    private final ReplicaEffectQueue effects;
     private final Gossip gossip;
     private final DatagramAuthenticator gate;
     private final LocalRecordPublisher own;
@@ -79,41 +61,20 @@ public final class RecordReplica {
     private final SigningKeyCloneDetector duplicateKeyGuard = new SigningKeyCloneDetector();
     private final AuthorityHandover handover;
     private final ServiceReader services = new ServiceReader();
-    private final ExportReader exports = new ExportReader();
-    private final GossipSettings settings;
-    private final ClusterSetGate clusterSetGate;
-    private final ExportPublisher ownExports;
+    private final LanAnnouncementFilter announcements;
+    private final ClusterSetReplicator clusterSet;
     private final PolicyReader policies;
     private final PodAddressPublisher podAddresses;
 
-    /**
-     * The records of a cluster set that came from a trusted source, but whose chain of trust has
-     * not arrived yet. A join provides them before the authority has published the membership.
-     */
-    private final Map<RecordSlot, SignedRecord> awaitingTrust = new TreeMap<>();
-
-    private final RejectionCounts rejections = new RejectionCounts();
     private final TreeSet<Subject> reachable = new TreeSet<>();
     private final TreeSet<Scope> changed = new TreeSet<>();
-    private final List<ReplicaEffect> effects = new ArrayList<>();
-    private final BoundedCache<GossipMessage, Bytes> signed = new BoundedCache<>(SIGNED_CACHE_SIZE);
-
-    /**
-     * The datagrams signed for the current input, cached because a cloud node pushes the same
-     * message to hundreds of peers.
-     */
-    private final Map<GossipMessage, Bytes> signedThisInput = new HashMap<>();
 
     private Gossip.NeighboursChanged neighbours =
             new Gossip.NeighboursChanged("", GossipRateLimitTier.EDGE, new TreeMap<>());
     private View view;
-    private @Nullable ClusterSetRules appliedRules;
-    private @Nullable ClusterGossip clusterGossip;
-    private Set<IpAddress> remoteConnectors = Set.of();
     private List<IpAddress> underlay = List.of();
     private boolean ownRecordsDirty = true;
     private long ticks;
-    private int announcementsThisTick;
     private boolean fromTrustedSource;
 
     /**
@@ -138,6 +99,7 @@ public final class RecordReplica {
             GossipSettings settings) {
         this.self = self;
         this.verifier = verifier;
+        this.effects = new ReplicaEffectQueue(self.signer());
         this.gate = new DatagramAuthenticator(self.subject(), verifier, settings);
         this.gossip =
                 new Gossip(Set.of(self.signer().key()), stored, this::hasValidSignature, settings);
@@ -150,21 +112,16 @@ public final class RecordReplica {
                                 upTo -> effects.add(new ReplicaEffect.ReserveVersions(upTo))));
         this.localRecords = new LocalRecordSource(own, self.subject());
         this.handover = new AuthorityHandover(self.subject(), self.root());
-        this.settings = settings;
         Consumer<String> onMalformed =
-                problem -> reject(self.subject().toString(), RejectionReason.MALFORMED, problem);
+                problem ->
+                        effects.reject(
+                                self.subject().toString(), RejectionReason.MALFORMED, problem);
         this.policies = new PolicyReader(self.subject().cluster(), onMalformed);
         this.podAddresses = new PodAddressPublisher(own, self, onMalformed);
-        this.clusterSetGate = new ClusterSetGate(stored, settings);
-        this.ownExports =
-                new ExportPublisher(
-                        own,
-                        self.signer().key(),
-                        problem ->
-                                reject(
-                                        self.subject().toString(),
-                                        RejectionReason.NOT_GRANTED,
-                                        problem));
+        this.announcements = new LanAnnouncementFilter(self.subject(), this::isNew, effects);
+        this.clusterSet =
+                new ClusterSetReplicator(
+                        self, stored, own, new ClusterSetAdapter(), effects, verifier, settings);
         this.view =
                 View.of(
                         stored.scopes().stream()
@@ -185,8 +142,7 @@ public final class RecordReplica {
      * {@value ClusterGossip#LEAVE_TICKS} ticks in order to announce that.
      */
     public View viewForPlanning() {
-        var leaving = clusterGossip == null ? null : clusterGossip.leaving();
-        return leaving == null ? view : view.withClusterSet(leaving);
+        return clusterSet.viewForPlanning();
     }
 
     /** Returns the stored records. The caller must not modify them. */
@@ -204,12 +160,12 @@ public final class RecordReplica {
      * omitted.
      */
     public SortedMap<RejectionReason, Long> rejections() {
-        return rejections.all();
+        return effects.rejections();
     }
 
     /** Returns the part of {@link #rejections} that remote connectors caused, by their cluster. */
     public SortedMap<String, SortedMap<RejectionReason, Long>> clusterRejections() {
-        return clusterGossip == null ? Collections.emptySortedMap() : clusterGossip.rejections();
+        return clusterSet.rejections();
     }
 
     /** Returns whether a message from the neighbour arrived within the given duration. */
@@ -223,9 +179,7 @@ public final class RecordReplica {
      */
     public void evictBodies() {
         gossip.records().evictBodies();
-        if (clusterGossip != null) {
-            clusterGossip.evictBodies();
-        }
+        clusterSet.evictBodies();
     }
 
     /**
@@ -249,7 +203,7 @@ public final class RecordReplica {
                 random);
         publish(enrollment, now, random);
         updateView(now, random);
-        return drainEffects();
+        return effects.drain();
     }
 
     /** Processes one input and returns the effects that the caller must execute in order. */
@@ -259,7 +213,7 @@ public final class RecordReplica {
             case ReplicaInput.Datagram(var from, var bytes) -> receive(from, bytes, now, random);
             case ReplicaInput.DirectPathLeft(var peer) -> send(peer, new GossipMessage.Detour());
             case ReplicaInput.QueueOverflowed(var datagrams) ->
-                    rejections.add(RejectionReason.QUEUE_FULL, datagrams);
+                    effects.countRejections(RejectionReason.QUEUE_FULL, datagrams);
             case ReplicaInput.AnnouncementReceived(var announcement) ->
                     receiveAnnouncement(announcement, now, random);
             case ReplicaInput.ReachablePeersChanged(var peers) -> {
@@ -277,21 +231,12 @@ public final class RecordReplica {
                 writeOwn(now, random);
             }
             case ReplicaInput.Published(var records) -> publish(records, now, random);
-            case ReplicaInput.ExportsChanged(var parts) -> {
-                ownExports.set(parts);
-                writeExports(now, random);
-            }
-            case ReplicaInput.RemoteConnectorsChanged(var addresses) -> {
-                remoteConnectors = addresses;
-                if (clusterGossip != null) {
-                    clusterGossip.setReachable(addresses, now, random);
-                }
-            }
-            case ReplicaInput.RemoteDatagram(var from, var bytes) -> {
-                if (clusterGossip != null) {
-                    clusterGossip.receive(from, bytes, now, random);
-                }
-            }
+            case ReplicaInput.ExportsChanged(var parts) ->
+                    clusterSet.setExports(parts, now, random);
+            case ReplicaInput.RemoteConnectorsChanged(var addresses) ->
+                    clusterSet.setRemoteConnectors(addresses, now, random);
+            case ReplicaInput.RemoteDatagram(var from, var bytes) ->
+                    clusterSet.receive(from, bytes, now, random);
             case ReplicaInput.LocalRecordChanged(PodAddresses addresses) -> {
                 podAddresses.set(addresses);
                 writePodAddresses(now, random);
@@ -306,17 +251,13 @@ public final class RecordReplica {
             updateView(now, random);
         }
         readPolicies();
-        deleteGarbage(clusterSetGate.sweepExports(view), now, random);
-        var exported = exports.read(records(), view.clusterSet());
-        if (exported != null) {
-            effects.add(new ReplicaEffect.ExportsUpdated(exported));
-        }
+        clusterSet.readExports(now, random);
         // Services are not read in start(), because that would delay tunnel setup.
         var served = services.read(records(), view.trust());
         if (served != null) {
             effects.add(new ReplicaEffect.ServicesUpdated(served));
         }
-        return drainEffects();
+        return effects.drain();
     }
 
     /**
@@ -334,54 +275,28 @@ public final class RecordReplica {
                 now,
                 random);
         fromTrustedSource = false;
-        for (var record : records) {
-            // The source passes on the records of other clusters, which could be forged.
-            if (record.scope().spansClusters()
-                    && isNew(record)
-                    && !Objects.equals(record, awaitingTrust.get(record.slot()))) {
-                if (hasValidSignature(record)) {
-                    awaitingTrust.merge(
-                            record.slot(),
-                            record,
-                            (one, other) ->
-                                    one.version().compareTo(other.version()) > 0 ? one : other);
-                } else {
-                    reject(
-                            self.subject().toString(),
-                            RejectionReason.BAD_SIGNATURE,
-                            record.toString());
-                }
-            }
-        }
-        if (records.stream().anyMatch(record -> record.scope().spansClusters())) {
-            storeAwaitingTrust(now, random);
-        }
-    }
-
-    private void storeAwaitingTrust(Instant now, RandomGenerator random) {
-        if (!awaitingTrust.isEmpty()) {
-            gossip(new Gossip.Published(List.copyOf(awaitingTrust.values())), now, random);
-            awaitingTrust.values().removeIf(record -> !isNew(record));
-        }
+        clusterSet.addFromTrustedSource(records, now, random);
     }
 
     private void readPolicies() {
         var updated = policies.read(records(), view);
-        int beforeUpdate = effects.size();
-        if (updated != null) {
+        var unsaved = policies.drainUnsaved();
+        // Saving comes second, so that its disk write does not delay the enforcement. But if newer
+        // records have replaced a part, a crash in between would restore older policies.
+        boolean saveFirst = unsaved != null && !unsaved.added().stream().allMatch(this::isStored);
+        if (updated != null && !saveFirst) {
             effects.add(new ReplicaEffect.PoliciesUpdated(updated));
         }
-        var unsaved = policies.drainUnsaved();
         if (unsaved != null) {
-            // Saving comes second, so that its disk write does not delay the enforcement. But if
-            // newer records have replaced a part, a crash in between would restore older policies.
-            boolean recoverable =
-                    unsaved.added().stream()
-                            .allMatch(record -> records().records(record.slot()).contains(record));
-            effects.add(
-                    recoverable ? effects.size() : beforeUpdate,
-                    new ReplicaEffect.SavePolicySnapshot(unsaved.added(), unsaved.removed()));
+            effects.add(new ReplicaEffect.SavePolicySnapshot(unsaved.added(), unsaved.removed()));
         }
+        if (updated != null && saveFirst) {
+            effects.add(new ReplicaEffect.PoliciesUpdated(updated));
+        }
+    }
+
+    private boolean isStored(SignedRecord record) {
+        return records().records(record.slot()).contains(record);
     }
 
     private void writePodAddresses(Instant now, RandomGenerator random) {
@@ -395,104 +310,48 @@ public final class RecordReplica {
                 || view.gcRules(new Scope.OfNode(self.subject())).nodeRemoved();
     }
 
-    private void writeExports(Instant now, RandomGenerator random) {
-        if (!duplicateKeyGuard.isDuplicateDetected()) {
-            write(ownExports.changes(records(), view.clusterSet().own()), now, random);
-        }
-    }
-
-    private void tickClusterSet(Instant now, RandomGenerator random) {
-        if (clusterSetGate.tick()) {
-            gossip(new Gossip.QuotasChanged(this::quota), now, random);
-            storeAwaitingTrust(now, random);
-            if (clusterGossip != null) {
-                clusterGossip.retryRejected(now, random);
-            }
-        }
-        writeExports(now, random);
-        if (clusterGossip != null) {
-            clusterGossip.tick(now, random);
-            if (stopClusterGossipIfFinished()) {
-                effects.add(new ReplicaEffect.ViewUpdated(view));
-            }
-        }
-    }
-
-    /** Applies a changed cluster set to the store, to the quotas and to gossip between clusters. */
-    @SuppressWarnings("ReferenceEquality") // the rules are replaced when they change
-    private void updateClusterSet(Instant now, RandomGenerator random) {
-        var rules = view.clusterSetRules();
-        if (rules == appliedRules) {
-            return;
-        }
-        appliedRules = rules;
-        var quotas = new ClusterSetQuotas(rules);
-        gossip(new Gossip.ClusterSetChanged(quotas), now, random);
-        if (clusterGossip == null
-                && ClusterGossip.controlAddress(view.clusterSet(), self.signer().key()) != null) {
-            clusterGossip =
-                    new ClusterGossip(
-                            self, records(), rules, new ClusterGossipAdapter(), verifier, settings);
-            clusterGossip.setReachable(remoteConnectors, now, random);
-        }
-        if (clusterGossip != null) {
-            clusterGossip.update(rules, quotas, now, random);
-            stopClusterGossipIfFinished();
-        }
-        deleteGarbage(clusterSetGate.onClusterSetChanged(view), now, random);
-        storeAwaitingTrust(now, random);
-    }
-
-    private boolean stopClusterGossipIfFinished() {
-        if (clusterGossip == null || !clusterGossip.isFinished()) {
-            return false;
-        }
-        clusterGossip = null;
-        effects.add(new ReplicaEffect.BindControlAddress(null));
-        return true;
-    }
-
     private void deleteGarbage(List<SignedRecord> garbage, Instant now, RandomGenerator random) {
         if (!garbage.isEmpty()) {
             gossip(new Gossip.GarbageFound(garbage, this::isGarbage), now, random);
         }
     }
 
-    /** Connects gossip between clusters to this replica's store and effects. */
-    private final class ClusterGossipAdapter implements ClusterGossip.Replica {
+    /** Connects the replication of the cluster set to this replica's view and gossip. */
+    private final class ClusterSetAdapter implements ClusterSetReplicator.Replica {
+        @Override
+        public View view() {
+            return view;
+        }
+
+        @Override
+        public boolean isNew(SignedRecord record) {
+            return RecordReplica.this.isNew(record);
+        }
+
         @Override
         public boolean isGarbage(SignedRecord record) {
             return RecordReplica.this.isGarbage(record);
         }
 
         @Override
-        public void store(List<SignedRecord> records, Instant now, RandomGenerator random) {
-            gossip(new Gossip.Published(records), now, random);
-            for (var record : records) {
-                if (record.header().writer().equals(self.signer().key())) {
-                    own.raiseAbove(record.version()); // an earlier run signed it, and lost its disk
-                    ownExports.invalidate();
-                }
-            }
+        public boolean maySign() {
+            return !duplicateKeyGuard.isDuplicateDetected();
         }
 
         @Override
-        public Bytes sign(GossipMessage message) {
-            return signed(message);
+        public void gossip(Gossip.Input input, Instant now, RandomGenerator random) {
+            RecordReplica.this.gossip(input, now, random);
         }
 
         @Override
-        public void emit(ReplicaEffect effect) {
-            if (effect instanceof ReplicaEffect.Rejected(_, var cause, _)) {
-                rejections.add(cause, 1);
-            }
-            effects.add(effect);
+        public void updateQuotas(Instant now, RandomGenerator random) {
+            gossip(new Gossip.QuotasChanged(RecordReplica.this::quota), now, random);
         }
     }
 
     private void tick(Instant now, RandomGenerator random) {
         ticks++;
-        announcementsThisTick = 0;
+        announcements.tick();
         if (handover.tick(!reachable.isEmpty())) {
             gossip(new Gossip.QuotasChanged(this::quota), now, random);
         }
@@ -506,7 +365,7 @@ public final class RecordReplica {
         }
         writeOwn(now, random);
         writePodAddresses(now, random);
-        tickClusterSet(now, random);
+        clusterSet.tick(now, random);
         if (ticks % ANNOUNCE_TICKS == 1) {
             announce();
         }
@@ -515,15 +374,12 @@ public final class RecordReplica {
     private void receive(IpAddress from, Bytes bytes, Instant now, RandomGenerator random) {
         switch (gate.admit(view, from, bytes, now)) {
             case DatagramAuthenticator.Rejected(var cause, var detail) ->
-                    reject(from.toString(), cause, detail);
+                    effects.reject(from.toString(), cause, detail);
             case DatagramAuthenticator.Admitted(var node, GossipMessage.Detour _) ->
                     effects.add(new ReplicaEffect.PeerLeftDirectPath(node));
             case DatagramAuthenticator.Admitted(var node, var message) -> {
                 gossip(new Gossip.Received(node, message), now, random);
-                if (effects.stream()
-                        .anyMatch(each ->
-                                each instanceof ReplicaEffect.Rejected(_, var cause, _)
-                                        && cause == RejectionReason.RATE)) {
+                if (effects.hasRejected(RejectionReason.RATE)) {
                     gate.penalize(view, node, message, this::isNew);
                 }
             }
@@ -531,31 +387,10 @@ public final class RecordReplica {
     }
 
     private void receiveAnnouncement(Bytes announcement, Instant now, RandomGenerator random) {
-        switch (LanAnnouncementCodec.parse(announcement)) {
-            case LanAnnouncementCodec.Invalid(var detail) -> {
-                if (tryCountAnnouncement()) {
-                    reject("lan", RejectionReason.MALFORMED, detail);
-                }
-            }
-            case LanAnnouncementCodec.Parsed(var node, _) when node.equals(self.subject()) -> {}
-            case LanAnnouncementCodec.Parsed(var node, var records) -> {
-                var newRecords =
-                        records.stream().filter(this::isNew).map(SignedRecord::bytes).toList();
-                if (!newRecords.isEmpty() && tryCountAnnouncement()) {
-                    gossip(new Gossip.LanRecordsReceived(node, newRecords), now, random);
-                }
-            }
+        var received = announcements.admit(announcement);
+        if (received != null) {
+            gossip(received, now, random);
         }
-    }
-
-    private boolean tryCountAnnouncement() {
-        boolean allowed = ++announcementsThisTick <= MAX_ANNOUNCEMENTS_PER_TICK;
-        if (!allowed) {
-            rejections.add(
-                    RejectionReason.RATE,
-                    1); // emit no effect, so that a flood does not fill the log
-        }
-        return allowed;
     }
 
     private boolean isNew(SignedRecord record) {
@@ -617,34 +452,22 @@ public final class RecordReplica {
                 case Gossip.Stored(var records) -> {
                     effects.add(new ReplicaEffect.Store(records));
                     records.forEach(this::markChanged);
-                    if (input instanceof Gossip.Received
-                            && records.stream().anyMatch(this::isOwnExport)) {
-                        ownExports.invalidate();
-                    }
-                    if (clusterGossip != null) {
-                        clusterGossip.onStored(records, now, random);
-                    }
+                    clusterSet.onStored(records, input instanceof Gossip.Received, now, random);
                 }
                 case Gossip.Dropped(var records) -> {
                     effects.add(new ReplicaEffect.Delete(records));
                     records.forEach(this::markChanged);
-                    records.stream().filter(this::isOwnExport).forEach(ownExports::onDeleted);
-                    if (clusterGossip != null) {
-                        clusterGossip.onDeleted(records);
-                    }
+                    clusterSet.onDeleted(records);
                 }
                 case Gossip.CorruptionDetected(var scopes) -> {
                     // The node's own records may be among the lost records.
                     ownRecordsDirty = true;
                     podAddresses.invalidate();
-                    ownExports.invalidate();
-                    if (clusterGossip != null) {
-                        clusterGossip.onCorruption(scopes);
-                    }
+                    clusterSet.onCorruption(scopes);
                 }
                 case Gossip.Send(var to, var message) -> send(to, message);
                 case Gossip.Rejected(var from, var cause, var detail) ->
-                        reject(from.toString(), cause, detail);
+                        effects.reject(from.toString(), cause, detail);
                 case Gossip.OwnVersionConflict(_, var version) -> {
                     own.raiseAbove(version); // records signed in the meantime must not reuse a
                     // version
@@ -652,11 +475,6 @@ public final class RecordReplica {
                 }
             }
         }
-    }
-
-    private boolean isOwnExport(SignedRecord record) {
-        return record.scope() instanceof Scope.OfExports
-                && record.header().writer().equals(self.signer().key());
     }
 
     private void markChanged(SignedRecord record) {
@@ -668,37 +486,18 @@ public final class RecordReplica {
         } else if (record.scope().isServiceShard()) {
             services.markChanged(record);
         } else if (record.scope() instanceof Scope.OfExports) {
-            exports.markChanged(record);
-            clusterSetGate.markChanged(record);
+            clusterSet.markExportChanged(record);
         } else {
             changed.add(record.scope());
         }
     }
 
-    private void reject(String from, RejectionReason cause, String detail) {
-        rejections.add(cause, 1);
-        effects.add(new ReplicaEffect.Rejected(from, cause, detail));
-    }
-
     private void send(Subject to, GossipMessage message) {
         var grant = view.grant(to);
         if (grant != null) {
-            effects.add(new ReplicaEffect.Send(grant.payload().fabricAddress(), signed(message)));
+            var datagram = effects.sign(message);
+            effects.add(new ReplicaEffect.Send(grant.payload().fabricAddress(), datagram));
         }
-    }
-
-    /**
-     * Returns the signed datagram for a message, cached if possible. An idle node repeats the same
-     * messages, and signing takes about 1 ms on an edge.
-     */
-    private Bytes signed(GossipMessage message) {
-        return switch (message) {
-            case GossipMessage.Summary _, GossipMessage.Agreed _, GossipMessage.Detour _ ->
-                    signed.get(message, body -> SignedDatagram.sign(self.signer(), body));
-            default ->
-                    signedThisInput.computeIfAbsent(
-                            message, body -> SignedDatagram.sign(self.signer(), body));
-        };
     }
 
     private void announce() {
@@ -718,7 +517,7 @@ public final class RecordReplica {
      * deletes garbage records.
      */
     private void updateView(Instant now, RandomGenerator random) {
-        updateClusterSet(now, random); // the view that was restored from disk
+        clusterSet.update(now, random); // the view that was restored from disk
         while (!changed.isEmpty()) {
             var before = view;
             var stored = new TreeMap<Scope, List<DecodedRecord>>();
@@ -731,7 +530,7 @@ public final class RecordReplica {
                     GarbageRecordFinder.since(before, stored.keySet(), records(), view),
                     now,
                     random);
-            updateClusterSet(now, random);
+            clusterSet.update(now, random);
         }
         gossip(new Gossip.QuotasChanged(this::quota), now, random);
         gossip(new Gossip.AclsChanged(view::scopeAcl), now, random);
@@ -781,19 +580,12 @@ public final class RecordReplica {
     /** Returns whether a record is garbage or is a revocation that must be deferred. */
     private boolean isGarbage(SignedRecord record) {
         return view.isGarbage(record)
-                || (record.scope().spansClusters() && !clusterSetGate.accepts(record, view))
+                || (record.scope().spansClusters() && !clusterSet.accepts(record))
                 || (!fromTrustedSource && handover.shouldDefer(record, view, reachable));
     }
 
     private boolean hasValidSignature(SignedRecord record) {
         return verifier.verify(record);
-    }
-
-    private List<ReplicaEffect> drainEffects() {
-        var drainEffects = List.copyOf(effects);
-        effects.clear();
-        signedThisInput.clear();
-        return drainEffects;
     }
 
     /**

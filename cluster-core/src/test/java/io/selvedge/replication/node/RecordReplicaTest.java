@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.replication.node;
 
+import static io.selvedge.replication.node.LanAnnouncementFilter.MAX_ANNOUNCEMENTS_PER_TICK;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.AuthorityConstraints;
@@ -235,7 +236,7 @@ class RecordReplicaTest {
     @Test
     void rateLimitsAnnouncements() {
         long processed = 0;
-        for (int i = 0; i < 2 * RecordReplica.MAX_ANNOUNCEMENTS_PER_TICK; i++) {
+        for (int i = 0; i < 2 * MAX_ANNOUNCEMENTS_PER_TICK; i++) {
             processed +=
                     node
                             .on(
@@ -246,12 +247,12 @@ class RecordReplicaTest {
                             .filter(Rejected.class::isInstance)
                             .count();
         }
-        assertThat(processed).isEqualTo(RecordReplica.MAX_ANNOUNCEMENTS_PER_TICK);
+        assertThat(processed).isEqualTo(MAX_ANNOUNCEMENTS_PER_TICK);
         assertThat(node.rejections())
                 .containsEntry(
-                        RejectionReason.RATE, (long) RecordReplica.MAX_ANNOUNCEMENTS_PER_TICK)
+                        RejectionReason.RATE, (long) MAX_ANNOUNCEMENTS_PER_TICK)
                 .containsEntry(
-                        RejectionReason.MALFORMED, (long) RecordReplica.MAX_ANNOUNCEMENTS_PER_TICK);
+                        RejectionReason.MALFORMED, (long) MAX_ANNOUNCEMENTS_PER_TICK);
         tick(1);
         assertThat(
                         node.on(
@@ -266,7 +267,7 @@ class RecordReplicaTest {
         receiveAnnouncement(endpointOfTwo(TestKeys.signer(2), 1_000));
         tick(1);
         for (int captured = 1;
-                captured <= 2 * RecordReplica.MAX_ANNOUNCEMENTS_PER_TICK;
+                captured <= 2 * MAX_ANNOUNCEMENTS_PER_TICK;
                 captured++) {
             receiveAnnouncement(endpointOfTwo(TestKeys.signer(2), captured));
         }

@@ -1,0 +1,325 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.replication.node;
+
+import io.selvedge.model.Bytes;
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.RecordSlot;
+import io.selvedge.model.Scope;
+import io.selvedge.model.ServiceSpec;
+import io.selvedge.replication.gossip.ClusterSetQuotas;
+import io.selvedge.replication.gossip.Gossip;
+import io.selvedge.replication.gossip.GossipSettings;
+import io.selvedge.replication.gossip.RejectionReason;
+import io.selvedge.replication.index.RecordSet;
+import io.selvedge.replication.record.SignatureVerifier;
+import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.service.ExportReader;
+import io.selvedge.replication.trust.ClusterSetRules;
+import io.selvedge.replication.trust.View;
+import io.selvedge.wire.GossipMessage;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Performs the part of a {@link RecordReplica}'s work that concerns a cluster set. It applies the
+ * cluster set's rules to the store, publishes and reads exported Services, and runs the gossip with
+ * other clusters on a connector. Not thread-safe.
+ */
+final class ClusterSetReplicator {
+    private final RecordReplica.Identity self;
+    private final RecordSet stored;
+    private final LocalRecordPublisher own;
+    private final Replica replica;
+    private final ReplicaEffectQueue effects;
+    private final SignatureVerifier verifier;
+    private final GossipSettings settings;
+    private final ClusterSetGate gate;
+    private final ExportPublisher ownExports;
+    private final ExportReader exports = new ExportReader();
+
+    /**
+     * The records of a cluster set that came from a trusted source, but whose chain of trust has
+     * not arrived yet. A join provides them before the authority has published the membership.
+     */
+    private final Map<RecordSlot, SignedRecord> awaitingTrust = new TreeMap<>();
+
+    private @Nullable ClusterSetRules appliedRules;
+    private @Nullable ClusterGossip clusterGossip;
+    private Set<IpAddress> remoteConnectors = Set.of();
+
+    /** The access to the view and to the gossip within this cluster. */
+    interface Replica {
+        View view();
+
+        /** Returns whether storing a record would change the store. */
+        boolean isNew(SignedRecord record);
+
+        /** Returns whether a verified record must not be stored. */
+        boolean isGarbage(SignedRecord record);
+
+        /** Returns false while another node signs records with this node's key. */
+        boolean maySign();
+
+        /** Passes an input to the gossip within this cluster, and processes its effects. */
+        void gossip(Gossip.Input input, Instant now, RandomGenerator random);
+
+        /** Reapplies the quotas, which makes gossip fetch previously rejected records again. */
+        void updateQuotas(Instant now, RandomGenerator random);
+    }
+
+    ClusterSetReplicator(
+            RecordReplica.Identity self,
+            RecordSet stored,
+            LocalRecordPublisher own,
+            Replica replica,
+            ReplicaEffectQueue effects,
+            SignatureVerifier verifier,
+            GossipSettings settings) {
+        this.self = self;
+        this.stored = stored;
+        this.own = own;
+        this.replica = replica;
+        this.effects = effects;
+        this.verifier = verifier;
+        this.settings = settings;
+        this.gate = new ClusterSetGate(stored, settings);
+        this.ownExports =
+                new ExportPublisher(
+                        own,
+                        self.signer().key(),
+                        problem ->
+                                effects.reject(
+                                        self.subject().toString(),
+                                        RejectionReason.NOT_GRANTED,
+                                        problem));
+    }
+
+    /** Returns the view with the cluster set that this connector is leaving, if there is one. */
+    View viewForPlanning() {
+        var leaving = clusterGossip == null ? null : clusterGossip.leaving();
+        return leaving == null ? replica.view() : replica.view().withClusterSet(leaving);
+    }
+
+    /** Returns the rejections that remote connectors caused, by their cluster. */
+    SortedMap<String, SortedMap<RejectionReason, Long>> rejections() {
+        return clusterGossip == null ? Collections.emptySortedMap() : clusterGossip.rejections();
+    }
+
+    /** Returns whether a record in a scope that spans clusters may be stored. */
+    boolean accepts(SignedRecord record) {
+        return gate.accepts(record, replica.view());
+    }
+
+    void evictBodies() {
+        if (clusterGossip != null) {
+            clusterGossip.evictBodies();
+        }
+    }
+
+    void setExports(Map<String, ServiceSpec> parts, Instant now, RandomGenerator random) {
+        ownExports.set(parts);
+        writeExports(now, random);
+    }
+
+    void setRemoteConnectors(Set<IpAddress> addresses, Instant now, RandomGenerator random) {
+        remoteConnectors = addresses;
+        if (clusterGossip != null) {
+            clusterGossip.setReachable(addresses, now, random);
+        }
+    }
+
+    /** Processes a datagram from a remote connector. */
+    void receive(IpAddress from, Bytes datagram, Instant now, RandomGenerator random) {
+        if (clusterGossip != null) {
+            clusterGossip.receive(from, datagram, now, random);
+        }
+    }
+
+    /** Deletes the obsolete exports, and reports the remaining exports if they have changed. */
+    void readExports(Instant now, RandomGenerator random) {
+        deleteGarbage(gate.sweepExports(replica.view()), now, random);
+        var exported = exports.read(stored, replica.view().clusterSet());
+        if (exported != null) {
+            effects.add(new ReplicaEffect.ExportsUpdated(exported));
+        }
+    }
+
+    void markExportChanged(SignedRecord record) {
+        exports.markChanged(record);
+        gate.markChanged(record);
+    }
+
+    /**
+     * Processes the records that the gossip within this cluster has stored.
+     *
+     * @param received whether the records came from a neighbour
+     */
+    void onStored(
+            List<SignedRecord> records, boolean received, Instant now, RandomGenerator random) {
+        if (received && records.stream().anyMatch(this::isOwnExport)) {
+            ownExports.invalidate();
+        }
+        if (clusterGossip != null) {
+            clusterGossip.onStored(records, now, random);
+        }
+    }
+
+    void onDeleted(List<SignedRecord> records) {
+        records.stream().filter(this::isOwnExport).forEach(ownExports::onDeleted);
+        if (clusterGossip != null) {
+            clusterGossip.onDeleted(records);
+        }
+    }
+
+    void onCorruption(Set<Scope> scopes) {
+        ownExports.invalidate();
+        if (clusterGossip != null) {
+            clusterGossip.onCorruption(scopes);
+        }
+    }
+
+    /** Stores the records that span clusters, each as soon as its chain of trust has arrived. */
+    void addFromTrustedSource(
+            Collection<SignedRecord> records, Instant now, RandomGenerator random) {
+        for (var record : records) {
+            // The source passes on the records of other clusters, which could be forged.
+            if (record.scope().spansClusters()
+                    && replica.isNew(record)
+                    && !Objects.equals(record, awaitingTrust.get(record.slot()))) {
+                if (verifier.verify(record)) {
+                    awaitingTrust.merge(
+                            record.slot(),
+                            record,
+                            (one, other) ->
+                                    one.version().compareTo(other.version()) > 0 ? one : other);
+                } else {
+                    effects.reject(
+                            self.subject().toString(),
+                            RejectionReason.BAD_SIGNATURE,
+                            record.toString());
+                }
+            }
+        }
+        if (records.stream().anyMatch(record -> record.scope().spansClusters())) {
+            storeAwaitingTrust(now, random);
+        }
+    }
+
+    private void storeAwaitingTrust(Instant now, RandomGenerator random) {
+        if (!awaitingTrust.isEmpty()) {
+            replica.gossip(new Gossip.Published(List.copyOf(awaitingTrust.values())), now, random);
+            awaitingTrust.values().removeIf(record -> !replica.isNew(record));
+        }
+    }
+
+    void tick(Instant now, RandomGenerator random) {
+        if (gate.tick()) {
+            replica.updateQuotas(now, random);
+            storeAwaitingTrust(now, random);
+            if (clusterGossip != null) {
+                clusterGossip.retryRejected(now, random);
+            }
+        }
+        writeExports(now, random);
+        if (clusterGossip != null) {
+            clusterGossip.tick(now, random);
+            if (stopClusterGossipIfFinished()) {
+                effects.add(new ReplicaEffect.ViewUpdated(replica.view()));
+            }
+        }
+    }
+
+    /** Applies a changed cluster set to the store, to the quotas and to gossip between clusters. */
+    @SuppressWarnings("ReferenceEquality") // the rules are replaced when they change
+    void update(Instant now, RandomGenerator random) {
+        var rules = replica.view().clusterSetRules();
+        if (rules == appliedRules) {
+            return;
+        }
+        appliedRules = rules;
+        var quotas = new ClusterSetQuotas(rules);
+        replica.gossip(new Gossip.ClusterSetChanged(quotas), now, random);
+        if (clusterGossip == null
+                && ClusterGossip.controlAddress(replica.view().clusterSet(), self.signer().key())
+                        != null) {
+            clusterGossip =
+                    new ClusterGossip(
+                            self, stored, rules, new ClusterGossipAdapter(), verifier, settings);
+            clusterGossip.setReachable(remoteConnectors, now, random);
+        }
+        if (clusterGossip != null) {
+            clusterGossip.update(rules, quotas, now, random);
+            stopClusterGossipIfFinished();
+        }
+        deleteGarbage(gate.onClusterSetChanged(replica.view()), now, random);
+        storeAwaitingTrust(now, random);
+    }
+
+    private boolean stopClusterGossipIfFinished() {
+        if (clusterGossip == null || !clusterGossip.isFinished()) {
+            return false;
+        }
+        clusterGossip = null;
+        effects.add(new ReplicaEffect.BindControlAddress(null));
+        return true;
+    }
+
+    private void writeExports(Instant now, RandomGenerator random) {
+        if (replica.maySign()) {
+            var changes = ownExports.changes(stored, replica.view().clusterSet().own());
+            if (!changes.isEmpty()) {
+                replica.gossip(new Gossip.Published(changes), now, random);
+            }
+        }
+    }
+
+    private void deleteGarbage(List<SignedRecord> garbage, Instant now, RandomGenerator random) {
+        if (!garbage.isEmpty()) {
+            replica.gossip(new Gossip.GarbageFound(garbage, replica::isGarbage), now, random);
+        }
+    }
+
+    private boolean isOwnExport(SignedRecord record) {
+        return record.scope() instanceof Scope.OfExports
+                && record.header().writer().equals(self.signer().key());
+    }
+
+    /** Connects gossip between clusters to the replica's store and effects. */
+    private final class ClusterGossipAdapter implements ClusterGossip.Replica {
+        @Override
+        public boolean isGarbage(SignedRecord record) {
+            return replica.isGarbage(record);
+        }
+
+        @Override
+        public void store(List<SignedRecord> records, Instant now, RandomGenerator random) {
+            replica.gossip(new Gossip.Published(records), now, random);
+            for (var record : records) {
+                if (record.header().writer().equals(self.signer().key())) {
+                    own.raiseAbove(record.version()); // an earlier run signed it, and lost its disk
+                    ownExports.invalidate();
+                }
+            }
+        }
+
+        @Override
+        public Bytes sign(GossipMessage message) {
+            return effects.sign(message);
+        }
+
+        @Override
+        public void emit(ReplicaEffect effect) {
+            effects.add(effect);
+        }
+    }
+}
