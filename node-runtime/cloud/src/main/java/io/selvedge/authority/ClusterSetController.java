@@ -5,7 +5,9 @@ package io.selvedge.authority;
 import io.selvedge.actors.behavior.IntentReconciler;
 import io.selvedge.authority.clusterset.ClusterSetAssembler;
 import io.selvedge.authority.clusterset.ClusterSetState;
+import io.selvedge.authority.clusterset.ClusterSetTransitions;
 import io.selvedge.authority.clusterset.JoinedHost;
+import io.selvedge.authority.clusterset.StoredClusterSetRecords;
 import io.selvedge.authority.files.ClusterSetStore;
 import io.selvedge.model.ClusterAdmission;
 import io.selvedge.model.ClusterProfile;
@@ -99,7 +101,7 @@ final class ClusterSetController {
     /**
      * Updates the store and returns the desired state for the entities.
      *
-     * @param isAbsent see {@link ClusterSetAssembler#nextState}
+     * @param isAbsent see {@link ClusterSetTransitions#nextState}
      * @param onInvalidFile receives a message for each invalid file of the store
      */
     ClusterSetAssembler.Result plan(
@@ -118,7 +120,7 @@ final class ClusterSetController {
         stored.problems().forEach(onInvalidFile);
         var recovered = recover(intent.fabric().cluster(), stored.state(), view);
         inputs =
-                ClusterSetAssembler.isStandalone(intent, recovered, view)
+                ClusterSetTransitions.isStandalone(intent, recovered, view)
                         ? List.of()
                         : inputs(view);
         if (inputs.isEmpty()) {
@@ -127,10 +129,10 @@ final class ClusterSetController {
         var state =
                 update(
                         recovered,
-                        now -> ClusterSetAssembler.nextState(intent, now, view, isAbsent));
+                        now -> ClusterSetTransitions.nextState(intent, now, view, isAbsent));
         var missing =
                 state.remoteRecords().stream()
-                        .filter(record -> !ClusterSetAssembler.isStored(record, view))
+                        .filter(record -> !StoredClusterSetRecords.isStored(record, view))
                         .toList();
         if (!missing.isEmpty()) {
             publish.accept(missing);
@@ -167,7 +169,7 @@ final class ClusterSetController {
             throws IOException, IntentReconciler.NoReplyException, InterruptedException {
         boolean restored = store.isRestored();
         boolean all = restored || !comparedWithJournal;
-        var expected = state.recovered(self, ClusterSetAssembler.ownRecords(view), false).members();
+        var expected = state.recovered(self, StoredClusterSetRecords.ownRecords(view), false).members();
         Predicate<String> mayDiffer =
                 id -> {
                     var member = state.members().get(id);
@@ -243,7 +245,7 @@ final class ClusterSetController {
                     || !cluster.admission().root().equals(member.root())
                     || (saved != null
                             && (isCurrent(cluster, saved)
-                                    || !ClusterSetAssembler.isReflected(saved, view)))) {
+                                    || !StoredClusterSetRecords.isReflected(saved, view)))) {
                 continue;
             }
             for (var profile : records.profiles(cluster)) {

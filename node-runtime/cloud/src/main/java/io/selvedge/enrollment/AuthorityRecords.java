@@ -3,8 +3,8 @@
 package io.selvedge.enrollment;
 
 import io.selvedge.authority.clusterset.ClusterRanges;
-import io.selvedge.authority.clusterset.ClusterSetAssembler;
 import io.selvedge.authority.clusterset.ClusterSetState;
+import io.selvedge.authority.clusterset.StoredClusterSetRecords;
 import io.selvedge.model.Intent;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RemoteCidrLimits;
@@ -61,7 +61,7 @@ record AuthorityRecords(List<SignedRecord> records, View view) {
 
     /** Returns a stored state with the later joins and removals that these records contain. */
     ClusterSetState update(String self, ClusterSetState stored) {
-        return stored.recovered(self, ClusterSetAssembler.ownRecords(view), false);
+        return stored.recovered(self, StoredClusterSetRecords.ownRecords(view), false);
     }
 
     /** Returns this cluster's ranges. The view must contain the fabric settings. */

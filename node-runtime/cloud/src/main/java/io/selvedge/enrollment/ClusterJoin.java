@@ -3,9 +3,9 @@
 package io.selvedge.enrollment;
 
 import io.selvedge.authority.clusterset.ClusterProfiles;
-import io.selvedge.authority.clusterset.ClusterSetAssembler;
 import io.selvedge.authority.clusterset.JoinedHost;
 import io.selvedge.authority.clusterset.JoinedMember;
+import io.selvedge.authority.clusterset.StoredClusterSetRecords;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.join.ClusterToken;
 import io.selvedge.join.JoinClient;
@@ -60,7 +60,7 @@ public record ClusterJoin(NodeEnrollment enrollment, InstantSource clock) {
                         enrollment,
                         view ->
                                 view.settings() != null
-                                        && !ClusterSetAssembler.isLeaveUnpublished(
+                                        && !StoredClusterSetRecords.isLeaveUnpublished(
                                                 token.cluster(), stored, view),
                         "this cluster's authority has %s yet; start its cloud node, then try again"
                                 .formatted(

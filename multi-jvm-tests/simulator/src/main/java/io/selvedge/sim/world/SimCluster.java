@@ -6,7 +6,9 @@ import io.selvedge.authority.clusterset.ClusterProfiles;
 import io.selvedge.authority.clusterset.ClusterRanges;
 import io.selvedge.authority.clusterset.ClusterSetAssembler;
 import io.selvedge.authority.clusterset.ClusterSetState;
+import io.selvedge.authority.clusterset.ClusterSetTransitions;
 import io.selvedge.authority.clusterset.JoinedHost;
+import io.selvedge.authority.clusterset.StoredClusterSetRecords;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.ClusterProfile;
 import io.selvedge.model.ClusterSetIntent;
@@ -225,7 +227,7 @@ public final class SimCluster {
         continueJoin(view);
         var missing =
                 state.remoteRecords().stream()
-                        .filter(record -> !ClusterSetAssembler.isStored(record, view))
+                        .filter(record -> !StoredClusterSetRecords.isStored(record, view))
                         .toList();
         if (!missing.isEmpty()) {
             authorityNode().publish(missing);
@@ -284,7 +286,7 @@ public final class SimCluster {
             return null;
         }
         var intent = with(authority.intent(), declared());
-        state = ClusterSetAssembler.nextState(intent, state, view, _ -> false);
+        state = ClusterSetTransitions.nextState(intent, state, view, _ -> false);
         var planned =
                 ClusterSetAssembler.plan(
                                 intent,
