@@ -15,13 +15,18 @@ import io.selvedge.model.Subject;
 import io.selvedge.replication.gossip.SignedDatagram;
 import io.selvedge.replication.index.RecordSet;
 import io.selvedge.testing.TestKeys;
+import io.selvedge.wire.GossipCodec;
 import io.selvedge.wire.GossipMessage;
 import io.selvedge.wire.MalformedRecord;
 import io.selvedge.wire.RecordCodec;
+import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.TreeSet;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 class SignedRecordTest {
     private static final RecordSigner SIGNER = TestKeys.signer(1);
@@ -107,12 +112,47 @@ class SignedRecordTest {
         }
     }
 
-    @Test
-    void datagramSignatureIsInvalidForRecord() throws MalformedRecord {
+    /** A node signs the content of a message with its record key, even if it is a record's body. */
+    @ParameterizedTest
+    @EnumSource(SignedEnvelope.Kind.class)
+    void messageSignatureIsInvalidForRecord(SignedEnvelope.Kind kind) throws MalformedRecord {
         var body = SIGNER.sign(EDGE1, FABRIC, VERSION, ENDPOINT).body();
-        var datagram = SignedDatagram.sign(SIGNER, new GossipMessage.Push(List.of(body)));
+        var datagram = SignedEnvelope.sign(kind, SIGNER, body);
+        var signature = GossipCodec.decodeDatagram(datagram).signature();
 
-        assertThat(RecordCodec.record(body, Bytes.of(new byte[64]))).isNotEqualTo(datagram);
+        assertThat(SignedEnvelope.parse(kind, datagram).open(verifier)).isEqualTo(body);
+        assertThat(verifies(RecordCodec.record(body, signature).toArray())).isFalse();
         assertThat(verifies(datagram.toArray())).isFalse();
+    }
+
+    /** Records have no prefix, so the bytes that a message's signature covers must not be a body. */
+    @ParameterizedTest
+    @EnumSource(SignedEnvelope.Kind.class)
+    void signedBytesOfMessageAreNotRecordBody(SignedEnvelope.Kind kind) throws MalformedRecord {
+        var body = SIGNER.sign(EDGE1, FABRIC, VERSION, ENDPOINT).body();
+        var forged = new ArrayList<Bytes>();
+        SignedEnvelope.parse(kind, SignedEnvelope.sign(kind, SIGNER, body))
+                .open((_, signed, signature) -> forged.add(RecordCodec.record(signed, signature)));
+
+        assertThat(forged).hasSize(1);
+        assertThatThrownBy(() -> SignedRecord.parse(forged.getFirst()))
+                .isInstanceOf(MalformedRecord.class);
+    }
+
+    @ParameterizedTest
+    @EnumSource(SignedEnvelope.Kind.class)
+    void messageRejectsSignaturesForOtherPurposes(SignedEnvelope.Kind kind) throws MalformedRecord {
+        var record = SIGNER.sign(EDGE1, FABRIC, VERSION, ENDPOINT);
+        var datagrams = new ArrayList<Bytes>();
+        datagrams.add(
+                GossipCodec.encode(
+                        new GossipCodec.Datagram(SIGNER.key(), record.signature(), record.body())));
+        for (var other : EnumSet.complementOf(EnumSet.of(kind))) {
+            datagrams.add(SignedEnvelope.sign(other, SIGNER, record.body()));
+        }
+
+        for (var datagram : datagrams) {
+            assertThat(SignedEnvelope.parse(kind, datagram).open(verifier)).isNull();
+        }
     }
 }
