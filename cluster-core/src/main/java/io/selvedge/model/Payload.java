@@ -252,6 +252,14 @@ public sealed interface Payload
             return isEdge() != other.isEdge() && (access.denied() || other.access.denied());
         }
 
+        /** Returns whether the pods of this node and of another node of its cluster may connect. */
+        public boolean mayReach(NodeGrant other) {
+            return name.equals(other.name)
+                    || (isEdge() && other.isEdge()
+                            ? !Collections.disjoint(communities, other.communities)
+                            : !isIsolatedFrom(other));
+        }
+
         /** Returns whether the node can host the authority. Edges and cloud agents cannot. */
         public boolean hasAuthority() {
             return roles.contains(Role.CLOUD) || (isConnector() && !roles.contains(Role.AGENT));

@@ -9,10 +9,12 @@ import io.selvedge.node.testing.JsonSchemas;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.nio.file.Path;
 import java.util.Map;
 import java.util.Objects;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import picocli.CommandLine;
@@ -79,6 +81,14 @@ class SimulateCommandTest {
         assertThat(number(results, "p99Seconds")).isLessThan(10);
     }
 
+    @Test
+    void chaosChecksNetworkPolicies(@TempDir Path directory) {
+        var report = directory.resolve("report.md");
+        assertThat(run("chaos --network-policy --seed 1 --report " + report)).as("%s%s", out, err).isZero();
+        assertThat(out.toString()).isNotBlank();
+        assertThat(report).doesNotExist();
+    }
+
     @ParameterizedTest
     @CsvSource({
         "--nodes 2, --nodes 2: must be from 3 to 20000",
@@ -88,6 +98,7 @@ class SimulateCommandTest {
         "--loss some, 'is not a valid rate; use a fraction such as 0.01 or a percentage such as 1%'",
         "--duration 1d, 'is not a valid duration; use a value such as 90s, 5m or 1h'",
         "clusters --clusters 3 --complete 4, --complete 4: must be from 0 to 3",
+        "chaos --network-policy --cluster-set, cannot be combined",
         "--duration 0, --duration PT0S: must be from 1s to 24h",
         "--partition-hours -1, --partition-hours -1.0: must be from 0 to 24"
     })

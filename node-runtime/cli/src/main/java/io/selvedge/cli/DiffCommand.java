@@ -57,7 +57,7 @@ final class DiffCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
 
-        var proposal = ProposedChange.of(manifests.location(), pathArgument.get(), delete);
+        var proposal = ProposedChange.preview(manifests.location(), pathArgument.get(), delete);
         var forecast = proposal.forecast();
         var notes =
                 proposal.notes().stream().map("! %s\n"::formatted).collect(Collectors.joining());

@@ -62,7 +62,7 @@ final class PlanCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        var proposal = ProposedChange.of(manifests.location(), path, null);
+        var proposal = ProposedChange.preview(manifests.location(), path, null);
         var forecast = proposal.forecast();
         var changesByNode = forecast.resourceChanges();
         if (node != null) {

@@ -63,12 +63,18 @@ abstract class PointInTimeQueryCommand implements Callable<Integer> {
         this.requiredField = requiredField;
     }
 
-    /**
-     * Returns the API for querying live node health, or empty if the output is JSON or describes a
-     * past time.
-     */
+    /** Returns the API for querying live node health, or empty if a past time is shown. */
     final Optional<FabricQueryClient> liveApi() {
-        return at == null && !output.isJson() ? Optional.of(authority) : Optional.empty();
+        return at == null ? Optional.of(authority) : Optional.empty();
+    }
+
+    final boolean isJson() {
+        return output.isJson();
+    }
+
+    /** Returns the JSON output for the response. */
+    Map<?, ?> document(JsonFieldReader answer) {
+        return answer.fields();
     }
 
     /** Formats the response as human-readable text in which every line ends with a newline. */
@@ -153,7 +159,7 @@ abstract class PointInTimeQueryCommand implements Callable<Integer> {
 
     ExitCode print(PrintWriter out) throws IOException {
         var answer = answer();
-        output.print(out, () -> page(answer), answer::fields);
+        output.print(out, () -> page(answer), () -> document(answer));
         return ExitCode.DONE;
     }
 }

@@ -13,6 +13,7 @@ import io.selvedge.cli.support.PolicyStatusTable;
 import io.selvedge.cli.support.TextTable;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -69,9 +70,9 @@ final class StatusCommand extends PointInTimeQueryCommand {
      */
     @Override
     ExitCode print(PrintWriter out) throws IOException {
-        firstChecks = checks(true);
+        firstChecks = checks(!(isJson() && waitOption.waits()));
         var code = super.print(out);
-        if (waitOption.reportPending(out, firstChecks.join())) {
+        if (!isJson() && waitOption.reportPending(out, firstChecks.join())) {
             out.print(
                     formatLateResults(
                             firstChecks.join().texts("pending"),
@@ -79,6 +80,24 @@ final class StatusCommand extends PointInTimeQueryCommand {
             out.flush();
         }
         return code;
+    }
+
+    /** Adds the state of the network policies to each node that has reported it. */
+    @Override
+    Map<?, ?> document(JsonFieldReader status) {
+        var checks = healthByNode(firstChecks.join());
+        var nodes = new ArrayList<Map<?, ?>>();
+        for (var node : status.objects("nodes")) {
+            var fields = new LinkedHashMap<Object, Object>(node.fields());
+            var policy = checks.getOrDefault(node.text("name"), EMPTY).object("networkPolicy");
+            if (policy != null) {
+                fields.put("networkPolicy", policy.fields());
+            }
+            nodes.add(fields);
+        }
+        var document = new LinkedHashMap<Object, Object>(status.fields());
+        document.put("nodes", nodes);
+        return document;
     }
 
     private CompletableFuture<JsonFieldReader> checks(boolean quick) {

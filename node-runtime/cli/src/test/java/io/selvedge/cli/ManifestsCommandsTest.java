@@ -12,6 +12,7 @@ import io.selvedge.intent.IntentResult;
 import io.selvedge.intent.directory.ManifestDirectory;
 import io.selvedge.intent.manifest.EffectiveIntentBuilder;
 import io.selvedge.intent.manifest.IntentHash;
+import io.selvedge.intent.manifest.ManifestReader;
 import io.selvedge.node.testing.JsonSchemas;
 import io.selvedge.socket.LineServer;
 import java.io.IOException;
@@ -28,12 +29,47 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Tests the manifest commands on the demo's manifests, with a fake cloud node that reports every
  * change as applied immediately.
  */
 class ManifestsCommandsTest {
+    private static final String SHOP =
+            """
+            apiVersion: v1
+            kind: Namespace
+            metadata: { name: shop, labels: { team: sales } }
+            """
+                    + pod("db", "db", "edge1")
+                    + pod("web1", "web", "edge1")
+                    + pod("web2", "web", "edge2")
+                    + pod("web4", "web", "edge4");
+
+    private static final String POLICY =
+            """
+            apiVersion: networking.k8s.io/v1
+            kind: NetworkPolicy
+            metadata: { name: db, namespace: shop }
+            spec:
+              podSelector: { matchLabels: { app: db } }
+              ingress: [{ from: [{ podSelector: { matchLabels: { app: web } } }], ports: [{ port: 5432 }] }]
+            """;
+
+    private static final String CLUSTER_POLICY =
+            """
+            apiVersion: policy.networking.k8s.io/v1beta1
+            kind: ClusterNetworkPolicy
+            metadata: { name: lock }
+            spec:
+              tier: Admin
+              priority: 1
+              subject: { namespaces: { matchLabels: { team: sales } } }
+              egress: [{ action: Deny, to: [{ networks: [192.0.2.0/24] }] }]
+            """;
+
     @TempDir private static Path home;
     private static DemoCloudNode demo;
 
@@ -189,6 +225,127 @@ class ManifestsCommandsTest {
                         "communities.yaml:14:13: spec.members[0]: Node edge7 does not exist; add a"
                                 + " manifest for the Node or remove member beijing.edge7\n");
         assertThat(execute("validate", "../../examples/demo")).isZero();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "networkpolicies, NetworkPolicy, shop/db, 5432, 5433",
+        "clusternetworkpolicy, ClusterNetworkPolicy, lock, 192.0.2.0, 192.0.3.0",
+        "pods, Pod, shop/web2, edge2, edge3",
+        "namespaces, Namespace, shop, sales, support"
+    })
+    void appliesGetsAndDeletesObjectsOfNetworkPolicies(
+            String typed, String kind, String name, String value, String edited) throws IOException {
+        var all = write("shop.yaml", String.join("---\n", SHOP, POLICY, CLUSTER_POLICY));
+        assertThat(run("apply", "-f", all)).as("%s", err).isZero();
+        assertThat(out.toString()).contains("groups of connections -", kind + " " + name + " created");
+        assertThat(run("get", typed)).isZero();
+        assertThat(out.toString()).containsPattern(kind + " +" + name + " +shop.yaml:\\d+ +accepted");
+        assertThat(run("get", typed, "-o", "json")).isZero();
+        assertThat(JsonSchemas.violations("get.schema.json", out.toString())).isEmpty();
+
+        assertThat(run("get", typed, name, "-o", "yaml")).isZero();
+        var mine = write("mine.yaml", out.toString().replace(value, edited));
+        assertThat(run("apply", "-f", mine)).as("%s", err).isZero();
+        assertThat(out.toString()).contains("in shop.yaml: " + kind + " " + name + " replaced\n");
+
+        assertThat(run("delete", typed + "/" + name)).as("%s", err).isZero();
+        assertThat(out.toString()).contains("in shop.yaml: " + kind + " " + name + " deleted\n");
+        assertThat(run("get", typed, name)).isEqualTo(ExitCode.NOT_FOUND.code());
+    }
+
+    @Test
+    void diffListsEquallyLabelledPodsAsOneGroup() throws IOException {
+        Files.writeString(demo.manifests().resolve("shop.yaml"), SHOP);
+        var policy = write("db.yaml", POLICY);
+
+        assertThat(run("diff", policy)).as("%s", err).isZero();
+        assertThat(out.toString())
+                .contains(
+                        """
+                        - blocked on all ports except 5432/tcp
+                            from    shop/{app=web} (3 pods)
+                            to      shop/db
+                        """);
+        assertThat(run("diff", policy, "-o", "json")).isZero();
+        assertThat(JsonSchemas.violations("diff.schema.json", out.toString())).isEmpty();
+    }
+
+    @Test
+    void diffPredictsFirstPolicyOfKubernetesCluster() throws IOException {
+        var config = kubernetes(SHOP);
+        var deployment = "apiVersion: apps/v1\nkind: Deployment\nmetadata: { name: web }\n---\n";
+
+        assertThat(execute("diff", write("app.yaml", deployment + POLICY), config)).as("%s", err).isZero();
+        assertThat(out.toString())
+                .contains("from    shop/{app=web} (3 pods)\n    to      shop/db\n", "ignores this object")
+                .endsWith("\ngroups of connections -2\n")
+                .doesNotContain("other pods", "no existing pod");
+
+        execute("diff", write("db.yaml", POLICY.replace(", namespace: shop", "")), config);
+        assertThat(out.toString()).contains("NetworkPolicy default/db applies to no existing pod");
+
+        assertThat(execute("diff", write("db.yaml", POLICY.replace("5432", "0")), config))
+                .isEqualTo(ExitCode.REFUSED.code());
+        assertThat(err.toString()).contains("db.yaml:6:");
+        assertThat(execute("apply", "-f", write("db.yaml", POLICY), config)).isEqualTo(ExitCode.USAGE.code());
+    }
+
+    @Test
+    void diffPredictsChangesToObjectsOfKubernetesCluster() throws IOException {
+        var config = kubernetes(SHOP + "---\n" + POLICY);
+
+        assertThat(execute("diff", write("db.yaml", POLICY.replace("5432", "80")), config)).isZero();
+        assertThat(out.toString()).contains("- blocked on 5432/tcp", "+ allowed on 80/tcp");
+        assertThat(execute("diff", "--delete", "networkpolicy/shop/db", config)).isZero();
+        assertThat(out.toString()).endsWith("\ngroups of connections +2\n");
+        assertThat(execute("diff", "--delete", "networkpolicy/db", config)).isEqualTo(ExitCode.NOT_FOUND.code());
+
+        var fabric = DemoCloudNode.text("fabric.yaml");
+        assertThat(execute("diff", write("fabric.yaml", fabric), config)).isZero();
+        assertThat(out.toString()).startsWith("no changes");
+        var disabled = fabric.replace("\nspec:\n", "\nspec:\n  networkPolicy: { enabled: false }\n");
+        assertThat(execute("diff", write("fabric.yaml", disabled), config)).isZero();
+        assertThat(out.toString()).endsWith("\ngroups of connections +2\n").doesNotContain("other pods");
+
+        var communities = communitiesWithoutEdge4().toString();
+        assertThat(execute("plan", "--what-if", communities, config)).isZero();
+        assertThat(out.toString()).contains("tunnels -1 ~1, filter pairs -2");
+    }
+
+    /**
+     * Stores the demo's objects and the given objects as an authority that watches Kubernetes does,
+     * and returns the option that selects the configuration of that authority.
+     */
+    private String kubernetes(String objects) throws IOException {
+        var parts = new ArrayList<>(List.of(ManifestReader.read("cluster/shop", objects)));
+        for (var file : List.of("fabric.yaml", "nodes.yaml", "communities.yaml")) {
+            parts.add(ManifestReader.read("cluster/" + file, DemoCloudNode.text(file)));
+        }
+        var _ =
+                new EffectiveIntentBuilder(directory.resolve("last-good-manifests"), _ -> List.of())
+                        .update("Kubernetes", DeclaredObjects.Snapshot.concat(parts));
+        var key = demo.directory().resolve("authority/authority.key");
+        var config =
+                Files.readString(demo.config())
+                        .replaceAll("folder = .*", "kubernetes = in-cluster")
+                        .replaceAll("state = .*", "state = \"%s\"".formatted(directory));
+        return "--config=" + write("node.conf", config + "selvedge.node.authority.key = \"%s\"\n".formatted(key));
+    }
+
+    private String write(String file, String text) throws IOException {
+        return Files.writeString(directory.resolve(file), text).toString();
+    }
+
+    private static String pod(String name, String app, String node) {
+        return """
+                ---
+                apiVersion: v1
+                kind: Pod
+                metadata: { name: %s, namespace: shop, labels: { app: %s } }
+                spec: { nodeName: %s }
+                """
+                .formatted(name, app, node);
     }
 
     /**

@@ -4,6 +4,7 @@ package io.selvedge.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.jr.ob.JSON;
 import io.selvedge.socket.LineServer;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -32,6 +33,7 @@ class PartialResultsTest {
     @TempDir private Path directory;
     private final StringWriter screen = new StringWriter();
     private final List<String> screensWhileWaiting = new CopyOnWriteArrayList<>();
+    private String checks = "\"node\":\"b\",";
     private String finalAnswer = COMPLETE_ANSWER;
     private String partialAnswer = ANSWER.formatted("\"b\"", "unknown");
 
@@ -92,6 +94,15 @@ class PartialResultsTest {
     }
 
     @Test
+    void addsNetworkPolicyOfEachNodeToJsonStatus() throws IOException {
+        checks = "\"node\":\"b\",\"networkPolicy\":{\"state\":\"enforcing\"},";
+        assertThat(run("status -o json")).isZero();
+        assertThat(JSON.std.mapFrom(screen.toString()).get("nodes"))
+                .asString()
+                .contains("name=b", "networkPolicy={state=enforcing}");
+    }
+
+    @Test
     void fallsBackToFullQueryForNodeOfOlderRelease() throws IOException {
         partialAnswer = "{\"error\":\"unknown\"}";
         assertThat(run("explain a b")).isZero();
@@ -112,6 +123,7 @@ class PartialResultsTest {
         }
         if (!line.startsWith("GET")) {
             screensWhileWaiting.add(screen.toString());
+            return finalAnswer.replace("\"node\":\"b\",", checks);
         }
         return finalAnswer;
     }

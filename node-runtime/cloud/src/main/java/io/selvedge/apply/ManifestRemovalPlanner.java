@@ -37,12 +37,18 @@ final class ManifestRemovalPlanner {
                 .orElse(null);
     }
 
-    static ManifestChange of(String target, DirectorySnapshot directory) {
-        var whole = whole(directory);
+    /** Returns the key of the object that is given as {@code KIND/NAME}, or null for other text. */
+    static @Nullable String key(String target) {
         int slash = target.indexOf('/');
         var kind = slash < 0 ? null : kind(target.substring(0, slash));
-        if (kind != null) {
-            return ofObjects(Set.of(DeclaredObject.key(kind, target.substring(slash + 1))), whole);
+        return kind == null ? null : DeclaredObject.key(kind, target.substring(slash + 1));
+    }
+
+    static ManifestChange of(String target, DirectorySnapshot directory) {
+        var whole = whole(directory);
+        var key = key(target);
+        if (key != null) {
+            return ofObjects(Set.of(key), whole);
         }
         var file = String.valueOf(Path.of(target).getFileName());
         if (!whole.files().containsKey(file) && !whole.tooLong().contains(file)) {

@@ -14,8 +14,10 @@ import io.selvedge.model.Intent;
 import io.selvedge.model.Intent.NodeIntent;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -37,6 +39,8 @@ public record ProposedChange(
     /** The maximum number of errors to print. The first errors usually explain the rest. */
     private static final int MAX_LISTED_ERRORS = 20;
 
+    private static final String KUBERNETES = "Kubernetes";
+
     /**
      * Proposes to add or to remove manifests. Exactly one of {@code put} and {@code remove} must be
      * non-null.
@@ -49,18 +53,44 @@ public record ProposedChange(
             LocalAuthorityPaths location, @Nullable Path put, @Nullable String remove)
             throws IOException {
         var before = location.manifests().snapshot();
-        if (put != null && remove == null) {
-            return of(
-                    location,
-                    before,
-                    ManifestObjectReplacer.of(ManifestInputReader.of(put, before), before));
+        requireOne(put, remove);
+        return of(
+                location,
+                before,
+                put == null
+                        ? ManifestRemovalPlanner.of(Objects.requireNonNull(remove), before)
+                        : ManifestObjectReplacer.of(ManifestInputReader.of(put, before), before));
+    }
+
+    /**
+     * Proposes a change that is only predicted and never written. If the source is Kubernetes, the
+     * change is applied to the objects that the authority last accepted from the API server.
+     */
+    public static ProposedChange preview(
+            LocalAuthorityPaths location, @Nullable Path put, @Nullable String remove)
+            throws IOException {
+        if (location.directories().cluster() == null) {
+            return of(location, put, remove);
         }
-        if (put == null && remove != null) {
-            return of(location, before, ManifestRemovalPlanner.of(remove, before));
+        requireOne(put, remove);
+        var effective = location.effectiveIntent();
+        var stored = new StoredClusterObjects(effective.accepted());
+        var change = put == null ? ManifestChange.NONE : StoredClusterObjects.input(put);
+        return new ProposedChange(
+                location,
+                ManifestInputReader.EMPTY,
+                change,
+                effective.preview(KUBERNETES, stored.with(ManifestChange.NONE)),
+                effective.preview(
+                        KUBERNETES, remove == null ? stored.with(change) : stored.without(remove)));
+    }
+
+    private static void requireOne(@Nullable Path put, @Nullable String remove) {
+        if ((put == null) == (remove == null)) {
+            throw new CommandException(
+                    ExitCode.USAGE,
+                    "specify either manifests to apply or something to delete, but not both");
         }
-        throw new CommandException(
-                ExitCode.USAGE,
-                "specify either manifests to apply or something to delete, but not both");
     }
 
     /**
@@ -109,8 +139,15 @@ public record ProposedChange(
 
     /** Returns warnings about parts of the change that are valid but may be unintended. */
     public List<String> notes() {
+        var warnings = new ArrayList<>(UnlabelledNodeWarning.warnings(nodes(current), nodes(proposed)));
+        var now = intent(current);
+        if (location.directories().cluster() != null && now != null && !now.policies().enabled()) {
+            warnings.add(
+                    "the authority does not watch Pods and network policies while enforcement is"
+                            + " disabled, so the predicted connections may be incomplete");
+        }
         return Stream.concat(
-                        UnlabelledNodeWarning.warnings(nodes(current), nodes(proposed)).stream(),
+                        warnings.stream(),
                         proposed.errors().stream()
                                 .filter(error -> error.isWarning() && change.touches(error.file()))
                                 .map(ManifestError::toString))
@@ -218,7 +255,7 @@ public record ProposedChange(
     }
 
     void write() throws IOException {
-        change.applyTo(location.directories().intent());
+        change.applyTo(location.manifests().directory());
     }
 
     void undo() throws IOException {

@@ -128,8 +128,8 @@ public record DryRunResult(
                 policies.changes(),
                 PolicyDiff.ConnectionChange::action);
         return summary.isEmpty()
-                ? "no changes to nodes, tunnels or filter pairs (firewall rules that allow"
-                        + " traffic between two CIDRs)"
+                ? "no changes to nodes, tunnels, allowed connections or filter pairs (firewall"
+                        + " rules that allow traffic between two CIDRs)"
                 : String.join(", ", summary);
     }
 

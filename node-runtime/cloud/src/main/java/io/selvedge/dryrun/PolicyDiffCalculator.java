@@ -23,7 +23,6 @@ import io.selvedge.plan.policy.PolicyPod;
 import io.selvedge.replication.trust.View;
 import java.util.ArrayList;
 import java.util.BitSet;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -99,8 +98,8 @@ final class PolicyDiffCalculator {
     private PolicyDiff compare(Intent proposed, int limit) {
         var grouper = new PolicyPeerGrouper(before, proposed, grants);
         var pods = grouper.podGroups();
-        var old = evaluators(before);
-        var current = evaluators(after);
+        var old = evaluators(before, after);
+        var current = evaluators(after, before);
         var members =
                 Stream.of(pods, grouper.undeclaredGroups(pods), grouper.addressGroups())
                         .flatMap(List::stream)
@@ -135,18 +134,14 @@ final class PolicyDiffCalculator {
         return new PolicyDiff(changes, notes(members, old, current, complete), complete);
     }
 
-    /** Returns the evaluator for the pods of each CNI plugin. The switch does not affect Calico. */
-    private static Map<Cni, PolicyEvaluator> evaluators(PolicyIntent intent) {
-        var enabled =
-                new PolicyIntent(
-                        true,
-                        intent.listsAllPods(),
-                        intent.policies(),
-                        intent.namespaces(),
-                        new TreeMap<>());
+    /**
+     * Returns the evaluator for the pods of each CNI plugin. The switch does not affect Calico, and
+     * a disabled intent lists no policies, so Calico then has the policies of the other intent.
+     */
+    private static Map<Cni, PolicyEvaluator> evaluators(PolicyIntent intent, PolicyIntent other) {
         return Map.of(
                 Cni.SELVEDGE, PolicyEvaluator.of(intent),
-                Cni.CALICO, PolicyEvaluator.of(enabled),
+                Cni.CALICO, PolicyEvaluator.of(intent.enabled() ? intent : other),
                 Cni.FLANNEL, PolicyEvaluator.of(PolicyIntent.DISABLED));
     }
 
@@ -196,12 +191,7 @@ final class PolicyDiffCalculator {
         var reachable = new BitSet();
         int index = 0;
         for (var other : grants.values()) {
-            reachable.set(
-                    index++,
-                    other.name().equals(node)
-                            || ((own.isEdge() && other.isEdge())
-                                    ? !Collections.disjoint(own.communities(), other.communities())
-                                    : !own.isIsolatedFrom(other)));
+            reachable.set(index++, own.mayReach(other));
         }
         return reachable;
     }
@@ -333,6 +323,26 @@ final class PolicyDiffCalculator {
         return decisions.getFirst().allowed() && decisions.getLast().allowed();
     }
 
+    /** Returns a note for each new or changed policy that selects no pod. */
+    private List<String> idlePolicies(List<Member> members, PolicyEvaluator evaluator) {
+        var idle = new TreeMap<>(after.policies());
+        idle.values().removeIf(policy -> policy.equals(before.policies().get(policy.id())));
+        for (var member : members) {
+            var pod = member.group().after();
+            if (pod != null && !idle.isEmpty()) {
+                for (var direction : Direction.values()) {
+                    evaluator.selecting(pod, direction).forEach(each -> idle.remove(each.id()));
+                }
+            }
+        }
+        return idle.values().stream()
+                .limit(MAX_NAMED_GROUPS)
+                .map(policy ->
+                        "%s applies to no existing pod: check its namespace and its selector"
+                                .formatted(policy.title()))
+                .toList();
+    }
+
     private List<String> notes(
             List<Member> members,
             Map<Cni, PolicyEvaluator> old,
@@ -346,6 +356,9 @@ final class PolicyDiffCalculator {
         }
         if (!after.enabled()) {
             notes.add("network policies are disabled in the Fabric, so Selvedge enforces none");
+        }
+        if (after.enabled() && after.listsAllPods()) {
+            notes.addAll(idlePolicies(members, Objects.requireNonNull(current.get(Cni.CALICO))));
         }
         for (var cni : List.of(Cni.FLANNEL, Cni.CALICO)) {
             // Calico's evaluators show which policies select a pod, even if they are not enforced.

@@ -128,8 +128,9 @@ final class PolicyPeerGrouper {
                     !pod.addresses().isEmpty()
                             ? pod.addresses()
                             : podAddresses(grant == null ? clusterCidrs : grant.podCidrs());
+            // A node outside the fabric is a cloud node.
             var cni =
-                    grant != null && cloud.usesForeignCni(grant)
+                    grant == null || cloud.usesForeignCni(grant)
                             ? cloud.cni()
                             : CloudNetwork.Cni.SELVEDGE;
             var key =
@@ -140,7 +141,6 @@ final class PolicyPeerGrouper {
                             matches(pod.labels()),
                             pod.ports(),
                             addresses.stream().map(this::networks).toList(),
-                            grant == null ? null : reach(grant),
                             cni);
             members.computeIfAbsent(key, _ -> new ArrayList<>())
                     .add(
@@ -167,7 +167,7 @@ final class PolicyPeerGrouper {
      * labels for each namespace, and one group for each selector that matches no declared pod.
      */
     List<Group> undeclaredGroups(List<Group> declared) {
-        if (after.listsAllPods()) {
+        if (before.listsAllPods() || after.listsAllPods()) {
             return List.of();
         }
         var namespaces = new TreeSet<>(after.namespaces().keySet());
@@ -255,14 +255,9 @@ final class PolicyPeerGrouper {
                 first.before(),
                 pod,
                 first.addresses(),
-                nodes,
+                members.stream().anyMatch(each -> each.nodes().isEmpty()) ? Set.of() : nodes,
                 first.cni(),
                 false);
-    }
-
-    /** Returns a key that is equal for nodes with the same access to other nodes. */
-    private static List<?> reach(NodeGrant grant) {
-        return List.of(grant.isEdge(), grant.access().denied(), grant.communities());
     }
 
     /** Returns the pod selectors that match the labels, by their position. */

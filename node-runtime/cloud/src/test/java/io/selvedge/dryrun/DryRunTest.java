@@ -240,8 +240,8 @@ class DryRunTest {
 
     @Test
     void predictsBlockedAndAllowedConnectionsWithinCommunities() throws Exception {
-        var open = shop(true, "web");
-        var isolated = shop(true, "web", dbPolicy(WEB));
+        var open = shop("web");
+        var isolated = shop("web", dbPolicy(WEB));
 
         // The pod shop/remote is not listed, because its node shares no Community with the server.
         assertThat(connections(open, isolated))
@@ -256,13 +256,13 @@ class DryRunTest {
 
     @Test
     void predictsEffectOfLabelsAndOfSwitch() throws Exception {
-        var isolated = shop(true, "web", dbPolicy(WEB));
+        var isolated = shop("web", dbPolicy(WEB));
 
-        assertThat(connections(isolated, shop(true, "old", dbPolicy(WEB))))
+        assertThat(connections(isolated, shop("old", dbPolicy(WEB))))
                 .containsExactly("- [shop/{app=old} (2 pods)] to [shop/db] on 5432/tcp");
-        var disabled = shop(false, "web", dbPolicy(WEB));
+        var disabled = intent().withPolicies(PolicyIntent.DISABLED);
         assertThat(connections(isolated, disabled))
-                .isEqualTo(connections(isolated, shop(true, "web")));
+                .isEqualTo(connections(isolated, shop("web")));
         assertThat(forecast(isolated, disabled).policies().notes())
                 .singleElement()
                 .asString()
@@ -278,8 +278,8 @@ class DryRunTest {
 
         assertThat(
                         connections(
-                                shop(true, "web", dbPolicy(WEB)),
-                                shop(true, "web", dbPolicy(WEB, office))))
+                                shop("web", dbPolicy(WEB)),
+                                shop("web", dbPolicy(WEB, office))))
                 .containsExactly("+ [the rest of 192.0.2.0/24] to [shop/db] on 5432/tcp");
     }
 
@@ -295,23 +295,11 @@ class DryRunTest {
 
     @Test
     void notesThatFlannelEnforcesNothing() throws Exception {
-        var isolated = shop(true, "web", dbPolicy(WEB));
+        var isolated = shop("web", dbPolicy(WEB));
         var pods = new TreeMap<>(isolated.policies().podsByNode());
         pods.put("n0", Objects.requireNonNull(pods.remove("n2")));
-        var old = isolated.fabric();
-        var flannel = new CloudNetwork(CloudNetwork.Cni.FLANNEL, new TreeSet<>(), new TreeMap<>());
-        var fabric =
-                new FabricIntent(
-                        CLUSTER,
-                        old.clusterCidrs(),
-                        old.serviceCidrs(),
-                        old.connectors(),
-                        old.podPools(),
-                        null,
-                        flannel,
-                        null);
         var proposed =
-                new Intent(fabric, nodes, communities)
+                withCloud(CloudNetwork.Cni.FLANNEL)
                         .withPolicies(
                                 new PolicyIntent(
                                         true,
@@ -329,6 +317,33 @@ class DryRunTest {
 
         assertThat(diff.changes()).isEmpty();
         assertThat(diff.notes()).singleElement().asString().contains("Flannel: shop/db");
+    }
+
+    @Test
+    void predictsThatSwitchDoesNotAffectCalico() throws Exception {
+        var isolated = shop("web", dbPolicy(WEB)).policies();
+        var pods = new TreeMap<>(isolated.podsByNode());
+        pods.put("outside-fabric", Objects.requireNonNull(pods.remove("n2")));
+        var current = new PolicyIntent(true, true, isolated.policies(), SHOP, pods);
+        var proposed = withCloud(CloudNetwork.Cni.CALICO).withPolicies(PolicyIntent.DISABLED);
+        var view = View.of(SignedRecords.decoded(records()), root.key());
+
+        assertThat(PolicyDiffCalculator.compare(current, proposed, view, 1_000).changes()).isEmpty();
+    }
+
+    private Intent withCloud(CloudNetwork.Cni cni) {
+        var old = intent().fabric();
+        var fabric =
+                new FabricIntent(
+                        CLUSTER,
+                        old.clusterCidrs(),
+                        old.serviceCidrs(),
+                        old.connectors(),
+                        old.podPools(),
+                        null,
+                        new CloudNetwork(cni, new TreeSet<>(), new TreeMap<>()),
+                        null);
+        return new Intent(fabric, nodes, communities);
     }
 
     @Test
@@ -372,7 +387,7 @@ class DryRunTest {
     }
 
     /** Returns an intent with three clients on n1, a database on n2, and a client on n3. */
-    private Intent shop(boolean enabled, String webLabel, NetworkPolicy... policies) {
+    private Intent shop(String webLabel, NetworkPolicy... policies) {
         var byId = new TreeMap<String, NetworkPolicy>();
         List.of(policies).forEach(policy -> byId.put(policy.id(), policy));
         var byNode = new TreeMap<String, SortedMap<String, PodIdentity>>();
@@ -385,7 +400,7 @@ class DryRunTest {
                         byNode.computeIfAbsent(node, _ -> new TreeMap<>()).put(pod.id(), pod));
         var remote = new PodIdentity("shop", "remote", "", new TreeMap<>(), List.of(), List.of());
         byNode.put("n3", new TreeMap<>(Map.of(remote.id(), remote)));
-        return intent().withPolicies(new PolicyIntent(enabled, true, byId, SHOP, byNode));
+        return intent().withPolicies(new PolicyIntent(true, true, byId, SHOP, byNode));
     }
 
     private static PodIdentity pod(String name, String app) {

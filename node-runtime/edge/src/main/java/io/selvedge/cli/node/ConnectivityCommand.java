@@ -39,7 +39,9 @@ abstract class ConnectivityCommand implements Callable<Integer> {
     @Parameters(
             index = "1",
             paramLabel = "B",
-            description = "Destination, given in the same way as A. B:PORT is short for --port.")
+            description =
+                    "Destination, given in the same way as A, or a Service as"
+                            + " service/NAMESPACE/NAME or by its cluster IP. B:PORT is short for --port.")
     private String to = "";
 
     @Option(
@@ -47,7 +49,7 @@ abstract class ConnectivityCommand implements Callable<Integer> {
             paramLabel = "PORT",
             description =
                     "Check the network policies for this port of B: a number or the name of a"
-                            + " container port, optionally followed by /tcp, /udp or /sctp.")
+                            + " container or Service port, optionally followed by /tcp, /udp or /sctp.")
     private @Nullable String port;
 
     @Mixin private OutputOption output = new OutputOption();
@@ -120,9 +122,29 @@ abstract class ConnectivityCommand implements Callable<Integer> {
      */
     static String policyText(JsonFieldReader answer) {
         var policy = answer.object("policy");
-        if (policy == null) {
-            return "";
+        var service = answer.object("service");
+        if (service == null) {
+            return policy == null ? "" : connectionText(policy);
         }
+        var checked = service.objects("policies");
+        long backends = service.number("backends");
+        var text =
+                new StringBuilder(
+                        "Service %s on %s has %d usable backend%s%s\n"
+                                .formatted(
+                                        service.text("name"),
+                                        service.text("port"),
+                                        backends,
+                                        backends == 1 ? "" : "s",
+                                        checked.size() < backends
+                                                ? "; %d were checked, starting with any that policies probably deny"
+                                                        .formatted(checked.size())
+                                                : ""));
+        checked.forEach(each -> text.append(connectionText(each)));
+        return text.toString();
+    }
+
+    private static String connectionText(JsonFieldReader policy) {
         var summary =
                 switch (policy.text("verdict")) {
                     case "denied" -> "network policies deny %s";

@@ -7,6 +7,7 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.PodIdentity;
+import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.Subject;
 import io.selvedge.node.diagnostics.DiagnosticsService.QueryException;
 import io.selvedge.node.status.PolicyState;
@@ -74,6 +75,78 @@ record ConnectionEndLocator(
                         .toList());
     }
 
+    /** Returns whether the text is an address in the Service CIDRs. */
+    static boolean isServiceAddress(ViewAndPlan state, String text) {
+        var address = ConnectivityExplainer.address(text);
+        var settings = state.view().settings();
+        return address != null
+                && settings != null
+                && contains(settings.payload().serviceCidrs(), address);
+    }
+
+    /**
+     * Returns the Service that the text refers to, or null if it refers to something else. A pod
+     * takes precedence over a Service of the same name, unless the text has the prefix {@code
+     * service/}.
+     *
+     * @throws QueryException if the text can only refer to a Service, and there is none
+     */
+    @Nullable ServiceSpec service(String text) {
+        var services = statusRegistry.serviceState().services();
+        var id = text.replaceFirst("^(service|svc)/(?=.+/)", "");
+        Stream<String> names;
+        boolean required = true;
+        if (isServiceAddress(state, text)) {
+            names = services.candidatesAt(IpAddress.parse(text)).stream();
+        } else if (!id.equals(text)) {
+            names = Stream.of(id);
+        } else if (isPodName(state, id) && !isKnownPod(id)) {
+            names = Stream.of(id);
+            required = false;
+        } else {
+            return null;
+        }
+        var address = ConnectivityExplainer.address(text);
+        var found =
+                names.flatMap(name -> Stream.ofNullable(services.get(name)))
+                        .map(service -> service.spec())
+                        .filter(spec -> address == null || spec.clusterIps().contains(address))
+                        .findFirst();
+        if (found.isEmpty() && required) {
+            throw new QueryException(
+                    404, "Service '%s' not found: check its name or cluster IP".formatted(id));
+        }
+        return found.orElse(null);
+    }
+
+    /**
+     * Returns a backend of a Service, or null if it has no address or if its node is not known
+     * here. The address that the pod's node reports takes precedence over the listed address.
+     */
+    @Nullable Located backend(String namespace, ServiceSpec.Pod pod) {
+        var id = namespace + "/" + pod.name();
+        var address = pod.address();
+        try {
+            if (!pod.name().isEmpty()) {
+                return pod(id);
+            }
+            return address == null ? null : at(address);
+        } catch (QueryException unknown) {
+            return null;
+        }
+    }
+
+    private boolean isKnownPod(String id) {
+        return !pods.addressesOf(id).isEmpty()
+                || !reportedAddresses(id).isEmpty()
+                || declared(each -> each.id().equals(id)).isPresent();
+    }
+
+    private boolean isInPodNetwork(IpAddress address) {
+        var settings = state.view().settings();
+        return settings != null && contains(settings.payload().clusterCidrs(), address);
+    }
+
     CloudNetwork cloud() {
         var settings = state.view().settings();
         return settings == null ? CloudNetwork.NONE : settings.payload().cloud();
@@ -85,7 +158,7 @@ record ConnectionEndLocator(
         var settings = state.view().settings();
         if (node == null && settings != null && !contains(cloud().pods(), address)) {
             if (contains(settings.payload().serviceCidrs(), address)) {
-                throw isService(text, "NAME");
+                throw notAPod(text);
             }
             if (contains(settings.payload().clusterCidrs(), address)
                     && nodeResolver.remote(state, text) == null) {
@@ -124,6 +197,10 @@ record ConnectionEndLocator(
             throw notFound(id, declared.isPresent());
         }
         var found = at(addresses.getFirst());
+        if (found.pod() == null && !isInPodNetwork(addresses.getFirst())) {
+            // A Service also lists pods in the host network, to which policies do not apply.
+            return found;
+        }
         var parts = id.split("/", 2);
         var pod =
                 found.pod() != null && found.pod().id().equals(id)
@@ -215,7 +292,7 @@ record ConnectionEndLocator(
                     404, "pod %s has no address: check that it is running".formatted(id));
         }
         if (statusRegistry.serviceState().services().get(id) != null) {
-            return isService(id, id);
+            return notAPod(id);
         }
         var mode = statusRegistry.policyState().mode();
         return new QueryException(
@@ -236,12 +313,11 @@ record ConnectionEndLocator(
                                                                         + ")")));
     }
 
-    private static QueryException isService(String text, String name) {
+    private static QueryException notAPod(String text) {
         return new QueryException(
                 400,
-                ("%s is a Service, but network policies apply to pods: name one of its pods,"
-                                + " which 'selvedge service %s' lists, and that pod's port")
-                        .formatted(text, name));
+                "%s is a Service, which can only be the server: name the client's pod"
+                        .formatted(text));
     }
 
     private static boolean contains(Collection<Cidr> cidrs, IpAddress address) {

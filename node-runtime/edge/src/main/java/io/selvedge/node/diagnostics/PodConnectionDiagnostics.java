@@ -21,6 +21,9 @@ import io.selvedge.node.status.StatusRegistry.ViewAndPlan;
 import io.selvedge.plan.ConnectorRanker;
 import io.selvedge.plan.policy.PolicyConnection.End;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -28,6 +31,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,6 +43,43 @@ record PodConnectionDiagnostics(
         RemoteNodeClient remoteNodes,
         NodeNameResolver nodeResolver,
         NodePairDiagnostics pairs) {
+    /**
+     * The number of backends of a Service about which their nodes are queried. One node may receive
+     * two queries for each backend, and it drops those above eight concurrent queries.
+     */
+    private static final int MAX_BACKENDS = 3;
+
+    /** The query about one end of a connection, with the result that the local node expects. */
+    private record EndQuery(Located end, PeerRequest.Policy request, PolicyCheck expected) {}
+
+    /**
+     * A connection between two ends.
+     *
+     * @param addresses the address of the client and of the server
+     * @param port null for all ports
+     */
+    private record Connection(
+            Located client,
+            Located server,
+            List<IpAddress> addresses,
+            @Nullable PortSpan port,
+            List<EndQuery> queries) {
+        boolean isExpectedToFail() {
+            return queries.stream().anyMatch(query -> query.expected().state().blocks());
+        }
+    }
+
+    /**
+     * The decisions about a connection.
+     *
+     * @param blocking the first check that blocks the connection, or null
+     */
+    private record Decided(
+            Connection connection,
+            Outcome verdict,
+            @Nullable PolicyCheck blocking,
+            Map<String, Object> fields) {}
+
     /** A check that was started, with the result to report if its node responds too late. */
     private record PendingCheck(
             Direction direction,
@@ -61,6 +102,7 @@ record PodConnectionDiagnostics(
         var snapshot = statusRegistry.policyState().policies().snapshot();
         if (allPorts
                 && !named
+                && !ConnectionEndLocator.isServiceAddress(state, target.server())
                 && (snapshot == null
                         || snapshot.policies().isEmpty()
                         || (ConnectivityExplainer.address(from) == null
@@ -71,24 +113,76 @@ record PodConnectionDiagnostics(
         var locator =
                 new ConnectionEndLocator(statusRegistry, state, nodeResolver, local.resolver());
         var client = locator.locate(from);
+        var spec = locator.service(target.server());
+        if (spec != null) {
+            var service = ServiceBackends.of(state, locator, client, spec, target);
+            return explainService(state, local, locator.cloud(), client, service, deadline);
+        }
         var server = locator.locate(target.server());
         if (allPorts && named) {
             throw new QueryException(
                     400,
                     "the server's port is missing: add --port, as in --port 80 or --port 53/udp");
         }
-        var addresses = addresses(client, server);
-        if (allPorts && (addresses.isEmpty() || (client.pod() == null && server.pod() == null))) {
+        boolean sameFamily = !addresses(client, server).isEmpty();
+        if (allPorts && (!sameFamily || (client.pod() == null && server.pod() == null))) {
             return pairs.explain(state, from, to, deadline);
         }
-        if (addresses.isEmpty()) {
+        if (!sameFamily) {
             throw new QueryException(
                     400,
                     "%s and %s have no known addresses of the same IP family: give the addresses of two pods"
                             .formatted(client.name(), server.name()));
         }
-        var port = allPorts ? null : port(target, server);
-        var pending = new ArrayList<PendingCheck>();
+        var connection = connection(local, client, server, allPorts ? null : port(target, server));
+        var pending = start(state, local, locator.cloud(), connection, new HashMap<>());
+        var path = path(state, local, connection, deadline);
+        return body(path, decide(connection, pending, deadline), deadline);
+    }
+
+    /**
+     * Explains the connections to the backends of a Service, and the path to the first backend.
+     * The backends that policies probably deny are checked first.
+     */
+    private Map<String, @Nullable Object> explainService(
+            ViewAndPlan state,
+            LocalPolicyExplainer local,
+            CloudNetwork cloud,
+            Located client,
+            ServiceBackends service,
+            QueryDeadline deadline) {
+        var connections =
+                service.backends().stream()
+                        .map(each -> connection(local, client, each.server(), each.port()))
+                        .sorted(Comparator.comparing(each -> !each.isExpectedToFail()))
+                        .limit(MAX_BACKENDS)
+                        .toList();
+        var failures = new HashMap<Subject, CompletionStage<String>>();
+        var pending =
+                connections.stream()
+                        .map(each -> start(state, local, cloud, each, failures))
+                        .toList();
+        // The path is checked while the nodes respond, so that their timeouts do not add up.
+        var path = path(state, local, connections.getFirst(), deadline);
+        var results = new ArrayList<Decided>();
+        for (int index = 0; index < connections.size(); index++) {
+            results.add(decide(connections.get(index), pending.get(index), deadline));
+        }
+        var worst = Collections.max(results, Comparator.comparing(Decided::verdict));
+        var fields = new LinkedHashMap<String, Object>();
+        fields.put("name", service.name());
+        fields.put("port", service.port().toString());
+        fields.put("backends", service.backends().size());
+        fields.put("policies", results.stream().map(Decided::fields).toList());
+        var body = body(path, worst, deadline);
+        body.put("service", fields);
+        return body;
+    }
+
+    private static Connection connection(
+            LocalPolicyExplainer local, Located client, Located server, @Nullable PortSpan port) {
+        var addresses = addresses(client, server);
+        var queries = new ArrayList<EndQuery>();
         for (var direction : List.of(Direction.EGRESS, Direction.INGRESS)) {
             var own = direction == Direction.EGRESS ? client : server;
             if (own.pod() != null) {
@@ -101,37 +195,48 @@ record PodConnectionDiagnostics(
                                 own.node(),
                                 new End(client.pod(), request.client()),
                                 new End(server.pod(), request.server()));
-                pending.add(start(state, local, locator.cloud(), own, request, expected));
+                queries.add(new EndQuery(own, request, expected));
             }
         }
-        var body =
-                new LinkedHashMap<String, @Nullable Object>(
-                        path(
-                                state,
-                                pathEnd(state, local, client, addresses.getFirst()),
-                                pathEnd(state, local, server, addresses.getLast()),
-                                List.of(client, server),
-                                deadline));
+        return new Connection(client, server, addresses, port, queries);
+    }
+
+    /** Waits for the checks of a connection and combines them. */
+    private static Decided decide(
+            Connection connection, List<PendingCheck> pending, QueryDeadline deadline) {
         var verdict = Outcome.ALLOWED;
+        PolicyCheck blocking = null;
         var checks = new ArrayList<Map<String, @Nullable Object>>();
         for (var each : pending) {
             var check = deadline.await(each.node(), each.result()).orElse(each.late());
             checks.add(check.fields(each.direction(), each.node()));
             if (check.state().blocks()) {
                 verdict = Outcome.DENIED;
-                body.putIfAbsent("broken", brokenLink(client, server, check));
+                blocking = blocking == null ? check : blocking;
             } else if (check.state() != Outcome.UNENFORCED
                     && check.state().compareTo(verdict) > 0) {
                 verdict = check.state();
             }
         }
-        var policy = new LinkedHashMap<String, Object>();
-        policy.put("client", client.name());
-        policy.put("server", server.name());
-        policy.put("port", Objects.toString(port, ""));
-        policy.put("verdict", verdict.toString());
-        policy.put("checks", checks);
-        body.put("policy", policy);
+        var fields = new LinkedHashMap<String, Object>();
+        fields.put("client", connection.client().name());
+        fields.put("server", connection.server().name());
+        fields.put("port", Objects.toString(connection.port(), ""));
+        fields.put("verdict", verdict.toString());
+        fields.put("checks", checks);
+        return new Decided(connection, verdict, blocking, fields);
+    }
+
+    private static Map<String, @Nullable Object> body(
+            Map<String, @Nullable Object> path, Decided decided, QueryDeadline deadline) {
+        var body = new LinkedHashMap<String, @Nullable Object>(path);
+        var blocking = decided.blocking();
+        if (blocking != null) {
+            var connection = decided.connection();
+            body.putIfAbsent(
+                    "broken", brokenLink(connection.client(), connection.server(), blocking));
+        }
+        body.put("policy", decided.fields());
         body.put("pending", deadline.pending());
         return body;
     }
@@ -181,14 +286,27 @@ record PodConnectionDiagnostics(
                                                         : " for " + target.protocol())));
     }
 
+    private List<PendingCheck> start(
+            ViewAndPlan state,
+            LocalPolicyExplainer local,
+            CloudNetwork cloud,
+            Connection connection,
+            Map<Subject, CompletionStage<String>> failures) {
+        return connection.queries().stream()
+                .map(each -> start(state, local, cloud, each, failures))
+                .toList();
+    }
+
     /** Starts the check of one end. */
     private PendingCheck start(
             ViewAndPlan state,
             LocalPolicyExplainer local,
             CloudNetwork cloud,
-            Located end,
-            PeerRequest.Policy request,
-            PolicyCheck expected) {
+            EndQuery query,
+            Map<Subject, CompletionStage<String>> failures) {
+        var end = query.end();
+        var request = query.request();
+        var expected = query.expected();
         var node = end.node();
         var self = state.plan().self();
         var name = node == null ? "a cloud node" : name(state, node);
@@ -210,7 +328,7 @@ record PodConnectionDiagnostics(
             return new PendingCheck(
                     request.direction(),
                     name,
-                    query(state, node, request, expected),
+                    query(state, node, request, expected, failures),
                     expected.asExpected(Outcome.UNKNOWN, name + " has not responded yet", ""));
         }
         return new PendingCheck(
@@ -226,36 +344,36 @@ record PodConnectionDiagnostics(
                     expected.state() == Outcome.ALLOWED ? "" : PolicyFindings.FLANNEL_FIX);
         }
         var reason = "Calico, not Selvedge, enforces the policies of this pod";
-        return expected.ageSeconds() == null || end.pod() == null || end.pod().labels() == null
-                ? new PolicyCheck(Outcome.UNENFORCED, reason, "")
-                : expected.withMessage(
-                        "%s (expected result: %s)".formatted(expected.message(), reason));
+        // Unknown labels are evaluated restrictively, so they leave only a denial uncertain.
+        boolean labelsKnown = end.pod() != null && end.pod().labels() != null;
+        return expected.state() == Outcome.ALLOWED || (labelsKnown && expected.ageSeconds() != null)
+                ? expected.withMessage(
+                        "%s (expected result: %s)".formatted(expected.message(), reason))
+                : new PolicyCheck(
+                        Outcome.UNKNOWN,
+                        reason + ", and this node does not know the pod's labels or policies",
+                        "run the command on the cloud node that reads the manifests");
     }
 
     /**
      * Queries the node of a pod. An earlier version ignores the query, and is recognized by its
      * reply to a query that every version supports.
+     *
+     * @param failures for each node that was sent that second query, the reason why the node did
+     *     not reply, or an empty string if it replied
      */
     private CompletionStage<PolicyCheck> query(
-            ViewAndPlan state, Subject node, PeerRequest.Policy request, PolicyCheck expected) {
+            ViewAndPlan state,
+            Subject node,
+            PeerRequest.Policy request,
+            PolicyCheck expected,
+            Map<Subject, CompletionStage<String>> failures) {
         var name = name(state, node);
-        var unanswered =
-                remoteNodes.query(
-                        state,
-                        node,
-                        new PeerRequest.Path(state.plan().self().toString()),
-                        _ ->
-                                expected.asExpected(
-                                        Outcome.UNKNOWN,
-                                        name
-                                                + " responds only to other queries, so it probably runs an"
-                                                + " older version that does not enforce network policies",
-                                        "upgrade " + name),
-                        reason ->
-                                expected.asExpected(
-                                        Outcome.UNKNOWN,
-                                        name + " " + reason,
-                                        "run the command on " + name));
+        var path = new PeerRequest.Path(state.plan().self().toString());
+        var failure =
+                failures.computeIfAbsent(
+                        node, _ -> remoteNodes.query(state, node, path, _ -> "", reason -> reason));
+        var unanswered = failure.thenApply(reason -> unanswered(name, reason, expected));
         return remoteNodes
                 .<CompletionStage<PolicyCheck>>query(
                         state,
@@ -264,6 +382,18 @@ record PodConnectionDiagnostics(
                         reply -> CompletableFuture.completedStage(PolicyCheck.of(reply)),
                         _ -> unanswered)
                 .thenCompose(result -> result);
+    }
+
+    private static PolicyCheck unanswered(String node, String reason, PolicyCheck expected) {
+        return reason.isEmpty()
+                ? expected.asExpected(
+                        Outcome.UNKNOWN,
+                        node
+                                + " responds only to other queries, so it probably runs an older"
+                                + " version that does not enforce network policies",
+                        "upgrade " + node)
+                : expected.asExpected(
+                        Outcome.UNKNOWN, node + " " + reason, "run the command on " + node);
     }
 
     /**
@@ -289,10 +419,11 @@ record PodConnectionDiagnostics(
 
     private Map<String, @Nullable Object> path(
             ViewAndPlan state,
-            @Nullable String from,
-            @Nullable String to,
-            List<Located> ends,
+            LocalPolicyExplainer local,
+            Connection connection,
             QueryDeadline deadline) {
+        var from = pathEnd(state, local, connection.client(), connection.addresses().getFirst());
+        var to = pathEnd(state, local, connection.server(), connection.addresses().getLast());
         if (from != null && to != null) {
             var node = ConnectivityExplainer.find(state.view(), from);
             if (node == null || !node.equals(ConnectivityExplainer.find(state.view(), to))) {
@@ -300,7 +431,7 @@ record PodConnectionDiagnostics(
             }
         }
         var names =
-                ends.stream()
+                Stream.of(connection.client(), connection.server())
                         .map(end -> end.node() == null ? end.name() : name(state, end.node()))
                         .toList();
         return NodePairDiagnostics.body(

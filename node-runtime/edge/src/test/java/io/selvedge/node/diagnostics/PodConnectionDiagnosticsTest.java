@@ -9,6 +9,9 @@ import io.selvedge.cli.node.ExplainCommand;
 import io.selvedge.cli.node.WhyNotCommand;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.FabricQueryClient;
+import io.selvedge.model.Cidr;
+import io.selvedge.model.CloudNetwork;
+import io.selvedge.model.Intent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.LabelSelector;
 import io.selvedge.model.NetworkPolicy;
@@ -21,6 +24,9 @@ import io.selvedge.model.NetworkPolicy.Tier;
 import io.selvedge.model.NodePods;
 import io.selvedge.model.PodIdentity;
 import io.selvedge.model.PodSelector;
+import io.selvedge.model.PolicyIntent;
+import io.selvedge.model.RecordVersion;
+import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.Subject;
 import io.selvedge.model.TransportProtocol;
 import io.selvedge.node.status.PolicyState;
@@ -30,6 +36,7 @@ import io.selvedge.node.testing.JsonSchemas;
 import io.selvedge.node.testing.SmallFabric;
 import io.selvedge.plan.policy.PodAttachment;
 import io.selvedge.replication.policy.TrustedPolicies;
+import io.selvedge.replication.service.TrustedServices;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.time.Instant;
@@ -42,10 +49,13 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.SequencedMap;
 import java.util.Set;
+import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BinaryOperator;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -53,7 +63,6 @@ import picocli.CommandLine;
 
 /** Tests the network policy results of {@code why-not} and {@code doctor}, from the command on. */
 class PodConnectionDiagnosticsTest {
-    private static final SmallFabric FABRIC = new SmallFabric("127.0.87.0/24", 3);
     private static final Rule WEB_TO_SQL =
             new Rule(
                     "",
@@ -65,6 +74,10 @@ class PodConnectionDiagnosticsTest {
                     1, List.of(pod("web", "10.244.1.5"), pod("batch", "10.244.1.6")),
                     2, List.of(pod("db", "10.244.2.5"), pod("cache", "10.244.2.6")));
 
+    private final SmallFabric fabric = new SmallFabric("127.0.87.0/24", 3);
+    private final Map<String, PodIdentity> cloudPods = new HashMap<>();
+    private TrustedServices services = TrustedServices.NONE;
+    private @Nullable Intent intent;
     private final Map<String, NetworkPolicy> policies = new HashMap<>();
     private final Map<Integer, Mode> modes = new HashMap<>();
     private final Set<String> closedPorts = new HashSet<>();
@@ -173,8 +186,8 @@ class PodConnectionDiagnosticsTest {
     @Test
     void answersEdgeOnlyAboutItsOwnPods() {
         var query = "policy INGRESS 10.244.1.5 [10.244.2.5]:80/tcp";
-        assertThat(node(2).answerRemote(FABRIC.address(1), query)).contains("denied");
-        assertThat(node(2).answerRemote(FABRIC.address(3), query)).isEmpty();
+        assertThat(node(2).answerRemote(fabric.address(1), query)).contains("denied");
+        assertThat(node(2).answerRemote(fabric.address(3), query)).isEmpty();
         assertThat(whyNot(3, "shop/web shop/db:sql")).contains("run the command on a cloud node");
     }
 
@@ -227,6 +240,143 @@ class PodConnectionDiagnosticsTest {
 
         policies.clear();
         assertThat(run(new DoctorCommand(client(0)))).doesNotContain("polic");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "0, shop/store --port 80",
+        "1, shop/store:main",
+        "0, service/shop/store",
+        "1, 10.96.0.9",
+        "0, 10.96.0.9:80/tcp"
+    })
+    void checksBackendsOfServiceWithTranslatedPort(int node, String server) {
+        setService("store", "10.96.0.9", backend("cache", "10.244.2.6"), backend("db", "10.244.2.5"));
+
+        assertThat(whyNot(node, "shop/web " + server))
+                .contains(
+                        "Service shop/store on 80/tcp has 2 usable backends\n",
+                        "no network policy blocks the connection from shop/web to shop/db on 5432/tcp")
+                .endsWith("exit 0");
+        assertThat(whyNot(node, "shop/batch " + server))
+                .containsSubsequence(
+                        "network policies deny the connection from shop/batch to shop/db on 5432/tcp",
+                        "no network policy blocks the connection from shop/batch to shop/cache")
+                .endsWith("exit 1");
+        var json = whyNot(node, "shop/batch " + server + " -o json").replaceFirst("exit 1$", "");
+        assertThat(JsonSchemas.violations("explain.schema.json", json)).isEmpty();
+    }
+
+    @Test
+    void findsDeniedBackendAmongManyAndAtItsCurrentAddress() {
+        var backends = new ArrayList<>(List.of(backend("db", "10.244.2.99")));
+        for (int host = 1; host < 8; host++) {
+            backends.add(new ServiceSpec.Pod(null, "", IpAddress.parse("192.0.2." + host), null));
+        }
+        setService("store", "10.96.0.9", backends.toArray(ServiceSpec.Pod[]::new));
+
+        assertThat(whyNot(0, "shop/batch shop/store"))
+                .contains("8 usable backends; 3 were checked", "ingress on node2: denied")
+                .endsWith("exit 1");
+    }
+
+    @Test
+    void prefersPodToServiceOfSameNameAndDoesNotTranslateForHeadlessService() {
+        setService("db", "", backend("db", "10.244.2.5"));
+
+        assertThat(whyNot(0, "shop/web shop/db:sql")).doesNotContain("Service").endsWith("exit 0");
+        assertThat(whyNot(0, "shop/web svc/shop/db:80")).contains("shop/db on 80/tcp").endsWith("exit 1");
+        assertThat(whyNot(0, "shop/web svc/shop/db:main")).contains("on 5432/tcp").endsWith("exit 0");
+    }
+
+    @Test
+    void rejectsUnusableService() {
+        var unready = ServiceSpec.PodAttributes.DEFAULT.withCondition(ServiceSpec.Condition.UNREADY);
+        setService("store", "10.96.0.9", backend("db", "10.244.2.5").withTraits(unready));
+
+        assertThat(whyNot(0, "shop/web shop/store")).contains("has no ready backend");
+        assertThat(whyNot(0, "shop/web shop/store:5432")).contains("with --port: 80/TCP");
+        assertThat(whyNot(0, "shop/web shop/store:80/udp")).contains("with --port: 80/TCP");
+        assertThat(whyNot(0, "shop/web 10.96.0.10:80")).contains("Service '10.96.0.10' not found");
+        assertThat(whyNot(0, "shop/store shop/db:80")).contains("can only be the server");
+    }
+
+    @Test
+    void appliesNoPolicyToBackendInHostNetwork() {
+        add(Tier.NAMESPACE, "agent", "agent", Direction.INGRESS, WEB_TO_SQL);
+        setService("store", "10.96.0.9", backend("agent", "192.168.50.12"));
+
+        assertThat(whyNot(0, "shop/batch shop/store")).doesNotContain("ingress on").endsWith("exit 0");
+    }
+
+    @Test
+    void reportsThatFlannelEnforcesNothing() {
+        useCloud(CloudNetwork.Cni.FLANNEL);
+
+        assertThat(whyNot(0, "shop/batch shop/cloud-db:sql"))
+                .contains(
+                        "ingress on node0: unenforced: the pod uses Flannel",
+                        "the result would be 'denied'",
+                        "use Calico or Selvedge")
+                .endsWith("exit 0");
+        assertThat(whyNot(0, "shop/cloud-db shop/db:sql"))
+                .contains("egress on node0: unenforced", "ingress on node2: denied")
+                .endsWith("exit 1");
+        assertThat(run(new DoctorCommand(client(0))))
+                .contains("not enforced on cloud pods, because they use Flannel")
+                .doesNotContain("not enforced on node0");
+    }
+
+    @Test
+    void predictsDecisionOfCalicoOnlyFromKnownLabels() {
+        useCloud(CloudNetwork.Cni.CALICO);
+
+        assertThat(whyNot(0, "shop/batch shop/cloud-db:sql"))
+                .contains("ingress on node0: denied", "expected result: Calico, not Selvedge")
+                .endsWith("exit 1");
+        assertThat(whyNot(0, "shop/web 10.244.0.7:5432"))
+                .contains("to shop/cloud-db", "ingress on node0: allowed")
+                .endsWith("exit 0");
+        assertThat(whyNot(1, "shop/batch 10.244.0.7:5432"))
+                .contains("cannot determine", "ingress on node0: unknown: Calico")
+                .endsWith("exit 3");
+        var pod = Objects.requireNonNull(intent).policies().podsByNode().firstEntry().getValue();
+        cloudPods.putAll(pod);
+        assertThat(whyNot(1, "shop/batch shop/cloud-db:sql")).contains("denied").endsWith("exit 1");
+        assertThat(run(new DoctorCommand(client(0))))
+                .contains("Calico, not Selvedge, enforces network policies on cloud pods");
+    }
+
+    /** Selects the cloud's CNI plugin, and adds a database pod that only the intent lists. */
+    private void useCloud(CloudNetwork.Cni cni) {
+        var cidrs = new TreeSet<>(List.of(Cidr.parse("10.244.0.0/24")));
+        fabric.setCloudNetwork(new CloudNetwork(cni, cidrs, new TreeMap<>()));
+        modes.put(0, Mode.NO_PODS);
+        var db = pod("db", "10.244.0.7");
+        var pod = new PodIdentity("shop", "cloud-db", "", db.labels(), db.ports(), db.addresses());
+        var byNode = new TreeMap<String, SortedMap<String, PodIdentity>>();
+        byNode.put("node0", new TreeMap<>(Map.of(pod.id(), pod)));
+        var settings = new Intent.FabricIntent("beijing", cidrs, new TreeSet<>(), new TreeMap<>());
+        intent =
+                new Intent(settings, new TreeMap<>(), new TreeMap<>())
+                        .withPolicies(
+                                new PolicyIntent(
+                                        true, true, new TreeMap<>(policies), new TreeMap<>(), byNode));
+    }
+
+    /** Adds a Service that translates port 80 to 5432. It is headless if the address is empty. */
+    private void setService(String name, String address, ServiceSpec.Pod... backends) {
+        var spec =
+                ServiceSpec.tombstone("shop", name)
+                        .withFrontend(
+                                address.isEmpty() ? List.of() : List.of(IpAddress.parse(address)),
+                                new TreeSet<>(List.of(new ServiceSpec.Port("main", "TCP", 80, 5432, 0))))
+                        .withPods(List.of(backends));
+        services = services.toBuilder().put(spec.id(), spec, new RecordVersion(1, 1)).build();
+    }
+
+    private static ServiceSpec.Pod backend(String name, String address) {
+        return new ServiceSpec.Pod(SmallFabric.subject(2), name, IpAddress.parse(address), null);
     }
 
     private void add(Tier tier, String name, String app, Direction direction, Rule rule) {
@@ -294,14 +444,16 @@ class PodConnectionDiagnosticsTest {
 
     private DiagnosticsService node(int node) {
         var status = new StatusRegistry();
-        status.publish(new StatusRegistry.ViewAndPlan(FABRIC.view(), FABRIC.plan(node)));
+        status.publish(new StatusRegistry.ViewAndPlan(fabric.view(), fabric.plan(node)));
         status.publish(policyState(node));
+        status.publish(new StatusRegistry.ServiceState(services, null, "", null));
+        status.setIntent(() -> node == 0 ? intent : null);
         return new DiagnosticsService(
                 status,
                 new ChangeLog(System::nanoTime),
                 (to, query, _) -> {
                     int other = to.bytes().toArray()[3] - 10;
-                    var reply = node(other).answerRemote(FABRIC.address(node), query);
+                    var reply = node(other).answerRemote(fabric.address(node), query);
                     reply = other == 2 ? serverReply.apply(query, reply) : reply;
                     return reply.isEmpty()
                             ? CompletableFuture.failedStage(new TimeoutException("no reply"))
@@ -325,7 +477,7 @@ class PodConnectionDiagnosticsTest {
         long publishedAt = Instant.now().getEpochSecond() - 600;
         var snapshot =
                 new TrustedPolicies.Snapshot(
-                        true, false, publishedAt, policies, Map.of(), Map.of());
+                        true, false, publishedAt, policies, Map.of(), cloudPods);
         return new PolicyState(
                 modes.getOrDefault(node, Mode.ENFORCING),
                 new TrustedPolicies(snapshot, false, nodePods, Map.of()),

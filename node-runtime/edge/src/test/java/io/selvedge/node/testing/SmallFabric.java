@@ -2,12 +2,15 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.testing;
 
+import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.PolicyIndex;
 import io.selvedge.model.PolicyIntent;
+import io.selvedge.model.RecordType;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Role;
 import io.selvedge.model.Scope;
@@ -84,7 +87,7 @@ public final class SmallFabric {
             keys.add(RecordKeyPair.generate(RANDOM));
             ikeKeys.add(IkeKeys.generate(RANDOM));
         }
-        publishSettings();
+        setCloudNetwork(CloudNetwork.NONE);
         for (int node = 0; node <= edges; node++) {
             publish(subject(node), new Scope.OfNode(subject(node)), grant(node));
         }
@@ -162,7 +165,9 @@ public final class SmallFabric {
         return Planner.plan(subject(node), view(), DEFAULTS);
     }
 
-    private void publishSettings() {
+    /** Publishes the settings of the fabric, with the given network of the cloud nodes. */
+    public void setCloudNetwork(CloudNetwork cloud) {
+        records.removeIf(record -> record.header().type().equals(RecordType.FABRIC_SETTINGS));
         publish(
                 new Subject("beijing", "fabric"),
                 new Scope.Fabric(),
@@ -172,7 +177,9 @@ public final class SmallFabric {
                         cidrs("10.96.0.0/16"),
                         prefix,
                         new TreeMap<>(Map.of(subject(0), List.of(IpAddress.parse("10.99.1.2")))),
-                        1400));
+                        1400,
+                        Bytes.EMPTY,
+                        cloud));
     }
 
     private NodeGrant grant(int node) {

@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.apply;
+
+import io.selvedge.cli.support.CommandException;
+import io.selvedge.cli.support.ExitCode;
+import io.selvedge.intent.DeclaredObject;
+import io.selvedge.intent.DeclaredObjects.Rejection;
+import io.selvedge.intent.DeclaredObjects.Snapshot;
+import io.selvedge.intent.SourceLocation;
+import io.selvedge.intent.directory.DirectorySnapshot;
+import io.selvedge.intent.directory.ManifestChange;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/** The Kubernetes objects that the authority last accepted, as the base of a predicted change. */
+record StoredClusterObjects(List<DeclaredObject> objects) {
+    StoredClusterObjects {
+        if (objects.isEmpty()) {
+            throw new CommandException(
+                    ExitCode.FAILED,
+                    "the authority has not stored any Kubernetes objects yet; for the cause, run:"
+                            + " selvedge doctor");
+        }
+    }
+
+    /**
+     * Reads the proposed manifests. The file names get a slash, because the assembly of policies
+     * recognizes a Fabric from Kubernetes by the slash in its location.
+     */
+    static ManifestChange input(Path path) throws IOException {
+        var files = new TreeMap<String, byte[]>();
+        ManifestInputReader.standalone(path)
+                .files()
+                .forEach((file, content) -> files.put("./" + file, content));
+        return new ManifestChange(files, new TreeSet<>());
+    }
+
+    /** Returns the objects after those of the given files were added or have replaced them. */
+    Snapshot with(ManifestChange change) {
+        var files = new DirectorySnapshot.Complete(change.put(), new TreeSet<>());
+        var added =
+                Snapshot.concat(
+                        files.files().keySet().stream()
+                                .map(file -> ManifestText.of(files, file).read())
+                                .toList());
+        var keys = new HashSet<String>();
+        added.declarations().forEach(each -> keys.add(each.key()));
+        var all = new ArrayList<>(objects);
+        all.removeIf(each -> keys.contains(each.key()));
+        all.addAll(added.declarations());
+        return new Snapshot(
+                all, added.rejections().stream().map(StoredClusterObjects::ignoreOtherKind).toList());
+    }
+
+    /** Returns the objects without the one that is given as {@code KIND/NAME}. */
+    Snapshot without(String target) {
+        var key = ManifestRemovalPlanner.key(target);
+        var rest = objects.stream().filter(each -> !each.key().equals(key)).toList();
+        if (rest.size() == objects.size()) {
+            throw new CommandException(
+                    ExitCode.NOT_FOUND,
+                    ("%s not found among the Kubernetes objects that the authority has accepted;"
+                                    + " use KIND/NAME or KIND/NAMESPACE/NAME")
+                            .formatted(target));
+        }
+        return new Snapshot(rest, List.of());
+    }
+
+    /** Turns the error for a kind such as Deployment into a warning, as Kubernetes accepts it. */
+    private static Rejection ignoreOtherKind(Rejection rejection) {
+        var error = rejection.error();
+        if (!rejection.key().isEmpty() || !error.problem().startsWith("kind '")) {
+            return rejection;
+        }
+        var location = new SourceLocation(error.file(), error.line(), error.column(), error.field());
+        return new Rejection(
+                "",
+                location.warning(error.problem(), "the prediction ignores this object"),
+                rejection.restriction());
+    }
+}
