@@ -6,55 +6,32 @@ import io.selvedge.actors.authority.EntityFactory;
 import io.selvedge.actors.behavior.EntityClient;
 import io.selvedge.actors.behavior.IntentReconciler;
 import io.selvedge.authority.clusterset.ClusterSetAssembler;
-import io.selvedge.authority.clusterset.RemoteRangeCheck;
 import io.selvedge.authority.files.AuthorityDirectories;
 import io.selvedge.authority.files.RegistrationStore;
 import io.selvedge.imports.DerivedServiceAllocator;
-import io.selvedge.intent.DeclaredObject;
-import io.selvedge.intent.DeclaredObjects;
-import io.selvedge.intent.ImmutableFields;
-import io.selvedge.intent.IntentResult;
-import io.selvedge.intent.IntentSource;
-import io.selvedge.intent.LastGoodObjects;
 import io.selvedge.intent.ManifestError;
 import io.selvedge.intent.ManifestErrorSummary;
-import io.selvedge.intent.ReservedCidrs;
-import io.selvedge.intent.directory.DirectoryIntentSource;
 import io.selvedge.intent.directory.DirectoryWatcher;
-import io.selvedge.intent.kubernetes.ClusterVersionFile;
-import io.selvedge.intent.kubernetes.KubernetesIntentSource;
 import io.selvedge.intent.kubernetes.ObjectListener;
-import io.selvedge.intent.manifest.EffectiveIntentBuilder;
-import io.selvedge.intent.manifest.HostResolver;
 import io.selvedge.kube.status.ClusterSetStatus;
 import io.selvedge.kube.status.KubeStatusWriter;
-import io.selvedge.model.Backoff;
-import io.selvedge.model.ClusterSetIntent;
 import io.selvedge.model.Intent;
-import io.selvedge.model.RecordType;
-import io.selvedge.model.ServiceSpec;
 import io.selvedge.node.status.IntentSourceState;
-import io.selvedge.plan.service.EndpointOutageTracker;
-import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.SignedRecord;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -64,8 +41,10 @@ import org.slf4j.LoggerFactory;
  * Kubernetes cluster and from the node registrations.
  *
  * <p>Runs whenever an input changes, and every minute in order to resend lost commands and resolve
- * host names again. Runs a {@link JournalLossCheck} first. The work is done on a dedicated thread,
- * which may block.
+ * host names again. Each run takes the intent from the {@link IntentLoader}, runs a {@link
+ * JournalLossCheck}, completes the intent with the {@link ServiceIntentAdjuster} and the {@link
+ * ClusterSetController}, sends it to the entities, and then runs the {@link PolicyPublisher}. The
+ * work is done on a dedicated thread, which may block.
  */
 final class IntentController implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(IntentController.class);
@@ -87,62 +66,27 @@ final class IntentController implements AutoCloseable {
     private final EntityFactory cores;
     private final IntentReconciler reconciler;
     private final JournalLossCheck lossCheck;
-    private final IntentSource source;
     private final RegistrationStore registrations;
     private final ClusterSetController clusterSet;
-    private final Semaphore wakeUps = new Semaphore(0);
-
-    private final ChangeIdGenerator changeIds = new ChangeIdGenerator();
-    private final EndpointOutageTracker outages = new EndpointOutageTracker();
-    private boolean outagesResumed;
-    private final DerivedServiceAllocator derivedServices = new DerivedServiceAllocator();
-    private volatile DerivedServiceAllocator.Request derivedRequest =
-            DerivedServiceAllocator.Request.UNKNOWN;
-    private long outagesDue = Long.MAX_VALUE;
-    private long policiesDue = Long.MAX_VALUE;
-    private long policiesSuspendedUntil;
-    private Backoff policyBackoff = Backoff.between(RETRY_DELAY, Duration.ofSeconds(30));
-    private Set<String> policyProblems = Set.of();
-
-    /** Whether the source has delivered objects whose policy records are not all published. */
-    private boolean policiesUnpublished;
-
-    private Set<String> unknownNodes = Set.of();
-    private final String sourceName;
-    private final EffectiveIntentBuilder effectiveIntent;
+    private final IntentLoader loader;
+    private final ServiceIntentAdjuster services;
+    private final PolicyPublisher policies;
     private final Consumer<Progress> listener;
     private final @Nullable KubeStatusWriter status;
     private final ObjectListener objects;
-    private volatile Map<String, String> nodeProblems = Map.of();
-    private volatile @Nullable DeclaredObjects declared;
-
-    /** The last snapshot of the source, until it has been assembled into an intent. */
-    private final AtomicReference<DeclaredObjects.@Nullable Snapshot> unprocessed =
-            new AtomicReference<>();
+    private final Semaphore wakeUps = new Semaphore(0);
+    private final ChangeIdGenerator changeIds = new ChangeIdGenerator();
+    private final List<DirectoryWatcher> watchers = new ArrayList<>();
+    private final long started = System.nanoTime();
+    private @Nullable Thread thread;
 
     private volatile RegistrationStore.@Nullable Snapshot keys;
-    private final List<DirectoryWatcher> watchers = new ArrayList<>();
-    private @Nullable Thread thread;
-    private final long started = System.nanoTime();
-    private ReservedCidrs reservedCidrs = new ReservedCidrs(LastGoodObjects.EMPTY);
-
-    /**
-     * Passes the latest manifests to the Kubernetes status writer. Runs after the entities have
-     * processed them.
-     */
-    private Runnable updateStatus = () -> {};
-
-    private volatile @Nullable Intent intent;
+    private volatile Map<String, String> nodeProblems = Map.of();
     private SortedSet<String> unfulfilled = new TreeSet<>();
-    private volatile Progress lastProgress = Progress.NONE;
-    private LastGoodObjects accepted = LastGoodObjects.EMPTY;
-
-    /** The snapshot from which the intent was assembled; null if it was loaded from disk. */
-    private DeclaredObjects.@Nullable Snapshot acceptedSnapshot;
-
     private List<ManifestError> clusterSetErrors = List.of();
     private SortedSet<String> clusterSetProblems = new TreeSet<>();
-    private @Nullable String acceptedHash;
+
+    private volatile Progress lastProgress = Progress.NONE;
     private volatile boolean initialized;
     private volatile @Nullable String pendingId;
     private volatile @Nullable String deliveredId;
@@ -155,8 +99,7 @@ final class IntentController implements AutoCloseable {
      *     the entities; null before the first change
      * @param deliveredId the ID of the last change that was sent completely; null before the first
      *     change
-     * @param manifestHash the {@link EffectiveIntentBuilder#id} of the manifests of that completed
-     *     change
+     * @param manifestHash the {@link IntentLoader#acceptedHash} of that completed change
      * @param problems the messages for all current problems
      */
     record Progress(
@@ -187,21 +130,18 @@ final class IntentController implements AutoCloseable {
         this.lossCheck = new JournalLossCheck(reconciler, records.lookup(), cores.signer().key());
         this.clusterSet =
                 new ClusterSetController(directories.clusterSet(), reconciler, records, publish);
-        this.effectiveIntent =
-                new EffectiveIntentBuilder(directories.lastGood(), HostResolver.system());
-        var cluster = directories.cluster();
-        this.source =
-                cluster == null
-                        ? new DirectoryIntentSource(directories.intent())
-                        : new KubernetesIntentSource(
-                                cluster.access(),
-                                cluster.kinds(),
-                                effectiveIntent::accepted,
-                                new ClusterVersionFile(directories.clusterVersion()),
-                                cluster.removalLimit(),
-                                status == null ? objects : status.andThen(objects));
-        this.sourceName =
-                cluster == null ? String.valueOf(directories.intent().getFileName()) : "kubernetes";
+        this.policies = new PolicyPublisher(reconciler, lossCheck, this::uptimeMillis);
+        this.services =
+                new ServiceIntentAdjuster(
+                        lossCheck, directories.cluster() == null, this::uptimeMillis);
+        this.loader =
+                new IntentLoader(
+                        directories,
+                        cores.cluster(),
+                        lossCheck,
+                        clusterSet,
+                        status == null ? objects : status.andThen(objects),
+                        policies::onLoaded);
         this.listener = listener;
         this.registrations = new RegistrationStore(directories.registrations());
     }
@@ -234,20 +174,14 @@ final class IntentController implements AutoCloseable {
                 }));
         controller.watchers.add(directories.clusterSet().watch(controller.wakeUps::release));
         objects.onNodeProblemsChange(controller.wakeUps::release);
-        controller.source.start(now -> {
-            if (now instanceof DeclaredObjects.Snapshot whole) {
-                controller.unprocessed.set(whole);
-            }
-            controller.declared = now;
-            controller.wakeUps.release();
-        });
+        controller.loader.start(controller.wakeUps::release);
         controller.thread = Thread.ofVirtual().name("intent-controller").start(controller::run);
         return controller;
     }
 
     @Override
     public void close() {
-        source.close();
+        loader.close();
         if (status != null) {
             status.close();
         }
@@ -276,11 +210,16 @@ final class IntentController implements AutoCloseable {
     }
 
     @Nullable Intent intent() {
-        return intent;
+        return loader.intent();
+    }
+
+    /** Returns the state of the source of the desired state, for the node's metrics. */
+    IntentSourceState sourceState() {
+        return loader.sourceState();
     }
 
     void updateDerivedServices(DerivedServiceAllocator.Request request) {
-        derivedRequest = request;
+        services.updateDerivedServices(request);
         wakeUps.release();
     }
 
@@ -308,10 +247,7 @@ final class IntentController implements AutoCloseable {
         if (problem != null) {
             return Optional.of(problem);
         }
-        return declared instanceof DeclaredObjects.Snapshot whole
-                        && whole.declarations().stream()
-                                .anyMatch(
-                                        each -> each.key().equals(DeclaredObject.key("Node", node)))
+        return loader.declaresNode(node)
                 ? Optional.of(
                         ("%s is declared in the manifests, but no host has joined"
                                         + " under that name yet; run 'selvedge invite %1$s'")
@@ -332,12 +268,12 @@ final class IntentController implements AutoCloseable {
                     reconciler.forceResend();
                 }
                 try {
-                    boolean read = declared != null && keys != null;
+                    boolean read = loader.hasReadSource() && keys != null;
                     reconcile();
                     if (read) {
                         initialized = true;
                     }
-                    updateStatus.run();
+                    updateStatus();
                     wait = nextRunDelay();
                     lastError = "";
                 } catch (IntentReconciler.NoReplyException
@@ -384,11 +320,11 @@ final class IntentController implements AutoCloseable {
                     TimeoutException,
                     IOException {
         lossCheck.loadSettings();
-        var problems = readIntent();
+        var problems = loader.load();
         if (status != null) {
             problems.addAll(status.lastError().stream().toList());
         }
-        var desired = intent;
+        var desired = loader.intent();
         var registered = keys;
         if (desired == null || registered == null) {
             reportProgress(problems);
@@ -403,23 +339,25 @@ final class IntentController implements AutoCloseable {
             return;
         }
         problems.addAll(registered.problems());
-        pendingId = changeIds.idFor(acceptedHash, registered.byNode());
+        pendingId = changeIds.idFor(loader.acceptedHash(), registered.byNode());
         // Report the progress before contacting the entities, because they may be slow to respond.
         reportProgress(problems, unfulfilled, clusterSetProblems);
         lossCheck.run();
-        var planned = withClusterSet(registered.withoutRevoked(withOutages(desired)));
+        var adjusted = services.adjust(desired, loader.unknownNodes());
+        var planned = withClusterSet(registered.withoutRevoked(adjusted));
         var state =
                 new IntentReconciler.DesiredState(
                         planned,
                         registered.byNode(),
                         registered.revoked(),
-                        reservedCidrs.withRoutes(UsedHostPrefixes.read()));
+                        loader.reservedCidrs().withRoutes(UsedHostPrefixes.read()));
         unfulfilled = reconciler.reconcile(state);
-        boolean policiesDelivered = reconcilePolicies(state);
-        unfulfilled.addAll(policyProblems);
+        boolean policiesDelivered =
+                policies.publish(state, loader.isSourceUnreadable(), loader.unconfirmedKeys());
+        unfulfilled.addAll(policies.problems());
         nodeProblems = objects.nodeProblems(desired, registered.byNode().keySet());
         if (policiesDelivered) {
-            deliveredHash = acceptedHash;
+            deliveredHash = loader.acceptedHash();
             deliveredId = pendingId;
         }
         if (status != null) {
@@ -427,58 +365,8 @@ final class IntentController implements AutoCloseable {
             status.updateNodeWarnings(nodeProblems);
         }
         addNodeProblems();
-        problems.addAll(derivedServices.problems());
+        problems.addAll(services.problems());
         reportProgress(problems, unfulfilled, clusterSetProblems);
-    }
-
-    /**
-     * Publishes the records of network policies, and returns whether the policies are published. A
-     * failure does not fail the reconciliation, because the entities for policies do not respond
-     * while the oldest cloud node runs a release without them.
-     */
-    private boolean reconcilePolicies(IntentReconciler.DesiredState state)
-            throws InterruptedException {
-        if (uptimeMillis() < policiesSuspendedUntil) {
-            policiesDue = policiesSuspendedUntil;
-            return false;
-        }
-        try {
-            boolean outdated =
-                    !policiesUnpublished && declared instanceof DeclaredObjects.Unreadable;
-            var result =
-                    reconciler.reconcilePolicies(state, outdated, unconfirmedKeys(), Instant.now());
-            var retryAfter = result.retryAfter();
-            if (retryAfter == null) {
-                policiesUnpublished = false;
-            } else {
-                policiesDue = uptimeMillis() + retryAfter.toMillis();
-            }
-            policyBackoff = policyBackoff.reset();
-            policyProblems = result.problems();
-            return result.delivered();
-        } catch (IntentReconciler.NoReplyException failure) {
-            LOG.info("failed to publish the network policies, retrying: {}", failure.getMessage());
-            policyProblems =
-                    Set.of(
-                            "network policies are not published because the authority does not"
-                                    + " respond; check its journal, and that all cloud nodes run"
-                                    + " this release");
-            lossCheck.invalidate();
-            policiesSuspendedUntil = uptimeMillis() + policyBackoff.pause().toMillis();
-            policiesDue = policiesSuspendedUntil;
-            policyBackoff = policyBackoff.doubled();
-            return false;
-        }
-    }
-
-    /** Returns the keys of the objects that retain their last state because a list may be wrong. */
-    private Set<String> unconfirmedKeys() {
-        return acceptedSnapshot == null
-                ? Set.of()
-                : acceptedSnapshot.unconfirmed().stream()
-                        .filter(rejection -> rejection.restriction() == null)
-                        .map(DeclaredObjects.Rejection::key)
-                        .collect(Collectors.toSet());
     }
 
     /**
@@ -491,16 +379,11 @@ final class IntentController implements AutoCloseable {
                     InterruptedException,
                     ExecutionException,
                     TimeoutException {
-        var snapshot = acceptedSnapshot;
         clusterSetProblems = new TreeSet<>();
         try {
-            var plan =
-                    clusterSet.plan(
-                            desired,
-                            name -> snapshot != null && snapshot.lacks("Cluster", name),
-                            problem -> clusterSetProblems.add(problem));
+            var plan = clusterSet.plan(desired, loader::lacksCluster, clusterSetProblems::add);
             clusterSetErrors =
-                    plan.problems().stream().map(problem -> problem.at(accepted)).toList();
+                    plan.problems().stream().map(problem -> problem.at(loader.accepted())).toList();
             clusterSetProblems.addAll(ManifestErrorSummary.of(clusterSetErrors));
             return plan.intent();
         } catch (IOException failure) {
@@ -512,44 +395,18 @@ final class IntentController implements AutoCloseable {
     }
 
     /**
-     * Returns the intent with the derived Services, and with flags on the pods that are not ready
-     * only because of their Node. The first call continues from the published records, so that a
-     * restart changes no address or flag.
+     * Passes the latest manifests to the Kubernetes status writer. Runs after the entities have
+     * processed them.
      */
-    private Intent withOutages(Intent desired)
-            throws InterruptedException, ExecutionException, TimeoutException {
-        if (!outagesResumed) {
-            for (var record : lossCheck.storedRecords()) {
-                if (record.slot().type().equals(RecordType.SERVICE_SPEC)
-                        && record.decode().map(DecodedRecord::payload).orElse(null)
-                                instanceof ServiceSpec part) {
-                    outages.resume(part);
-                    if (source instanceof DirectoryIntentSource) {
-                        derivedServices.resume(part);
-                    }
-                }
-            }
-            outagesResumed = true;
+    private void updateStatus() {
+        var reading = loader.lastReading();
+        if (status != null && reading != null) {
+            status.updateIntent(reading.declared(), reading.result().with(clusterSetErrors));
         }
-        var services =
-                derivedServices.addTo(
-                        outages.next(desired.services(), unknownNodes, uptimeMillis()),
-                        desired.fabric().serviceCidrs(),
-                        derivedRequest);
-        outagesDue = outages.due();
-        return new Intent(
-                desired.fabric(),
-                desired.nodes(),
-                desired.communities(),
-                services,
-                desired.clusterSet(),
-                desired.policies());
     }
 
     private Duration nextRunDelay() {
-        long millis = Math.min(outagesDue, policiesDue) - uptimeMillis();
-        policiesDue = Long.MAX_VALUE;
-        outagesDue = Long.MAX_VALUE;
+        long millis = Math.min(services.takeDue(), policies.takeDue()) - uptimeMillis();
         return Duration.ofMillis(Math.clamp(millis, 0, RESYNC_INTERVAL.toMillis()));
     }
 
@@ -567,86 +424,6 @@ final class IntentController implements AutoCloseable {
             unfulfilled.subSet(notJoined, notJoined + Character.MAX_VALUE).clear();
             unfulfilled.add(problem);
         });
-    }
-
-    /**
-     * Loads the latest declared objects into the intent, and returns messages for the parts that
-     * were rejected.
-     */
-    private SortedSet<String> readIntent() throws IOException {
-        return switch (declared) {
-            case null -> new TreeSet<>();
-            case DeclaredObjects.Unreadable(var reason) -> {
-                // A deletion must apply even if the source failed immediately after reporting it.
-                var skipped = unprocessed.get();
-                if (skipped != null && read(skipped) instanceof IntentResult.Loaded loaded) {
-                    accept(loaded);
-                }
-                yield onUnreadable(reason);
-            }
-            case DeclaredObjects.Snapshot whole ->
-                    switch (read(whole)) {
-                        case IntentResult.Loaded loaded -> {
-                            accept(loaded);
-                            yield ManifestErrorSummary.of(loaded.errors());
-                        }
-                        case IntentResult.Rejected(var errors) -> ManifestErrorSummary.of(errors);
-                        case IntentResult.Unreadable(var reason) -> onUnreadable(reason);
-                    };
-        };
-    }
-
-    private IntentResult read(DeclaredObjects.Snapshot whole) throws IOException {
-        var immutableFields = new ImmutableFields(cores.cluster(), lossCheck.fabricCidr());
-        var current = intent;
-        var checked =
-                RemoteRangeCheck.check(
-                        immutableFields.check(whole),
-                        clusterSet.view(),
-                        current == null ? ClusterSetIntent.NONE : current.clusterSet());
-        var reading = immutableFields.check(effectiveIntent.update(sourceName, checked));
-        if (reading instanceof IntentResult.Loaded) {
-            acceptedSnapshot = whole;
-            policiesUnpublished = true;
-        }
-        unprocessed.compareAndSet(whole, null);
-        if (status != null) {
-            updateStatus = () -> status.updateIntent(whole, reading.with(clusterSetErrors));
-        }
-        return reading;
-    }
-
-    private void accept(IntentResult.Loaded loaded) {
-        intent = loaded.intent();
-        unknownNodes = loaded.good().unknownNodes();
-        reservedCidrs = new ReservedCidrs(loaded.good());
-        if (!loaded.good().objects().equals(accepted.objects())) {
-            accepted = loaded.good();
-            acceptedHash = effectiveIntent.id(loaded.good());
-        }
-    }
-
-    /**
-     * Handles manifests that cannot be read, and returns the problem to report. The last valid
-     * desired state stays in effect, and is loaded from disk after a restart, so that nodes can
-     * still join and be revoked.
-     */
-    private SortedSet<String> onUnreadable(String reason) {
-        if (intent == null
-                && effectiveIntent.stored(sourceName) instanceof IntentResult.Loaded loaded) {
-            accept(loaded);
-        }
-        return new TreeSet<>(List.of(reason + "; the previous desired state stays in effect"));
-    }
-
-    /** Returns the state of the source of the desired state, for the node's metrics. */
-    IntentSourceState sourceState() {
-        return switch (declared) {
-            case null -> new IntentSourceState(0, false);
-            case DeclaredObjects.Unreadable _ -> new IntentSourceState(0, true);
-            case DeclaredObjects.Snapshot whole ->
-                    new IntentSourceState(whole.unconfirmed().size(), false);
-        };
     }
 
     List<String> problems() {

@@ -1,0 +1,254 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.authority;
+
+import io.selvedge.authority.clusterset.RemoteRangeCheck;
+import io.selvedge.authority.files.AuthorityDirectories;
+import io.selvedge.intent.DeclaredObject;
+import io.selvedge.intent.DeclaredObjects;
+import io.selvedge.intent.ImmutableFields;
+import io.selvedge.intent.IntentResult;
+import io.selvedge.intent.IntentSource;
+import io.selvedge.intent.LastGoodObjects;
+import io.selvedge.intent.ManifestErrorSummary;
+import io.selvedge.intent.ReservedCidrs;
+import io.selvedge.intent.directory.DirectoryIntentSource;
+import io.selvedge.intent.kubernetes.ClusterVersionFile;
+import io.selvedge.intent.kubernetes.KubernetesIntentSource;
+import io.selvedge.intent.kubernetes.ObjectListener;
+import io.selvedge.intent.manifest.EffectiveIntentBuilder;
+import io.selvedge.intent.manifest.HostResolver;
+import io.selvedge.model.ClusterSetIntent;
+import io.selvedge.model.Intent;
+import io.selvedge.node.status.IntentSourceState;
+import java.io.IOException;
+import java.util.List;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Follows the source of the desired state, and assembles its objects into the intent that is in
+ * effect. Only the thread of the {@link IntentController} may call {@link #load} and read its
+ * results, unless a method states otherwise.
+ */
+final class IntentLoader implements AutoCloseable {
+    private final String cluster;
+    private final JournalLossCheck lossCheck;
+    private final ClusterSetController clusterSet;
+    private final Runnable onLoaded;
+    private final EffectiveIntentBuilder effectiveIntent;
+    private final IntentSource source;
+    private final String sourceName;
+    private volatile @Nullable DeclaredObjects declared;
+
+    /** The last snapshot of the source, until it has been assembled into an intent. */
+    private final AtomicReference<DeclaredObjects.@Nullable Snapshot> unprocessed =
+            new AtomicReference<>();
+
+    private @Nullable Reading lastReading;
+    private volatile @Nullable Intent intent;
+    private LastGoodObjects accepted = LastGoodObjects.EMPTY;
+
+    /** The snapshot from which the intent was assembled; null if it was loaded from disk. */
+    private DeclaredObjects.@Nullable Snapshot acceptedSnapshot;
+
+    private @Nullable String acceptedHash;
+    private Set<String> unknownNodes = Set.of();
+    private ReservedCidrs reservedCidrs = new ReservedCidrs(LastGoodObjects.EMPTY);
+
+    /** A snapshot of the source and the result of assembling it. */
+    record Reading(DeclaredObjects.Snapshot declared, IntentResult result) {}
+
+    /**
+     * Reads the stored objects, but not yet the source.
+     *
+     * @param objects receives the objects of a Kubernetes source
+     * @param onLoaded runs whenever a snapshot of the source was assembled into an intent
+     */
+    IntentLoader(
+            AuthorityDirectories directories,
+            String cluster,
+            JournalLossCheck lossCheck,
+            ClusterSetController clusterSet,
+            ObjectListener objects,
+            Runnable onLoaded) {
+        this.cluster = cluster;
+        this.lossCheck = lossCheck;
+        this.clusterSet = clusterSet;
+        this.onLoaded = onLoaded;
+        this.effectiveIntent =
+                new EffectiveIntentBuilder(directories.lastGood(), HostResolver.system());
+        var kubernetes = directories.cluster();
+        if (kubernetes == null) {
+            this.source = new DirectoryIntentSource(directories.intent());
+            this.sourceName = String.valueOf(directories.intent().getFileName());
+        } else {
+            var versionFile = new ClusterVersionFile(directories.clusterVersion());
+            this.source =
+                    new KubernetesIntentSource(
+                            kubernetes.access(),
+                            kubernetes.kinds(),
+                            effectiveIntent::accepted,
+                            versionFile,
+                            kubernetes.removalLimit(),
+                            objects);
+            this.sourceName = "kubernetes";
+        }
+    }
+
+    /** Starts the source, which calls {@code onChange} on its own thread. */
+    void start(Runnable onChange) {
+        source.start(now -> {
+            if (now instanceof DeclaredObjects.Snapshot whole) {
+                unprocessed.set(whole);
+            }
+            declared = now;
+            onChange.run();
+        });
+    }
+
+    @Override
+    public void close() {
+        source.close();
+    }
+
+    /**
+     * Loads the latest declared objects into the intent, and returns messages for the parts that
+     * were rejected.
+     */
+    SortedSet<String> load() throws IOException {
+        return switch (declared) {
+            case null -> new TreeSet<>();
+            case DeclaredObjects.Unreadable(var reason) -> {
+                // A deletion must apply even if the source failed immediately after reporting it.
+                var skipped = unprocessed.get();
+                if (skipped != null && read(skipped) instanceof IntentResult.Loaded loaded) {
+                    accept(loaded);
+                }
+                yield onUnreadable(reason);
+            }
+            case DeclaredObjects.Snapshot whole ->
+                    switch (read(whole)) {
+                        case IntentResult.Loaded loaded -> {
+                            accept(loaded);
+                            yield ManifestErrorSummary.of(loaded.errors());
+                        }
+                        case IntentResult.Rejected(var errors) -> ManifestErrorSummary.of(errors);
+                        case IntentResult.Unreadable(var reason) -> onUnreadable(reason);
+                    };
+        };
+    }
+
+    private IntentResult read(DeclaredObjects.Snapshot whole) throws IOException {
+        var immutableFields = new ImmutableFields(cluster, lossCheck.fabricCidr());
+        var current = intent;
+        var checked =
+                RemoteRangeCheck.check(
+                        immutableFields.check(whole),
+                        clusterSet.view(),
+                        current == null ? ClusterSetIntent.NONE : current.clusterSet());
+        var reading = immutableFields.check(effectiveIntent.update(sourceName, checked));
+        if (reading instanceof IntentResult.Loaded) {
+            acceptedSnapshot = whole;
+            onLoaded.run();
+        }
+        unprocessed.compareAndSet(whole, null);
+        lastReading = new Reading(whole, reading);
+        return reading;
+    }
+
+    private void accept(IntentResult.Loaded loaded) {
+        intent = loaded.intent();
+        unknownNodes = loaded.good().unknownNodes();
+        reservedCidrs = new ReservedCidrs(loaded.good());
+        if (!loaded.good().objects().equals(accepted.objects())) {
+            accepted = loaded.good();
+            acceptedHash = effectiveIntent.id(loaded.good());
+        }
+    }
+
+    /**
+     * Handles manifests that cannot be read, and returns the problem to report. The last valid
+     * desired state stays in effect, and is loaded from disk after a restart, so that nodes can
+     * still join and be revoked.
+     */
+    private SortedSet<String> onUnreadable(String reason) {
+        if (intent == null
+                && effectiveIntent.stored(sourceName) instanceof IntentResult.Loaded loaded) {
+            accept(loaded);
+        }
+        return new TreeSet<>(List.of(reason + "; the previous desired state stays in effect"));
+    }
+
+    /** Returns the state of the source, for the node's metrics. Any thread may call this method. */
+    IntentSourceState sourceState() {
+        return switch (declared) {
+            case null -> new IntentSourceState(0, false);
+            case DeclaredObjects.Unreadable _ -> new IntentSourceState(0, true);
+            case DeclaredObjects.Snapshot whole ->
+                    new IntentSourceState(whole.unconfirmed().size(), false);
+        };
+    }
+
+    /** Returns whether the source has delivered its objects or an error. */
+    boolean hasReadSource() {
+        return declared != null;
+    }
+
+    boolean isSourceUnreadable() {
+        return declared instanceof DeclaredObjects.Unreadable;
+    }
+
+    /** Returns whether the source currently declares a Node. Any thread may call this method. */
+    boolean declaresNode(String name) {
+        var key = DeclaredObject.key("Node", name);
+        return declared instanceof DeclaredObjects.Snapshot whole
+                && whole.declarations().stream().anyMatch(each -> each.key().equals(key));
+    }
+
+    /** Returns whether the source of the intent certainly has no Cluster with the given name. */
+    boolean lacksCluster(String name) {
+        return acceptedSnapshot != null && acceptedSnapshot.lacks("Cluster", name);
+    }
+
+    /** Returns the keys of the objects that retain their last state because a list may be wrong. */
+    Set<String> unconfirmedKeys() {
+        return acceptedSnapshot == null
+                ? Set.of()
+                : acceptedSnapshot.unconfirmed().stream()
+                        .filter(rejection -> rejection.restriction() == null)
+                        .map(DeclaredObjects.Rejection::key)
+                        .collect(Collectors.toSet());
+    }
+
+    /** Returns the intent in effect, or null if there is none. Any thread may call this method. */
+    @Nullable Intent intent() {
+        return intent;
+    }
+
+    @Nullable Reading lastReading() {
+        return lastReading;
+    }
+
+    LastGoodObjects accepted() {
+        return accepted;
+    }
+
+    /** Returns the {@link EffectiveIntentBuilder#id} of the accepted objects. */
+    @Nullable String acceptedHash() {
+        return acceptedHash;
+    }
+
+    /** Returns the names of the Nodes whose Ready condition is Unknown. */
+    Set<String> unknownNodes() {
+        return unknownNodes;
+    }
+
+    ReservedCidrs reservedCidrs() {
+        return reservedCidrs;
+    }
+}
