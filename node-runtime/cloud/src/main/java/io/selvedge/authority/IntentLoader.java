@@ -27,7 +27,6 @@ import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -88,6 +87,9 @@ final class IntentLoader implements AutoCloseable {
             this.sourceName = String.valueOf(directories.intent().getFileName());
         } else {
             var versionFile = new ClusterVersionFile(directories.clusterVersion());
+            if (effectiveIntent.hasDamagedFile()) {
+                versionFile.forgetPolicyVersions();
+            }
             this.source =
                     new KubernetesIntentSource(
                             kubernetes.access(),
@@ -121,6 +123,12 @@ final class IntentLoader implements AutoCloseable {
      * were rejected.
      */
     SortedSet<String> load() throws IOException {
+        var problems = loadDeclared();
+        effectiveIntent.damageReport().ifPresent(problems::add);
+        return problems;
+    }
+
+    private SortedSet<String> loadDeclared() throws IOException {
         return switch (declared) {
             case null -> new TreeSet<>();
             case DeclaredObjects.Unreadable(var reason) -> {
@@ -215,14 +223,11 @@ final class IntentLoader implements AutoCloseable {
         return acceptedSnapshot != null && acceptedSnapshot.lacks("Cluster", name);
     }
 
-    /** Returns the keys of the objects that retain their last state because a list may be wrong. */
+    /** Returns the keys of the objects whose change awaits confirmation. */
     Set<String> unconfirmedKeys() {
         return acceptedSnapshot == null
                 ? Set.of()
-                : acceptedSnapshot.unconfirmed().stream()
-                        .filter(rejection -> rejection.restriction() == null)
-                        .map(DeclaredObjects.Rejection::key)
-                        .collect(Collectors.toSet());
+                : effectiveIntent.unconfirmedKeys(acceptedSnapshot);
     }
 
     /** Returns the intent in effect, or null if there is none. Any thread may call this method. */

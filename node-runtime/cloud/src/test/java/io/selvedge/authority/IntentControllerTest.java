@@ -30,6 +30,8 @@ import io.selvedge.model.DerivedServiceNames;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.ServiceSpec;
+import io.selvedge.replication.policy.PolicyPacker;
+import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.SignedRecords;
 import io.selvedge.replication.trust.View;
@@ -259,6 +261,56 @@ class IntentControllerTest {
                     assertThat(newRecords(reconciler, before))
                             .anyMatch(IntentControllerTest::isRevocation);
                 });
+    }
+
+    @Test
+    void retainsPublishedPolicyThatIsLostFromStorageAndSource() throws Exception {
+        var directories = AuthorityFixtures.demoDirectories(temp);
+        var lost = Files.writeString(directories.intent().resolve("lost.yaml"), policy("lost"));
+        var enrolled =
+                (Enrolled)
+                        OfflineAuthorityRunner.run(
+                                directories, journal(directories), new TreeSet<>());
+        var stored = Path.of(directories.lastGood() + ".policies");
+        Files.writeString(stored, Files.readString(stored).replace("lost", "[["));
+        Files.delete(lost);
+        Files.writeString(directories.intent().resolve("a.yaml"), policy("a"));
+        var status = new AtomicReference<>(IntentController.Progress.NONE);
+        withController(
+                directories,
+                enrolled,
+                status::set,
+                reconciler -> {
+                    await().atMost(Duration.ofSeconds(20))
+                            .until(() -> policyIds(reconciler).contains("shop/a"));
+                    assertThat(policyIds(reconciler)).contains("shop/lost");
+                    assertThat(status.get().problems()).anyMatch(each -> each.contains("damaged"));
+
+                    Files.delete(Path.of(stored + ".damaged"));
+                    Files.writeString(directories.intent().resolve("b.yaml"), policy("b"));
+                    await().atMost(Duration.ofSeconds(20))
+                            .until(() -> policyIds(reconciler).contains("shop/b"));
+                    assertThat(policyIds(reconciler)).doesNotContain("shop/lost");
+                });
+    }
+
+    private static String policy(String name) {
+        return "{ apiVersion: networking.k8s.io/v1, kind: NetworkPolicy, metadata: { name: %s, namespace: shop }, spec: { podSelector: {} } }"
+                .formatted(name);
+    }
+
+    private static List<String> policyIds(IntentReconciler reconciler) throws Exception {
+        var policies =
+                PolicyPacker.unpackPolicies(
+                        reconciler.publishedPolicies().stream()
+                                .flatMap(record -> record.decode().stream())
+                                .map(DecodedRecord::payload)
+                                .toList());
+        return policies == null
+                ? List.of()
+                : policies.values().stream()
+                        .map(policy -> policy.namespace() + "/" + policy.name())
+                        .toList();
     }
 
     @Test

@@ -26,6 +26,18 @@ public record ClusterVersionFile(Path path) {
                 path.resolveSibling(path.getFileName() + "." + kind.plural()));
     }
 
+    /**
+     * Discards the accepted versions of the kinds for network policies. Otherwise an object whose
+     * stored copy was lost would be mistaken for an object from a restored backup.
+     */
+    public void forgetPolicyVersions() {
+        for (var kind : IntentKind.values()) {
+            if (kind.isForPolicies() && of(kind).read() > 0) {
+                of(kind).write(0);
+            }
+        }
+    }
+
     /** Returns the stored resource version, or 0 if it is unknown. */
     long read() {
         try {

@@ -104,7 +104,9 @@ public final class KubernetesIntentSource implements IntentSource {
                         versionFile.read(),
                         () -> new BulkDeletionLimit(maxRemovalFraction, Duration.ofMinutes(1)));
         // The versions describe the stored objects, so they are useless if those were lost.
-        boolean hasStored = before.stream().anyMatch(each -> IntentKind.isPolicyKey(each.key()));
+        boolean hasStored =
+                before.stream().anyMatch(each -> IntentKind.isPolicyKey(each.key()))
+                        && before.stream().anyMatch(DeclaredObject.OfFabric.class::isInstance);
         for (var kind : kinds) {
             if (kind.isPolicy() || kind == IntentKind.NAMESPACE || kind == IntentKind.FABRIC) {
                 long version = hasStored ? versionFile.of(kind).read() : 0;

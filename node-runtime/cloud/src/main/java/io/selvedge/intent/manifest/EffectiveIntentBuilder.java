@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.manifest;
 
+import io.selvedge.disk.AtomicFile;
 import io.selvedge.intent.DeclaredObject;
 import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.IntentAssembler;
@@ -10,11 +11,16 @@ import io.selvedge.intent.LastGoodObjects;
 import io.selvedge.intent.LastGoodObjects.AcceptedObject;
 import io.selvedge.model.PolicyIntent;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -32,6 +38,9 @@ import org.slf4j.LoggerFactory;
 public final class EffectiveIntentBuilder {
     private static final Logger LOG = LoggerFactory.getLogger(EffectiveIntentBuilder.class);
 
+    /** The key that represents the objects whose keys were lost with them. */
+    private static final String LOST_OBJECTS = "lost objects";
+
     private final LastGoodFile file;
     private final HostResolver resolver;
     private final ManifestTextCache texts = new ManifestTextCache();
@@ -41,6 +50,9 @@ public final class EffectiveIntentBuilder {
     /** Whether this builder has written {@link #lastGood}, and no write has failed since. */
     private boolean isWritten;
 
+    /** The error in the stored policies, until it is recorded in the damage marker. */
+    private @Nullable String unrecordedDamage;
+
     /**
      * Creates the effective intent from the stored state.
      *
@@ -49,21 +61,58 @@ public final class EffectiveIntentBuilder {
     public EffectiveIntentBuilder(Path file, HostResolver resolver) {
         this.file = new LastGoodFile(file);
         this.resolver = resolver;
-        this.lastGood = stored(this.file);
+        var content = this.file.read();
+        this.lastGood = content.objects();
+        this.unrecordedDamage = content.damage();
+        if (unrecordedDamage != null) {
+            LOG.error("{}; its intact lines remain in effect", unrecordedDamage);
+        }
     }
 
-    private static LastGoodObjects stored(LastGoodFile file) {
-        try {
-            return file.read();
-        } catch (IOException damaged) {
-            LOG.atError()
-                    .addKeyValue("error", damaged.getMessage())
-                    .log(
-                            "failed to read the last good manifests (the saved copy of the last"
-                                    + " valid version); all manifests must be valid before"
-                                    + " changes are applied");
-            return LastGoodObjects.EMPTY;
+    /** Returns whether the stored policies, Namespaces or Pods are damaged and not yet replaced. */
+    public boolean hasDamagedFile() {
+        return unrecordedDamage != null;
+    }
+
+    /** Returns whether stored objects may have been lost, and no operator has accepted that. */
+    private boolean mayHaveLostObjects() {
+        return hasDamagedFile() || Files.exists(file.damageMarker());
+    }
+
+    /** Returns the problem to report while stored objects may have been lost. */
+    public Optional<String> damageReport() {
+        return mayHaveLostObjects()
+                ? Optional.of(
+                        ("the stored copy of the network policies was damaged, so published"
+                                        + " policies remain in effect even if the desired state"
+                                        + " lacks them; check that no policy is missing, and then"
+                                        + " delete %s")
+                                .formatted(file.damageMarker()))
+                : Optional.empty();
+    }
+
+    /**
+     * Returns the keys of the objects whose published state must not change without confirmation.
+     * After damage, the result is never empty, and it includes each policy that is in effect only
+     * in its stored version, because that version may be outdated.
+     *
+     * @param declared the objects of the last successful {@link #update}
+     */
+    public Set<String> unconfirmedKeys(DeclaredObjects.Snapshot declared) {
+        var keys = new HashSet<String>();
+        if (mayHaveLostObjects()) {
+            keys.add(LOST_OBJECTS);
+            for (var object : accepted()) {
+                if (object instanceof DeclaredObject.OfPolicy policy && !policy.isSubstitute()) {
+                    keys.add(policy.key());
+                }
+            }
+            declared.declarations().forEach(each -> keys.remove(each.key()));
         }
+        declared.unconfirmed().stream()
+                .filter(rejection -> rejection.restriction() == null)
+                .forEach(rejection -> keys.add(rejection.key()));
+        return keys;
     }
 
     /** Returns the {@link IntentHash} of the given accepted objects. */
@@ -78,7 +127,7 @@ public final class EffectiveIntentBuilder {
 
     /**
      * Returns the intent built from the stored last good objects, for callers that cannot read the
-     * source. Its network policies are unknown unless they and their pods were stored.
+     * source. Its network policies are unknown unless they and their pods were stored intact.
      */
     public IntentResult stored(String source) {
         var result = preview(source, new DeclaredObjects.Snapshot(accepted(), List.of()));
@@ -89,7 +138,8 @@ public final class EffectiveIntentBuilder {
                             && (policies.podsByNode().isEmpty()
                                     || policies.namespaces().isEmpty()
                                     || policies.policies().isEmpty());
-            if (policies.enabled() && (isIncomplete || !file.hasPolicies())) {
+            if (policies.enabled()
+                    && (isIncomplete || !file.hasPolicies() || mayHaveLostObjects())) {
                 return new IntentResult.Loaded(
                         intent.withPolicies(PolicyIntent.UNKNOWN), errors, good);
             }
@@ -108,6 +158,10 @@ public final class EffectiveIntentBuilder {
             throws IOException {
         var result = preview(source, declared);
         if (result instanceof IntentResult.Loaded(_, _, var good)) {
+            if (unrecordedDamage != null) {
+                AtomicFile.writeSecret(file.damageMarker(), unrecordedDamage + "\n");
+                unrecordedDamage = null;
+            }
             if (!isWritten || !good.equals(lastGood)) {
                 var stored = isWritten ? lastGood : null;
                 isWritten = false;
@@ -148,7 +202,8 @@ public final class EffectiveIntentBuilder {
         var now = lastGood.with(resolver.resolveAll(hosts, lastGood.hosts()));
         var result = IntentAssembler.assemble(source, declared, now, memory);
         boolean isUnsafe =
-                lastGood.objects().isEmpty() && dropsObject(source, declared.essential(), now);
+                !lastGood.objects().containsKey(DeclaredObject.key("Fabric", ""))
+                        && dropsObject(source, declared.essential(), now);
         return isUnsafe ? result.strict() : result;
     }
 

@@ -10,15 +10,21 @@ import io.selvedge.intent.LastGoodObjects.AcceptedObject;
 import io.selvedge.intent.ValueWithLocation;
 import io.selvedge.model.IpAddress;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
+import java.util.zip.CRC32;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Stores the last good objects on disk. The file has one YAML document per object, with the name of
@@ -26,20 +32,34 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Policies, Namespaces and Pods are in a second file, which earlier releases ignore. Pods change
  * constantly, so changes are appended to that file, and it is rewritten once it has doubled in
- * size.
+ * size. Each of its lines ends with a checksum, so that damage affects only that line.
  */
 public record LastGoodFile(Path path) {
+    private static final Logger LOG = LoggerFactory.getLogger(LastGoodFile.class);
     private static final int LENGTH_MAX = 64 << 20;
     private static final int POLICY_LENGTH_MAX = 256 << 20;
 
     /** The number of bytes by which even a small policy file may grow before it is rewritten. */
     private static final int COMPACTION_SLACK = 64 << 10;
 
-    /** Reads the stored objects, or returns an empty state if the file does not exist. */
-    LastGoodObjects read() throws IOException {
-        if (!Files.exists(path)) {
-            return LastGoodObjects.EMPTY;
-        }
+    /** A line of the policy file: a document, and its checksum as a YAML comment. */
+    private static final Pattern CHECKED_LINE = Pattern.compile("(?s)(.*) #(\\p{XDigit}{8})");
+
+    /** Matches text that cannot be the start of a line, because it has overwritten a line end. */
+    private static final Pattern OVERWRITTEN = Pattern.compile("(?s)\\x00|} #\\p{XDigit}{8}.");
+
+    /**
+     * The readable content of the files.
+     *
+     * @param damage the first error in the policy file, or null if that file is intact
+     */
+    record Content(LastGoodObjects objects, @Nullable String damage) {}
+
+    /**
+     * Reads the stored objects. The first file is used completely or not at all, because a missing
+     * Node would lose its keys. Of the policy file, every intact line is used.
+     */
+    Content read() {
         var objects = new TreeMap<String, AcceptedObject>();
         var hosts = new TreeMap<String, List<IpAddress>>();
         YamlField.DocumentHandler reader =
@@ -56,18 +76,77 @@ public record LastGoodFile(Path path) {
                     }
                 };
         try {
-            YamlField.forEachDocument(path.toString(), text(path, LENGTH_MAX), reader);
-            if (hasPolicies()) {
-                var text = text(policyPath(), POLICY_LENGTH_MAX);
-                // An interrupted append leaves an incomplete line, whose change was not applied.
-                for (var line : text.substring(0, text.lastIndexOf('\n') + 1).split("\n", -1)) {
-                    YamlField.forEachDocument(policyPath().toString(), line, reader);
-                }
+            if (Files.exists(path)) {
+                YamlField.forEachDocument(path.toString(), text(path, LENGTH_MAX), reader);
             }
-        } catch (ManifestException damaged) {
-            throw new IOException(damaged.getMessage(), damaged);
+        } catch (IOException | ManifestException damaged) {
+            LOG.atError()
+                    .addKeyValue("error", damaged.getMessage())
+                    .log(
+                            "failed to read the last good manifests (the saved copy of the last"
+                                    + " valid version); all manifests must be valid before"
+                                    + " changes are applied");
+            objects.clear();
+            hosts.clear();
         }
-        return new LastGoodObjects(objects, hosts);
+        var damage = hasPolicies() ? readPolicies(reader) : null;
+        return new Content(new LastGoodObjects(objects, hosts), damage);
+    }
+
+    /** Reads the intact lines of the policy file, and returns the first error or null. */
+    private @Nullable String readPolicies(YamlField.DocumentHandler reader) {
+        String[] lines;
+        try {
+            lines = text(policyPath(), POLICY_LENGTH_MAX).split("\n", -1);
+        } catch (IOException unreadable) {
+            return "failed to read %s: %s".formatted(policyPath(), unreadable.getMessage());
+        }
+        String damage = null;
+        for (int i = 0; i < lines.length; i++) {
+            // An interrupted append leaves an incomplete last line, whose change was not applied.
+            boolean isIntact =
+                    i < lines.length - 1
+                            ? readLine(lines[i], reader)
+                            : !OVERWRITTEN.matcher(lines[i]).find();
+            if (!isIntact && damage == null) {
+                damage = "%s is damaged at line %d".formatted(policyPath(), i + 1);
+            }
+        }
+        return damage;
+    }
+
+    /** Reads a line if it is intact, and returns whether it is. Old lines have no checksum. */
+    private boolean readLine(String line, YamlField.DocumentHandler reader) {
+        var checked = CHECKED_LINE.matcher(line);
+        if (checked.matches()
+                ? !checked.group(2).equals(checksum(checked.group(1)))
+                : !(line.startsWith("--- {") && line.endsWith("}"))) {
+            return false;
+        }
+        try {
+            YamlField.forEachDocument(policyPath().toString(), line, reader);
+            return true;
+        } catch (ManifestException _) {
+            return false;
+        }
+    }
+
+    private static String withChecksum(String document) {
+        return document + " #" + checksum(document) + "\n";
+    }
+
+    private static String checksum(String text) {
+        var crc = new CRC32();
+        crc.update(text.getBytes(StandardCharsets.UTF_8));
+        return HexFormat.of().toHexDigits((int) crc.getValue());
+    }
+
+    /**
+     * Returns the file that records damage to the policy file, so that the damage is still known
+     * after that file was rewritten. An operator deletes it to accept the possible loss.
+     */
+    Path damageMarker() {
+        return path.resolveSibling(policyPath().getFileName() + ".damaged");
     }
 
     private static String text(Path file, int maxBytes) throws IOException {
@@ -129,22 +208,24 @@ public record LastGoodFile(Path path) {
                                     + file.substring(0, file.length() - 1)
                                     + ", object: "
                                     + objects.next()
-                                    + "}\n";
+                                    + "}";
                     boolean isPolicy = IntentKind.isPolicyKey(key);
-                    (isPolicy ? policies : others).append(line);
+                    (isPolicy ? policies : others)
+                            .append(isPolicy ? withChecksum(line) : line + "\n");
                     if (isPolicy && stored != null && !isSame(stored.objects().get(key), object)) {
-                        changes.append(line);
+                        changes.append(withChecksum(line));
                     }
                 });
         good.hosts()
                 .forEach((host, addresses) -> {
                     var addressTexts = addresses.stream().map(IpAddress::toString).toList();
-                    others.append(document(Map.of("host", host, "addresses", addressTexts)));
+                    others.append(document(Map.of("host", host, "addresses", addressTexts)))
+                            .append('\n');
                 });
         if (stored != null) {
             stored.objects().keySet().stream()
                     .filter(key -> IntentKind.isPolicyKey(key) && !good.objects().containsKey(key))
-                    .forEach(key -> changes.append(document(Map.of("deleted", key))));
+                    .forEach(key -> changes.append(withChecksum(document(Map.of("deleted", key)))));
         }
         if (stored == null
                 || !hasPolicies()
@@ -166,6 +247,6 @@ public record LastGoodFile(Path path) {
     }
 
     private static String document(Object value) {
-        return "--- " + ManifestTextCache.line(value) + "\n";
+        return "--- " + ManifestTextCache.line(value);
     }
 }

@@ -163,8 +163,8 @@ class IntentAssemblyProperties {
             try {
                 var file = new LastGoodFile(path);
                 file.write(good);
-                assertThat(contents(file.read())).isEqualTo(contents(good));
-                assertThat(file.read().objects().values())
+                assertThat(contents(file.read().objects())).isEqualTo(contents(good));
+                assertThat(file.read().objects().objects().values())
                         .extracting(AcceptedObject::file)
                         .containsOnly("all.yaml");
             } finally {

@@ -4,6 +4,7 @@ package io.selvedge.intent.manifest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.selvedge.intent.DeclaredObject;
 import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.DeclaredObjects.Rejection;
 import io.selvedge.intent.ManifestError;
@@ -428,6 +429,81 @@ class PolicyManifestTest {
         assertThat(Files.readString(log)).hasLineCount(1);
     }
 
+    /** Each case replaces the first match of a pattern in the last of three lines. */
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            textBlock =
+                    """
+                    --- (?=.*lost)  | '#'
+                    \\{(?=.*lost)    | [
+                    lost            | last
+                    (?<=lost).*     | ''
+                    \\n\\z           | x
+                    """)
+    void damagedLineLosesOnlyItsObjectUntilTheLossIsAccepted(String pattern, String replacement)
+            throws IOException {
+        write("policy.yaml", policy(DENY_ALL));
+        write("a.yaml", pod("a", "app: a"));
+        load();
+        write("b.yaml", pod("b", "app: lost"));
+        load();
+        var log = state.resolve("good.policies");
+        Files.writeString(log, Files.readString(log).replaceFirst(pattern, replacement));
+
+        assertThat(storedAfterRestart().unknown()).isTrue();
+        assertThat(effective.accepted())
+                .extracting(DeclaredObject::key)
+                .contains("Fabric", "Node node1", "NetworkPolicy shop/p", "Pod default/a")
+                .doesNotContain("Pod default/b");
+
+        load();
+        restart();
+        var marker = state.resolve("good.policies.damaged");
+        assertThat(marker).content().contains("line 3");
+        assertThat(effective.damageReport()).get().asString().endsWith("delete " + marker);
+        assertThat(effective.unconfirmedKeys(declared())).hasSize(1);
+
+        Files.delete(marker);
+        assertThat(effective.damageReport()).isEmpty();
+        assertThat(effective.unconfirmedKeys(declared())).isEmpty();
+    }
+
+    @Test
+    void outdatedPolicyBeforeDamagedLineNeedsConfirmation() throws IOException {
+        write("policy.yaml", policy("ingress: [{}]"));
+        load();
+        write("policy.yaml", policy(DENY_ALL));
+        load();
+        var log = state.resolve("good.policies");
+        Files.writeString(log, Files.readString(log).replace("till", "toll"));
+        restart();
+        write("policy.yaml", "kind: [");
+        load();
+
+        assertThat(effective.unconfirmedKeys(declared())).contains("NetworkPolicy shop/p");
+    }
+
+    @Test
+    void damageToTheOtherObjectsLosesNoPolicy() throws IOException {
+        only(policy(DENY_ALL));
+        Files.writeString(state.resolve("good"), "--- {file: [", StandardOpenOption.APPEND);
+        restart();
+
+        assertThat(effective.accepted())
+                .extracting(DeclaredObject::key)
+                .containsExactly("NetworkPolicy shop/p");
+    }
+
+    @Test
+    void readsStoredLinesWithoutChecksums() throws IOException {
+        var policy = only(policy(DENY_ALL));
+        var log = state.resolve("good.policies");
+        Files.writeString(log, Files.readString(log).replaceAll(" #.*", ""));
+
+        assertThat(storedAfterRestart().policies().values()).containsExactly(policy);
+    }
+
     @Test
     void policiesAreUnknownIfTheyWereNeverStoredOrListed() throws IOException {
         Files.delete(state.resolve("good.policies"));
@@ -459,9 +535,12 @@ class PolicyManifestTest {
         return intent.podsByNode().values().stream().flatMap(own -> own.values().stream()).toList();
     }
 
+    private DeclaredObjects.Snapshot declared() {
+        return (DeclaredObjects.Snapshot) new ManifestDirectory(directory).declared();
+    }
+
     private PolicyIntent load() throws IOException {
-        var declared = (DeclaredObjects.Snapshot) new ManifestDirectory(directory).declared();
-        var result = effective.update("intent", declared);
+        var result = effective.update("intent", declared());
         errors = result.errors();
         return ManifestDirectoryTest.loaded(result).policies();
     }
