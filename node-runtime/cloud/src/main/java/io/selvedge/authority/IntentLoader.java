@@ -173,10 +173,8 @@ final class IntentLoader implements AutoCloseable {
         intent = loaded.intent();
         unknownNodes = loaded.good().unknownNodes();
         reservedCidrs = new ReservedCidrs(loaded.good());
-        if (!loaded.good().objects().equals(accepted.objects())) {
-            accepted = loaded.good();
-            acceptedHash = effectiveIntent.id(loaded.good());
-        }
+        accepted = loaded.good();
+        acceptedHash = effectiveIntent.id(accepted);
     }
 
     /**

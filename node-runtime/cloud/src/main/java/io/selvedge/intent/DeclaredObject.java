@@ -53,6 +53,11 @@ public sealed interface DeclaredObject {
         return title();
     }
 
+    /** Returns whether the object is of a kind that {@link IntentKind#isForPolicies}. */
+    default boolean isForPolicies() {
+        return this instanceof OfPod || this instanceof OfPolicy || this instanceof OfNamespace;
+    }
+
     /**
      * Returns the key of the object with the given kind and name. All Fabric objects share one key,
      * because only one Fabric may exist.

@@ -53,7 +53,7 @@ public sealed interface DeclaredObjects {
         Snapshot part(boolean forPolicies) {
             return new Snapshot(
                     declarations.stream()
-                            .filter(each -> IntentKind.isPolicyKey(each.key()) == forPolicies)
+                            .filter(each -> each.isForPolicies() == forPolicies)
                             .toList(),
                     rejections.stream()
                             .filter(each ->

@@ -54,7 +54,7 @@ final class EffectiveManifestObjects {
     private void addAll(DeclaredObjects.Snapshot declared) {
         var unparsedFiles = new HashSet<String>();
         var unreadableFiles = new HashSet<String>();
-        var cluster = cluster(declared);
+        var cluster = declared.rejections().isEmpty() ? ManifestError.CLUSTER : cluster(declared);
         for (var rejection : declared.rejections()) {
             errors.add(rejection.error().withClusterName(cluster));
             if (rejection.key().isEmpty()) {
@@ -70,6 +70,9 @@ final class EffectiveManifestObjects {
         declared.declarations().stream()
                 .filter(declaration -> !(declaration instanceof OfLab))
                 .forEach(this::add);
+        if (rejected.isEmpty() && unparsedFiles.isEmpty()) {
+            return;
+        }
         last.objects()
                 .forEach((key, object) -> {
                     var files =
@@ -307,5 +310,12 @@ final class EffectiveManifestObjects {
     /** Returns the effective objects, for use as the last valid versions in the next assembly. */
     LastGoodObjects toLastGood() {
         return new LastGoodObjects(effective, last.hosts());
+    }
+
+    /** Returns the effective objects together with the objects of other kinds. */
+    LastGoodObjects toLastGood(LastGoodObjects others) {
+        var all = new TreeMap<>(effective);
+        all.putAll(others.objects());
+        return new LastGoodObjects(all, others.hosts());
     }
 }

@@ -66,6 +66,7 @@ public final class IntentAssembler {
                 new MemoizingCache<>();
         private final MemoizingCache<List<Object>, IntentResult> withoutPolicies =
                 new MemoizingCache<>();
+        private final PolicyAssembler.Cache policies = new PolicyAssembler.Cache();
     }
 
     private IntentAssembler(EffectiveManifestObjects objects, LastGoodObjects last, Cache cache) {
@@ -96,7 +97,7 @@ public final class IntentAssembler {
                         source,
                         List.of(declared, before),
                         () -> assembleWithoutPolicies(source, declared, before, cache));
-        return PolicyAssembler.addTo(others, read, last);
+        return PolicyAssembler.addTo(others, read, last, cache.policies);
     }
 
     private static IntentResult assembleWithoutPolicies(

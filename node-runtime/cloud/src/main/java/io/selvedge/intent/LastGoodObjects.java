@@ -3,6 +3,7 @@
 package io.selvedge.intent;
 
 import io.selvedge.model.IpAddress;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
@@ -36,7 +37,7 @@ public record LastGoodObjects(
 
     /** Returns a copy with the same objects and the given addresses of DNS host names. */
     public LastGoodObjects with(SortedMap<String, List<IpAddress>> addresses) {
-        return new LastGoodObjects(objects, addresses);
+        return addresses.equals(hosts) ? this : new LastGoodObjects(objects, addresses);
     }
 
     /**
@@ -44,9 +45,45 @@ public record LastGoodObjects(
      * other objects.
      */
     public LastGoodObjects part(boolean forPolicies) {
-        var part = new TreeMap<>(objects);
-        part.keySet().removeIf(key -> IntentKind.isPolicyKey(key) != forPolicies);
+        // Most objects are pods, so the few other objects are the ones to insert or remove.
+        var part = forPolicies ? new TreeMap<>(objects) : new TreeMap<String, AcceptedObject>();
+        objects.forEach((key, object) -> {
+            if (!object.declaration().isForPolicies()) {
+                part.compute(key, (_, _) -> forPolicies ? null : object);
+            }
+        });
         return new LastGoodObjects(part, hosts);
+    }
+
+    /**
+     * Returns the keys of the objects that were added, removed or parsed again since an earlier
+     * state. Compares no content, so an unchanged object costs almost nothing.
+     */
+    @SuppressWarnings("ReferenceEquality") // sources share their unchanged declarations
+    public List<String> changedKeys(LastGoodObjects earlier) {
+        var keys = new ArrayList<String>();
+        var rest = earlier.objects.entrySet().iterator();
+        var old = rest.hasNext() ? rest.next() : null;
+        for (var now : objects.entrySet()) {
+            boolean isSame = false;
+            while (old != null && old.getKey().compareTo(now.getKey()) <= 0) {
+                if (old.getKey().equals(now.getKey())) {
+                    isSame =
+                            old.getValue().declaration() == now.getValue().declaration()
+                                    && old.getValue().file().equals(now.getValue().file());
+                } else {
+                    keys.add(old.getKey());
+                }
+                old = rest.hasNext() ? rest.next() : null;
+            }
+            if (!isSame) {
+                keys.add(now.getKey());
+            }
+        }
+        if (old != null) {
+            keys.addAll(earlier.objects.tailMap(old.getKey()).keySet());
+        }
+        return keys;
     }
 
     /** Returns the names of the Nodes whose Ready condition is Unknown. */

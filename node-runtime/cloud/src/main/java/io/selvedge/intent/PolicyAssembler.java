@@ -7,42 +7,52 @@ import io.selvedge.intent.DeclaredObject.OfNamespace;
 import io.selvedge.intent.DeclaredObject.OfPod;
 import io.selvedge.intent.DeclaredObject.OfPolicy;
 import io.selvedge.model.Intent;
-import io.selvedge.model.LabelSelector;
-import io.selvedge.model.NetworkPolicy;
-import io.selvedge.model.NetworkPolicy.Direction;
-import io.selvedge.model.NetworkPolicy.Peer;
-import io.selvedge.model.NetworkPolicy.Port;
-import io.selvedge.model.NetworkPolicy.Rule;
-import io.selvedge.model.NetworkPolicy.Tier;
+import io.selvedge.model.MemoizingCache;
 import io.selvedge.model.PodIdentity;
-import io.selvedge.model.PodSelector;
 import io.selvedge.model.PolicyIntent;
+import java.util.ArrayList;
 import java.util.Collections;
-import java.util.Comparator;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Objects;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.stream.Collectors;
 
 /**
  * Assembles the policies, namespaces and pods into a {@link PolicyIntent}. These objects cannot
  * conflict with the rest of the fabric, so they are assembled separately.
  */
 final class PolicyAssembler {
-    /** The name of the policy that replaces the policies above the size limit of a namespace. */
-    private static final String OVER_LIMIT = "selvedge-size-limit-exceeded";
-
     private final EffectiveManifestObjects objects;
-    private final SortedMap<String, NetworkPolicy> policies = new TreeMap<>();
-    private final Set<String> selectedKeys = new HashSet<>();
-    private final Set<String> selectedPorts = new HashSet<>();
+    private final Cache cache;
 
-    private PolicyAssembler(EffectiveManifestObjects objects) {
+    /** Caches the policies and the pods of each node, so that a pod change affects only its node. */
+    static final class Cache {
+        private final MemoizingCache<List<OfPolicy>, SizeLimitedPolicies> policies =
+                new MemoizingCache<>();
+        private final MemoizingCache<List<Object>, LimitedPods> pods = new MemoizingCache<>();
+    }
+
+    /** The pods of one node by their ID, and those of them whose labels are too large. */
+    private record LimitedPods(SortedMap<String, PodIdentity> byId, List<OfPod> oversized) {
+        static LimitedPods of(List<OfPod> pods, SizeLimitedPolicies limited) {
+            var byId = new TreeMap<String, PodIdentity>();
+            var oversized = new ArrayList<OfPod>();
+            for (var declared : pods) {
+                var pod = limited.withinLimit(declared.pod());
+                byId.put(pod.id(), pod);
+                if (pod.isOversized()) {
+                    oversized.add(declared);
+                }
+            }
+            return new LimitedPods(Collections.unmodifiableSortedMap(byId), oversized);
+        }
+    }
+
+    private PolicyAssembler(EffectiveManifestObjects objects, Cache cache) {
         this.objects = objects;
+        this.cache = cache;
     }
 
     /**
@@ -52,7 +62,7 @@ final class PolicyAssembler {
      * @param last all last valid objects
      */
     static IntentResult addTo(
-            IntentResult others, DeclaredObjects.Snapshot read, LastGoodObjects last) {
+            IntentResult others, DeclaredObjects.Snapshot read, LastGoodObjects last, Cache cache) {
         var objects = new EffectiveManifestObjects(read.part(true), last.part(true));
         var errors = new TreeSet<>(others.errors());
         if (!(others instanceof IntentResult.Loaded(var intent, _, var good))) {
@@ -72,18 +82,14 @@ final class PolicyAssembler {
             retainDeleted(objects, last, fabric.file());
         }
         objects.substituteInvalidPolicies(read);
-        var assembler = new PolicyAssembler(objects);
+        var assembler = new PolicyAssembler(objects, cache);
         var policies =
                 fabric.declaration() instanceof OfFabric settings && settings.enforcesPolicies()
                         ? assembler.enabled(read, intent, isKubernetes)
                         : assembler.disabled();
         errors.addAll(objects.errors());
-        var all = new TreeMap<>(good.objects());
-        all.putAll(objects.toLastGood().objects());
         return new IntentResult.Loaded(
-                intent.withPolicies(policies),
-                List.copyOf(errors),
-                new LastGoodObjects(all, good.hosts()));
+                intent.withPolicies(policies), List.copyOf(errors), objects.toLastGood(good));
     }
 
     private static boolean lacksFabric(DeclaredObjects.Snapshot read, String file) {
@@ -121,14 +127,17 @@ final class PolicyAssembler {
 
     private PolicyIntent enabled(
             DeclaredObjects.Snapshot read, Intent intent, boolean isKubernetes) {
-        objects.inKeyOrder(OfPolicy.class).stream()
-                .collect(Collectors.groupingBy(declared -> declared.policy().namespace()))
-                .forEach(this::addNamespace);
+        var declaredPolicies = objects.inKeyOrder(OfPolicy.class);
+        var limited =
+                cache.policies.get(
+                        "", declaredPolicies, () -> new SizeLimitedPolicies(declaredPolicies));
+        limited.warnings().forEach(objects::report);
+        var policies = limited.byId();
         var namespaces = new TreeMap<String, SortedMap<String, String>>();
         for (var namespace : objects.inKeyOrder(OfNamespace.class)) {
             var labels = namespace.labels();
             if (!PolicySizeLimit.fits(labels, List.of())) {
-                labels = selected(labels);
+                labels = limited.selected(labels);
             }
             if (PolicySizeLimit.fits(labels, List.of())
                     && !namespace.labels().containsKey(PodIdentity.OVERSIZED_LABEL)) {
@@ -137,7 +146,7 @@ final class PolicyAssembler {
                 reportTooLarge(namespace);
             }
         }
-        var podsByNode = new TreeMap<String, SortedMap<String, PodIdentity>>();
+        var declaredByNode = new HashMap<String, List<OfPod>>();
         var pods = objects.inKeyOrder(OfPod.class);
         for (var declared : pods) {
             var node = declared.node();
@@ -152,11 +161,17 @@ final class PolicyAssembler {
                                         "set spec.nodeName to the name of a Node, or remove the Pod"));
             }
             if (!node.isEmpty()) {
-                var pod = withinLimit(declared);
-                podsByNode.computeIfAbsent(node, _ -> new TreeMap<>()).put(pod.id(), pod);
+                declaredByNode.computeIfAbsent(node, _ -> new ArrayList<>()).add(declared);
             }
         }
-        podsByNode.replaceAll((_, own) -> Collections.unmodifiableSortedMap(own));
+        var podsByNode = new TreeMap<String, SortedMap<String, PodIdentity>>();
+        declaredByNode.forEach((node, own) -> {
+            var result =
+                    cache.pods.get(node, List.of(limited, own), () -> LimitedPods.of(own, limited));
+            podsByNode.put(node, result.byId());
+            result.oversized().forEach(this::reportTooLarge);
+        });
+        cache.pods.retain(podsByNode.keySet());
         boolean wasNeverListed =
                 (read.isDenied(IntentKind.POD) && pods.isEmpty())
                         || (read.isDenied(IntentKind.NAMESPACE) && namespaces.isEmpty())
@@ -164,104 +179,6 @@ final class PolicyAssembler {
         return wasNeverListed
                 ? PolicyIntent.UNKNOWN
                 : new PolicyIntent(true, isKubernetes, policies, namespaces, podsByNode);
-    }
-
-    /**
-     * Adds the policies of one namespace up to its size limit, the smallest first. Every node
-     * stores every policy, so one namespace could otherwise exhaust the memory of all nodes. The
-     * policies above the limit are replaced by one policy that isolates the whole namespace.
-     */
-    private void addNamespace(String namespace, List<OfPolicy> declared) {
-        record Sized(OfPolicy declared, int bytes) {}
-        var ordered =
-                declared.stream()
-                        .map(each -> new Sized(each, PolicySizeLimit.size(each.policy())))
-                        .sorted(
-                                Comparator.comparingInt(Sized::bytes)
-                                        .thenComparing(each -> each.declared().policy().name()))
-                        .toList();
-        var isolated = new TreeMap<Direction, List<Rule>>();
-        long total = 0;
-        for (var each : ordered) {
-            var policy = each.declared().policy();
-            total += each.bytes();
-            if (namespace.isEmpty() || total <= PolicySizeLimit.MAX_NAMESPACE_BYTES) {
-                add(policy);
-                continue;
-            }
-            policy.rules().keySet().forEach(direction -> isolated.put(direction, List.of()));
-            objects.report(
-                    each.declared()
-                            .location()
-                            .warning(
-                                    ("the policies of namespace %s need more than %d bytes on each"
-                                                    + " node, so this policy allows nothing and"
-                                                    + " isolates all pods of the namespace")
-                                            .formatted(
-                                                    namespace, PolicySizeLimit.MAX_NAMESPACE_BYTES),
-                                    "delete or shorten policies of this namespace"));
-        }
-        if (!isolated.isEmpty()) {
-            var allPods = PodSelector.inNamespace(namespace, LabelSelector.ALL);
-            add(new NetworkPolicy(Tier.NAMESPACE, namespace, OVER_LIMIT, 0, allPods, isolated));
-        }
-    }
-
-    private void add(NetworkPolicy policy) {
-        policies.put(policy.id(), policy);
-        addKeys(policy.subject());
-        for (var rule : policy.rules().values().stream().flatMap(List::stream).toList()) {
-            for (var peer : rule.peers()) {
-                if (peer instanceof Peer.Pods(var selector)) {
-                    addKeys(selector);
-                }
-            }
-            for (var port : rule.ports()) {
-                if (port instanceof Port.Named(_, var name)) {
-                    selectedPorts.add(name);
-                }
-            }
-        }
-    }
-
-    private void addKeys(PodSelector selector) {
-        PolicySizeLimit.requirements(selector).forEach(each -> selectedKeys.add(each.key()));
-    }
-
-    private SortedMap<String, String> selected(SortedMap<String, String> labels) {
-        var selected = new TreeMap<>(labels);
-        selected.keySet().retainAll(selectedKeys);
-        return Collections.unmodifiableSortedMap(selected);
-    }
-
-    /**
-     * Returns the pod, with only the labels and ports that a policy refers to if it is too large.
-     * If these are still too large, the nodes receive the pod with unknown labels. An omitted cloud
-     * pod would not be a pod for the nodes, and would therefore escape every Deny rule.
-     */
-    private PodIdentity withinLimit(OfPod declared) {
-        var pod = declared.pod();
-        if (!PolicySizeLimit.fits(pod.labels(), pod.ports())) {
-            var labels = selected(pod.labels());
-            var ports =
-                    pod.ports().stream()
-                            .filter(port -> selectedPorts.contains(port.name()))
-                            .toList();
-            pod =
-                    PolicySizeLimit.fits(labels, ports) && !pod.isOversized()
-                            ? new PodIdentity(
-                                    pod.namespace(),
-                                    pod.name(),
-                                    pod.uid(),
-                                    labels,
-                                    ports,
-                                    pod.addresses())
-                            : pod.asOversized();
-        }
-        if (pod.isOversized()) {
-            reportTooLarge(declared);
-        }
-        return pod;
     }
 
     private void reportTooLarge(DeclaredObject declared) {

@@ -38,6 +38,7 @@ public record ReservedCidrs(LastGoodObjects accepted) {
 
     private Stream<ValueWithLocation<Cidr>> ranges() {
         return accepted.objects().values().stream()
+                .filter(object -> !object.declaration().isForPolicies())
                 .flatMap(object ->
                         switch (object.declaration()) {
                             case OfCluster cluster -> cluster.cidrs().stream();

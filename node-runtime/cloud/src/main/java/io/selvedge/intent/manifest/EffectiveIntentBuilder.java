@@ -162,12 +162,10 @@ public final class EffectiveIntentBuilder {
                 AtomicFile.writeSecret(file.damageMarker(), unrecordedDamage + "\n");
                 unrecordedDamage = null;
             }
-            if (!isWritten || !good.equals(lastGood)) {
-                var stored = isWritten ? lastGood : null;
-                isWritten = false;
-                file.write(stored, good, texts);
-                isWritten = true;
-            }
+            var stored = isWritten ? lastGood : null;
+            isWritten = false;
+            file.write(stored, good, texts);
+            isWritten = true;
             // Assign even if equal: the new value shares objects with the declarations, so the old
             // one can be garbage-collected.
             lastGood = good;
@@ -197,6 +195,7 @@ public final class EffectiveIntentBuilder {
     private IntentResult assemble(String source, DeclaredObjects.Snapshot declared) {
         var hosts = new TreeSet<String>();
         Stream.concat(declared.declarations().stream(), accepted().stream())
+                .filter(each -> !each.isForPolicies())
                 .flatMap(each -> each.hosts())
                 .forEach(hosts::add);
         var now = lastGood.with(resolver.resolveAll(hosts, lastGood.hosts()));

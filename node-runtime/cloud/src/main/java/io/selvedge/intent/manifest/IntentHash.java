@@ -3,7 +3,6 @@
 package io.selvedge.intent.manifest;
 
 import io.selvedge.intent.LastGoodObjects;
-import io.selvedge.model.Digests;
 
 /**
  * Computes a hash of the desired state, so that a client that changes manifests can detect when the
@@ -18,6 +17,7 @@ public final class IntentHash {
     }
 
     static String of(LastGoodObjects good, ManifestTextCache texts) {
-        return Digests.shortHex(String.join("\n", texts.of(good)));
+        texts.update(good);
+        return texts.hash();
     }
 }

@@ -21,6 +21,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import java.util.zip.CRC32;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -192,52 +194,41 @@ public record LastGoodFile(Path path) {
      */
     void write(@Nullable LastGoodObjects stored, LastGoodObjects good, ManifestTextCache texts)
             throws IOException {
-        var others = new StringBuilder();
-        var policies = new StringBuilder();
+        texts.update(good);
         var changes = new StringBuilder();
-        var objects = texts.of(good).iterator();
-        var files = texts.files(good);
-        good.objects()
-                .forEach((key, object) -> {
-                    // The file entry and the object are both single-line YAML mappings. Drop the
-                    // closing
-                    // brace of the file entry, and append the object as another field.
-                    var file = Objects.requireNonNull(files.get(object.file()));
-                    var line =
-                            "--- "
-                                    + file.substring(0, file.length() - 1)
-                                    + ", object: "
-                                    + objects.next()
-                                    + "}";
-                    boolean isPolicy = IntentKind.isPolicyKey(key);
-                    (isPolicy ? policies : others)
-                            .append(isPolicy ? withChecksum(line) : line + "\n");
-                    if (isPolicy && stored != null && !isSame(stored.objects().get(key), object)) {
-                        changes.append(withChecksum(line));
-                    }
-                });
-        good.hosts()
-                .forEach((host, addresses) -> {
-                    var addressTexts = addresses.stream().map(IpAddress::toString).toList();
-                    others.append(document(Map.of("host", host, "addresses", addressTexts)))
-                            .append('\n');
-                });
+        boolean othersChanged = stored == null || !stored.hosts().equals(good.hosts());
         if (stored != null) {
-            stored.objects().keySet().stream()
-                    .filter(key -> IntentKind.isPolicyKey(key) && !good.objects().containsKey(key))
-                    .forEach(key -> changes.append(withChecksum(document(Map.of("deleted", key)))));
+            for (var key : good.changedKeys(stored)) {
+                var before = stored.objects().get(key);
+                var now = good.objects().get(key);
+                if (!IntentKind.isPolicyKey(key)) {
+                    othersChanged |= !Objects.equals(before, now);
+                } else if (now == null) {
+                    changes.append(withChecksum(document(Map.of("deleted", key))));
+                } else if (!isSame(before, now)) {
+                    changes.append(withChecksum(texts.document(key)));
+                }
+            }
         }
         if (stored == null
                 || !hasPolicies()
-                || Files.size(policyPath()) > 2L * policies.length() + COMPACTION_SLACK) {
-            AtomicFile.writeSecret(policyPath(), policies.toString());
+                || Files.size(policyPath()) > 2 * texts.policyLength() + COMPACTION_SLACK) {
+            var lines = texts.documents(true).map(LastGoodFile::withChecksum);
+            AtomicFile.writeSecret(policyPath(), lines.collect(Collectors.joining()));
         } else if (!changes.isEmpty()) {
             Files.writeString(
                     policyPath(), changes, StandardOpenOption.APPEND, StandardOpenOption.DSYNC);
         }
-        if (stored == null || !stored.part(false).equals(good.part(false))) {
-            AtomicFile.writeSecret(path, others.toString());
+        if (othersChanged) {
+            var hosts = good.hosts().entrySet().stream().map(LastGoodFile::hostDocument);
+            var documents = Stream.concat(texts.documents(false), hosts);
+            AtomicFile.writeSecret(path, documents.collect(Collectors.joining("\n", "", "\n")));
         }
+    }
+
+    private static String hostDocument(Map.Entry<String, List<IpAddress>> host) {
+        var addresses = host.getValue().stream().map(IpAddress::toString).toList();
+        return document(Map.of("host", host.getKey(), "addresses", addresses));
     }
 
     private static boolean isSame(@Nullable AcceptedObject before, AcceptedObject now) {

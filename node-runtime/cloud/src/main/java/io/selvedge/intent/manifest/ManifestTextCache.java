@@ -2,22 +2,25 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.manifest;
 
-import io.selvedge.intent.DeclaredObject;
+import io.selvedge.intent.IntentKind;
 import io.selvedge.intent.LastGoodObjects;
 import io.selvedge.intent.LastGoodObjects.AcceptedObject;
-import java.util.ArrayList;
+import io.selvedge.model.Digests;
 import java.util.HashMap;
-import java.util.IdentityHashMap;
-import java.util.List;
+import java.util.HexFormat;
 import java.util.Map;
+import java.util.Objects;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.snakeyaml.engine.v2.api.Dump;
 import org.snakeyaml.engine.v2.api.DumpSettings;
 import org.snakeyaml.engine.v2.common.FlowStyle;
 
 /**
- * Serializes declarations as single-line YAML and caches the text of each declaration that is still
- * in use. The cache saves most of the work, because typically only one of thousands of objects
- * changes at a time.
+ * Serializes accepted objects as single-line YAML, and hashes them. Only the objects that changed
+ * since the previous call are processed, because typically one of thousands changes at a time.
  */
 final class ManifestTextCache {
     private static final DumpSettings LINE =
@@ -27,39 +30,94 @@ final class ManifestTextCache {
                     .setWidth(Integer.MAX_VALUE)
                     .build();
 
-    private IdentityHashMap<DeclaredObject, String> written = new IdentityHashMap<>();
-    private Map<String, String> files = new HashMap<>();
+    private final SortedMap<String, Text> policies = new TreeMap<>();
+    private final SortedMap<String, Text> others = new TreeMap<>();
+    private LastGoodObjects current = LastGoodObjects.EMPTY;
+    private long policyLength;
 
-    /** Returns the single-line manifest of each object, in the order of the objects. */
-    List<String> of(LastGoodObjects good) {
-        var now = new IdentityHashMap<DeclaredObject, String>();
-        var texts = new ArrayList<String>();
-        for (var declaration :
-                good.objects().values().stream().map(AcceptedObject::declaration).toList()) {
-            var text = written.get(declaration);
-            if (text == null) {
-                text = line(ManifestWriter.writeCompatible(declaration));
-            }
-            now.put(declaration, text);
-            texts.add(text);
-        }
-        written = now;
-        return texts;
-    }
+    /** The sum of the hashes of the objects for network policies, which one object can update. */
+    private long policyHash;
+
+    private @Nullable String othersHash;
 
     /**
-     * Returns the single-line YAML mapping {@code file: NAME} for each source file of the objects,
-     * by file name.
+     * The text of one object.
+     *
+     * @param file the YAML mapping {@code file: NAME} with the object's source file
      */
-    Map<String, String> files(LastGoodObjects good) {
-        var before = files;
-        files = new HashMap<>();
-        for (var object : good.objects().values()) {
-            files.put(
-                    object.file(),
-                    before.computeIfAbsent(object.file(), file -> line(Map.of("file", file))));
+    private record Text(String file, String manifest) {
+        /** Returns the document that stores the object: the file mapping with a second field. */
+        String document() {
+            return "--- " + file.substring(0, file.length() - 1) + ", object: " + manifest + "}";
         }
-        return files;
+
+        long hash() {
+            return HexFormat.fromHexDigitsToLong(Digests.shortHex(manifest));
+        }
+    }
+
+    /** Makes the given objects the subject of all other methods. */
+    void update(LastGoodObjects good) {
+        // Serialize first, so that a failure such as a lack of memory leaves the cache unchanged.
+        var files = new HashMap<String, String>();
+        var changes = new HashMap<String, @Nullable Text>();
+        for (var key : good.changedKeys(current)) {
+            var object = good.objects().get(key);
+            changes.put(key, object == null ? null : text(object, files));
+        }
+        for (var key : changes.keySet()) {
+            var texts = textsOf(key);
+            var now = changes.get(key);
+            var before = now == null ? texts.remove(key) : texts.put(key, now);
+            if (IntentKind.isPolicyKey(key)) {
+                count(before, -1);
+                count(now, 1);
+            } else {
+                othersHash = null;
+            }
+        }
+        current = good;
+    }
+
+    private static Text text(AcceptedObject object, Map<String, String> files) {
+        return new Text(
+                files.computeIfAbsent(object.file(), file -> line(Map.of("file", file))),
+                line(ManifestWriter.writeCompatible(object.declaration())));
+    }
+
+    private void count(@Nullable Text text, int sign) {
+        if (text != null) {
+            policyHash += sign * text.hash();
+            policyLength += (long) sign * text.document().length();
+        }
+    }
+
+    private SortedMap<String, Text> textsOf(String key) {
+        return IntentKind.isPolicyKey(key) ? policies : others;
+    }
+
+    /** Returns the document that stores the object with the given key, which must exist. */
+    String document(String key) {
+        return Objects.requireNonNull(textsOf(key).get(key)).document();
+    }
+
+    /** Returns the documents of either the objects for network policies or all other objects. */
+    Stream<String> documents(boolean forPolicies) {
+        return (forPolicies ? policies : others).values().stream().map(Text::document);
+    }
+
+    /** Returns the total length of the documents of the objects for network policies. */
+    long policyLength() {
+        return policyLength;
+    }
+
+    /** Returns the {@link IntentHash} of the objects. */
+    String hash() {
+        if (othersHash == null) {
+            var manifests = others.values().stream().map(Text::manifest).toList();
+            othersHash = Digests.shortHex(String.join("\n", manifests));
+        }
+        return policies.isEmpty() ? othersHash : Digests.shortHex(othersHash + policyHash);
     }
 
     /** Serializes a value as single-line YAML without a trailing newline. */

@@ -65,7 +65,7 @@ record ClusterIntent(
         var declarations =
                 declared.declarations().stream()
                         .filter(each -> !(each instanceof OfService || each instanceof OfEndpoints))
-                        .filter(each -> !IntentKind.isPolicyKey(each.key()))
+                        .filter(each -> !each.isForPolicies())
                         .collect(Collectors.toUnmodifiableSet());
         var rejections = Set.copyOf(declared.rejections());
         return switch (result) {

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.intent.DeclaredObject;
 import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.DeclaredObjects.Rejection;
+import io.selvedge.intent.IntentResult;
 import io.selvedge.intent.ManifestError;
 import io.selvedge.intent.SourceLocation;
 import io.selvedge.intent.directory.ManifestDirectory;
@@ -32,9 +33,11 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -427,6 +430,53 @@ class PolicyManifestTest {
         assertThat(storedAfterRestart()).isEqualTo(loaded);
         load();
         assertThat(Files.readString(log)).hasLineCount(1);
+    }
+
+    @Test
+    void incrementalUpdatesMatchAFreshStart() throws IOException {
+        var fixed = declared();
+        var objects = new TreeMap<Integer, DeclaredObjects.Snapshot>(Map.of(-1, fixed));
+        var random = new Random(1);
+        for (int step = 0; step < 60; step++) {
+            int slot = random.nextInt(6);
+            var label = "app: v" + random.nextInt(3);
+            var text =
+                    slot == 0
+                            ? policy("podSelector: { matchLabels: { %s } }".formatted(label))
+                            : pod("p" + slot, label).replace("node1", "node" + random.nextInt(2));
+            objects.put(slot, ManifestReader.read(slot + ".yaml", text));
+            objects.remove(random.nextInt(12));
+            var all = DeclaredObjects.Snapshot.concat(List.copyOf(objects.values()));
+
+            var result = (IntentResult.Loaded) effective.update("intent", all);
+
+            var restarted = new EffectiveIntentBuilder(state.resolve("good"), _ -> List.of());
+            var stored = (IntentResult.Loaded) restarted.stored("intent");
+            assertThat(result.intent())
+                    .isEqualTo(ManifestDirectoryTest.loaded(restarted.preview("intent", all)))
+                    .isEqualTo(stored.intent());
+            assertThat(effective.id(result.good())).isEqualTo(IntentHash.of(stored.good()));
+        }
+    }
+
+    @Test
+    void podChangeAltersTheHashAndReusesThePodsOfOtherNodes() throws IOException {
+        write("a.yaml", pod("a", "app: a").replace("node1", "node0"));
+        var fixed = declared();
+        var results = new ArrayList<IntentResult.Loaded>();
+        for (var labels : List.of("app: b", "app: c")) {
+            var pod = ManifestReader.read("b.yaml", pod("b", labels));
+            var all = DeclaredObjects.Snapshot.concat(List.of(fixed, pod));
+            results.add((IntentResult.Loaded) effective.update("intent", all));
+        }
+        var before = results.getFirst();
+        var after = results.getLast();
+
+        assertThat(after.good().changedKeys(before.good())).containsExactly("Pod default/b");
+        assertThat(effective.id(after.good())).isNotEqualTo(effective.id(before.good()));
+        assertThat(after.intent().policies().podsByNode().get("node0"))
+                .isNotNull()
+                .isSameAs(before.intent().policies().podsByNode().get("node0"));
     }
 
     /** Each case replaces the first match of a pattern in the last of three lines. */
