@@ -15,6 +15,10 @@ import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.actors.entity.ReportId;
 import io.selvedge.actors.fabric.FabricEvent;
 import io.selvedge.actors.node.NodeEvent;
+import io.selvedge.actors.policy.PolicyEntityEvent;
+import io.selvedge.actors.policy.PolicyEntityState;
+import io.selvedge.actors.policy.UnsignedRecord;
+import io.selvedge.actors.publication.PublicationState;
 import io.selvedge.actors.resource.ResourceEvent;
 import io.selvedge.actors.tunnel.TunnelEvent;
 import io.selvedge.model.Bytes;
@@ -26,6 +30,8 @@ import io.selvedge.model.Intent.PodPool;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.Community;
+import io.selvedge.model.PolicyBucket;
+import io.selvedge.model.PolicyIndex;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Report;
 import io.selvedge.model.Report.Stage;
@@ -44,6 +50,7 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
+import org.pcollections.TreePMap;
 
 /**
  * The example events that the golden files contain. Never change an existing example; add a new one
@@ -81,6 +88,38 @@ public final class EventExamples {
                 "CommunityEvent", community(),
                 "ServiceEvent", service(),
                 "TunnelEvent", tunnel());
+    }
+
+    /** Returns the events of policy entities, which are not all audited, unlike {@link #events}. */
+    static List<PolicyEntityEvent> policyEvents() {
+        var bucket = new PolicyBucket(7, 0, Bytes.ofHex("0a0b"));
+        var subject = bucket.subject("beijing");
+        var unsigned = UnsignedRecord.of(bucket.scope(), subject, bucket);
+        var record = record(subject, bucket.scope(), bucket);
+        var title = "NetworkPolicy shop/deny-all";
+        return List.of(
+                new PolicyEntityEvent.Staged(List.of(unsigned)),
+                new PolicyEntityEvent.Published(record, unsigned.digest()),
+                new PolicyEntityEvent.Withdrawn(List.of(unsigned.key())),
+                new PolicyEntityEvent.Recovered(record),
+                new PolicyEntityEvent.PolicyAdded(title, Bytes.ofHex("0c0d")),
+                new PolicyEntityEvent.PolicyChanged(title, Bytes.ofHex("0e0f")),
+                new PolicyEntityEvent.PolicyDeleted(title));
+    }
+
+    /** Returns a snapshot of a policy entity with a published and a staged record. */
+    static PolicyEntityState policyState() {
+        var entry = new PolicyIndex.Entry(1, Bytes.ofLongs(1, 2));
+        var index =
+                new PolicyIndex(true, true, AT.getEpochSecond(), new TreeMap<>(Map.of(7, entry)));
+        var record = record(PolicyIndex.subject("beijing"), PolicyIndex.SCOPE, index);
+        var bucket = new PolicyBucket(7, 0, Bytes.ofHex("0a0b"));
+        var staged = UnsignedRecord.of(bucket.scope(), bucket.subject("beijing"), bucket);
+        return new PolicyEntityState(
+                3,
+                PublicationState.EMPTY.inEpoch(1).with(record),
+                TreePMap.singleton(PublicationState.key(record), Bytes.ofHex("0c0d")),
+                TreePMap.singleton(staged.digest().hex(), staged));
     }
 
     private static List<Object> cluster() {

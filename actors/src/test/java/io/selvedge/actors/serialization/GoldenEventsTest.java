@@ -16,10 +16,8 @@ import com.typesafe.config.ConfigFactory;
 import io.selvedge.actors.authority.SampleJournals;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.fabric.FabricEvent;
-import io.selvedge.actors.node.NodeEvent;
-import io.selvedge.actors.resource.ResourceEvent;
+import io.selvedge.actors.policy.PolicyEntityEvent;
 import io.selvedge.actors.resource.ResourceState;
-import io.selvedge.actors.tunnel.TunnelEvent;
 import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.FabricDns;
 import io.selvedge.model.Intent.FabricIntent;
@@ -31,6 +29,7 @@ import java.io.IOException;
 import java.io.NotSerializableException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -74,8 +73,10 @@ class GoldenEventsTest {
     }
 
     static Stream<Golden> events() {
-        return EventExamples.families().entrySet().stream()
-                .flatMap(family -> goldens(family.getKey(), family.getValue()));
+        return Stream.concat(
+                EventExamples.families().entrySet().stream()
+                        .flatMap(family -> goldens(family.getKey(), family.getValue())),
+                goldens("PolicyEntityEvent", EventExamples.policyEvents()));
     }
 
     static Stream<Golden> eventsAndReports() {
@@ -87,23 +88,25 @@ class GoldenEventsTest {
                 .map(event -> new Golden(family + "." + event.getClass().getSimpleName(), event));
     }
 
-    static Stream<Class<?>> types() {
-        return Stream.of(
-                        FabricEvent.class,
-                        NodeEvent.class,
-                        TunnelEvent.class,
-                        ResourceEvent.class,
-                        Report.class)
-                .flatMap(family -> Stream.of(family.getPermittedSubclasses()));
+    /** Finds the event families in the serialization bindings, so that a new family is included. */
+    static Stream<Class<?>> types() throws ClassNotFoundException {
+        var families = new ArrayList<Class<?>>(List.of(Report.class));
+        var bindings =
+                KIT.system().settings().config().getObject("akka.actor.serialization-bindings");
+        for (var name : bindings.keySet()) {
+            if (name.startsWith("io.selvedge.") && name.endsWith("Event")) {
+                families.add(Class.forName(name));
+            }
+        }
+        assertThat(families).contains(FabricEvent.class, PolicyEntityEvent.class);
+        return families.stream().flatMap(family -> Stream.of(family.getPermittedSubclasses()));
     }
 
     @ParameterizedTest
     @MethodSource("eventsAndReports")
     void serializesEventsAsInGoldenFiles(Golden golden) throws IOException {
         var event = golden.event();
-        if (Boolean.getBoolean("selvedge.golden.write") && Files.notExists(golden.file())) {
-            Files.writeString(golden.file(), pretty(event), UTF_8);
-        }
+        createIfRequested(golden.file(), event);
 
         assertThat(pretty(event)).isEqualTo(golden.text());
         assertThat(JSON.readValue(golden.text(), event.getClass())).isEqualTo(event);
@@ -253,6 +256,20 @@ class GoldenEventsTest {
         assertThat(new String(serialization.serialize(state).get(), UTF_8)).isEqualTo(written);
     }
 
+    @Test
+    void serializesPolicySnapshotAsInGoldenFile() throws IOException {
+        var state = EventExamples.policyState();
+        var file = GOLDEN_DIRECTORY.resolve("snapshots/PolicyEntityState.json");
+        createIfRequested(file, state);
+        var serialization = SerializationExtension.get(KIT.system());
+        int serializer = serialization.findSerializerFor(state).identifier();
+        var manifest = "io.selvedge.actors.policy.PolicyEntityState";
+
+        assertThat(pretty(state)).isEqualTo(Files.readString(file, UTF_8));
+        assertThat(serialization.deserialize(Files.readAllBytes(file), serializer, manifest).get())
+                .isEqualTo(state);
+    }
+
     /** Every entity state of the sample fabric must survive a round trip as a snapshot. */
     @Test
     void roundTripsStatesThroughJournalSerializer() {
@@ -264,6 +281,12 @@ class GoldenEventsTest {
         assertThat(authority.journals().keySet())
                 .extracting(id -> id.kind())
                 .contains(EntityKind.values());
+    }
+
+    private static void createIfRequested(Path file, Object value) throws IOException {
+        if (Boolean.getBoolean("selvedge.golden.write") && Files.notExists(file)) {
+            Files.writeString(file, pretty(value), UTF_8);
+        }
     }
 
     private static Object roundTrip(Object value) {
