@@ -27,7 +27,7 @@ final class PolicyAssembler {
     private final EffectiveManifestObjects objects;
     private final Cache cache;
 
-    /** Caches the policies and the pods of each node, so that a pod change affects only its node. */
+    /** Caches the policies and the pods of each node, so that a pod change skips other nodes. */
     static final class Cache {
         private final MemoizingCache<List<OfPolicy>, SizeLimitedPolicies> policies =
                 new MemoizingCache<>();
