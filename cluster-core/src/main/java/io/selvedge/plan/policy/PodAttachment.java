@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan.policy;
 
+import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
 import java.util.List;
 
@@ -11,15 +12,36 @@ import java.util.List;
  * @param hostInterface the host's end of the sandbox's veth pair. Each sandbox has a new one.
  * @param namespace empty, like the name, if the container runtime did not identify the pod
  * @param uid empty if the container runtime did not provide it
+ * @param mac the MAC address that the CNI result gives the pod; empty if it is unknown
  */
 public record PodAttachment(
         String hostInterface,
         String namespace,
         String name,
         String uid,
-        List<IpAddress> addresses) {
+        List<IpAddress> addresses,
+        Bytes mac) {
     public PodAttachment {
         addresses = List.copyOf(addresses);
+    }
+
+    /** Creates an attachment whose MAC address is unknown. */
+    public PodAttachment(
+            String hostInterface,
+            String namespace,
+            String name,
+            String uid,
+            List<IpAddress> addresses) {
+        this(hostInterface, namespace, name, uid, addresses, Bytes.EMPTY);
+    }
+
+    /** Returns this attachment for a pod whose UID is unknown. */
+    public PodAttachment withName(String podNamespace, String podName) {
+        return new PodAttachment(hostInterface, podNamespace, podName, "", addresses, mac);
+    }
+
+    public PodAttachment withAddresses(List<IpAddress> remaining) {
+        return new PodAttachment(hostInterface, namespace, name, uid, remaining, mac);
     }
 
     /** Returns {@code namespace/name}. */

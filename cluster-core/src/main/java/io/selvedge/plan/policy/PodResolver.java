@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan.policy;
 
+import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.NodePods;
@@ -58,7 +59,7 @@ public final class PodResolver {
     private Networks networks = Networks.NONE;
 
     /** A pod address on this node, with the bridge port that may use it. */
-    record LocalPod(String hostInterface, PolicyPod pod) {}
+    record LocalPod(String hostInterface, Bytes mac, PolicyPod pod) {}
 
     /**
      * The networks of the nodes whose pods Selvedge attaches.
@@ -272,7 +273,7 @@ public final class PodResolver {
         for (var attachment : inputs.attachments()) {
             var pod = identify(attachment, pods, inputs.runningPods());
             for (var address : attachment.addresses()) {
-                local.put(address, new LocalPod(attachment.hostInterface(), pod));
+                local.put(address, new LocalPod(attachment.hostInterface(), attachment.mac(), pod));
             }
         }
         return local;

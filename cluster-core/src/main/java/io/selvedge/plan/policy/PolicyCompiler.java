@@ -276,7 +276,7 @@ public final class PolicyCompiler {
             var resources = new ArrayList<PolicyResource>();
             podClass.chains()
                     .forEach((hook, chain) -> resources.add(new PodChain(address, hook, chain)));
-            resources.add(new OpenPort(local.hostInterface(), address));
+            resources.add(new OpenPort(local.hostInterface(), address, local.mac()));
             assignments.put(address, new Assignment(podClass.id(), List.copyOf(resources)));
             recordAssignments(resources, 1);
         }

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan.policy;
 
+import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.TransportProtocol;
@@ -17,8 +18,16 @@ import java.util.List;
  * table itself exempts a pod's connections to itself and those of this node's probe address.
  */
 public sealed interface PolicyResource {
-    /** Allows a bridge port to send and receive packets with one address. Others are dropped. */
-    record OpenPort(String hostInterface, IpAddress address) implements PolicyResource {}
+    /**
+     * Allows a bridge port to send and receive packets with one address. Others are dropped.
+     *
+     * @param mac the only source MAC address of the port; if empty, its first frame determines it
+     */
+    record OpenPort(String hostInterface, IpAddress address, Bytes mac) implements PolicyResource {
+        public OpenPort(String hostInterface, IpAddress address) {
+            this(hostInterface, address, Bytes.EMPTY);
+        }
+    }
 
     /** Assigns a chain to the connections of a local pod address. */
     record PodChain(IpAddress address, Hook hook, String chain) implements PolicyResource {}

@@ -73,6 +73,8 @@ class PodAttachmentNetnsIT {
                 .hasSize(2)
                 .isEqualTo(pod.addresses());
         assertThat(pod.id()).isEqualTo("default/web");
+        assertThat(one.exec("ip link show eth0").replace(":", ""))
+                .contains("link/ether " + pod.mac().hex() + " ");
         var restarted = source().read(NETWORK, true, Set.of());
         assertThat(restarted.attachments()).containsExactly(pod);
         assertThat(restarted.acknowledged()).containsExactly(pod.hostInterface());

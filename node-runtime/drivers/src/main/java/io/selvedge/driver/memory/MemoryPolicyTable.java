@@ -76,7 +76,7 @@ public final class MemoryPolicyTable implements PolicyTable {
 
     /** Returns whether a bridge port may use an address. Without rules, every port is open. */
     public synchronized boolean isOpen(String hostInterface, IpAddress address) {
-        return !installed || content.resources.contains(new OpenPort(hostInterface, address));
+        return !installed || content.ports.contains(Map.entry(hostInterface, address));
     }
 
     public synchronized boolean isInstalled() {
@@ -201,6 +201,7 @@ public final class MemoryPolicyTable implements PolicyTable {
     /** The resources of the table, with indexes. */
     private static final class Content {
         final Set<PolicyResource> resources;
+        final Set<Map.Entry<String, IpAddress>> ports = new HashSet<>();
         final Map<String, Chain> chains = new HashMap<>();
         final Map<Map.Entry<IpAddress, Hook>, String> assignments = new HashMap<>();
         final Map<String, List<Cidr>> cidrSets = new HashMap<>();
@@ -209,6 +210,7 @@ public final class MemoryPolicyTable implements PolicyTable {
             this.resources = resources;
             for (var resource : resources) {
                 switch (resource) {
+                    case OpenPort(var port, var address, _) -> ports.add(Map.entry(port, address));
                     case Chain chain -> chains.put(chain.name(), chain);
                     case PodChain(var address, var hook, var chain) ->
                             assignments.put(Map.entry(address, hook), chain);

@@ -7,6 +7,7 @@ import io.selvedge.driver.AttachmentSource;
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.netlink.Netlink;
 import io.selvedge.file.BoundedFileReader;
+import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.Conflist;
 import io.selvedge.plan.HostNetworkSettings;
@@ -26,6 +27,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -47,6 +49,7 @@ public final class HostAttachmentSource implements AttachmentSource {
     private static final String MARKER = "enforcing";
     private static final String OPEN = ".open";
     private static final String PENDING = ".pending";
+    private static final Pattern MAC = Pattern.compile("\\p{XDigit}{2}(?::\\p{XDigit}{2}){5}");
     private static final int MAX_FILE_BYTES = 64 * 1024;
 
     /**
@@ -81,12 +84,7 @@ public final class HostAttachmentSource implements AttachmentSource {
      */
     private record Entry(PodAttachment pod, String sandbox, @Nullable Path file, Map<?, ?> device) {
         Entry withAddresses(List<IpAddress> addresses) {
-            return new Entry(
-                    new PodAttachment(
-                            pod.hostInterface(), pod.namespace(), pod.name(), pod.uid(), addresses),
-                    sandbox,
-                    file,
-                    device);
+            return new Entry(pod.withAddresses(addresses), sandbox, file, device);
         }
     }
 
@@ -265,18 +263,22 @@ public final class HostAttachmentSource implements AttachmentSource {
         if (hostDevices.isEmpty()) {
             return null;
         }
+        var device =
+                CniResultCache.objects(result.get("interfaces"))
+                        .filter(each -> each.get("sandbox") != null)
+                        .findFirst()
+                        .orElse(Map.of());
         var pod =
                 new PodAttachment(
                         hostDevices.getLast(),
                         arguments.getOrDefault("K8S_POD_NAMESPACE", ""),
                         arguments.getOrDefault("K8S_POD_NAME", ""),
                         arguments.getOrDefault("K8S_POD_UID", ""),
-                        CniResultCache.addresses(result));
-        var device =
-                CniResultCache.objects(result.get("interfaces"))
-                        .filter(each -> each.get("sandbox") != null)
-                        .findFirst();
-        return new Entry(pod, sandbox, file, device.orElse(Map.of()));
+                        CniResultCache.addresses(result),
+                        device.get("mac") instanceof String mac && MAC.matcher(mac).matches()
+                                ? Bytes.ofHex(mac.replace(":", ""))
+                                : Bytes.EMPTY);
+        return new Entry(pod, sandbox, file, device);
     }
 
     /**
@@ -355,7 +357,9 @@ public final class HostAttachmentSource implements AttachmentSource {
         var result =
                 Map.of(
                         "interfaces",
-                        List.of(Map.of("name", hostInterface)),
+                        Stream.of(Map.of("name", hostInterface), entry.device())
+                                .filter(device -> !device.isEmpty())
+                                .toList(),
                         "ips",
                         pod.addresses().stream()
                                 .map(address -> Map.of("address", address.toString()))

@@ -374,8 +374,7 @@ public final class PolicyController {
         var port = pod.hostInterface();
         for (var running : runningPods) {
             if (!Collections.disjoint(running.addresses(), pod.addresses())) {
-                return new PodAttachment(
-                        port, running.namespace(), running.name(), "", pod.addresses());
+                return pod.withName(running.namespace(), running.name());
             }
         }
         var opened = active ? open : tracker.ports().acknowledged();
@@ -388,12 +387,7 @@ public final class PolicyController {
                                         !Collections.disjoint(each.addresses(), pod.addresses()))
                                 .toList();
         return listed.size() == 1
-                ? new PodAttachment(
-                        port,
-                        listed.getFirst().namespace(),
-                        listed.getFirst().name(),
-                        "",
-                        pod.addresses())
+                ? pod.withName(listed.getFirst().namespace(), listed.getFirst().name())
                 : pod;
     }
 

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.driver.PodSource;
 import io.selvedge.driver.memory.MemoryAttachmentSource;
 import io.selvedge.driver.memory.MemoryPolicyTable;
+import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.LabelSelector;
 import io.selvedge.model.NetworkPolicy;
@@ -24,6 +25,7 @@ import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.testing.SmallFabric;
 import io.selvedge.plan.Plan;
 import io.selvedge.plan.policy.PodAttachment;
+import io.selvedge.plan.policy.PolicyResource.OpenPort;
 import io.selvedge.plan.service.RunningPod;
 import io.selvedge.replication.policy.TrustedPolicies;
 import io.selvedge.replication.policy.TrustedPolicies.Snapshot;
@@ -200,6 +202,18 @@ class PolicyControllerTest {
         assertThat(isOpen(WEB)).isTrue();
         assertThat(table.forgottenAddresses()).isEmpty();
         assertThat(bridge.acknowledged()).containsExactly("veth2");
+    }
+
+    @Test
+    void opensPortForMacAddressOfPodThatRuntimeNames() {
+        var mac = Bytes.ofHex("020000000002");
+        deliver();
+        attach(new PodAttachment("veth2", "", "", "", WEB.addresses(), mac));
+        reportFromRuntime(WEB, Map.of());
+
+        assertThat(isOpen(WEB)).isTrue();
+        assertThat(table.resources())
+                .contains(new OpenPort("veth2", WEB.addresses().getFirst(), mac));
     }
 
     @Test

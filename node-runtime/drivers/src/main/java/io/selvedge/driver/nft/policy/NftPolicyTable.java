@@ -114,7 +114,8 @@ public final class NftPolicyTable implements PolicyTable {
                                         .contains(Element.of(address.bytes())));
         int operations = generation - before;
         podBridge.prepare(bridge, opened.toList());
-        operations += write(found, withoutSenders(desired));
+        reserveNodeMacAddresses(fixed);
+        operations += write(found, withoutObservedSets(desired));
         installed = desired;
         operations += releaseMacAddresses();
         writeBootFile(fixed);
@@ -149,7 +150,7 @@ public final class NftPolicyTable implements PolicyTable {
                     "cannot update the policy table incrementally: it has not been synchronized");
         }
         translator = null;
-        var desired = withoutSenders(current.apply(change.removed(), change.added()));
+        var desired = withoutObservedSets(current.apply(change.removed(), change.added()));
         var opened = addresses(change.added()).toList();
         if (!opened.isEmpty()) {
             podBridge.prepare(current.fixed().bridge(), opened);
@@ -188,12 +189,15 @@ public final class NftPolicyTable implements PolicyTable {
         return Files.exists(bootFile);
     }
 
-    /** Also restores the options of the bridge, for which there are no nftables notifications. */
+    /** Also adapts to changes of the bridge and the probe pod, which nftables does not report. */
     @Override
     public boolean isUntouched() throws IOException {
         var current = translator;
         if (current != null) {
             podBridge.prepare(current.fixed().bridge(), List.of());
+            if (netlink.generation() == generation) {
+                reserveNodeMacAddresses(current.fixed());
+            }
         }
         return netlink.generation() == generation
                 && (current == null
@@ -306,17 +310,35 @@ public final class NftPolicyTable implements PolicyTable {
             table = client.read(family);
         }
         table.chains().keySet().removeAll(comments.keySet());
-        return withoutSenders(Map.of(family, table)).getOrDefault(family, table);
+        return withoutObservedSets(Map.of(family, table)).getOrDefault(family, table);
     }
 
-    /** Removes the sets that the kernel fills from a state. */
-    private static Map<Family, PolicyTableState> withoutSenders(
+    /** Removes the sets whose elements do not come from the resources from a state. */
+    private static Map<Family, PolicyTableState> withoutObservedSets(
             Map<Family, PolicyTableState> tables) {
         var ports = tables.get(Family.BRIDGE);
         if (ports != null) {
             PolicyFixedRules.SENDER_SETS.forEach(ports.sets()::remove);
+            ports.sets().remove(PolicyFixedRules.NODE_MACS);
         }
         return tables;
+    }
+
+    /**
+     * Prevents pods from using the MAC addresses of the bridge and the probe pod. This is not
+     * counted as an operation, because it follows the node's own changes and repairs no drift.
+     */
+    private void reserveNodeMacAddresses(PolicyFixedRules rules) throws IOException {
+        if (rules.portFilter()) {
+            var set = PolicyFixedRules.NODE_MACS;
+            var found = new PolicyTableState();
+            found.sets().put(set, client.elements(Family.BRIDGE, set));
+            var desired = new PolicyTableState();
+            var addresses = podBridge.nodeMacAddresses(rules.bridge());
+            desired.sets()
+                    .put(set, addresses.stream().map(Element::of).collect(Collectors.toSet()));
+            write(Map.of(Family.BRIDGE, found), Map.of(Family.BRIDGE, desired));
+        }
     }
 
     /** Forgets the MAC addresses of the ports that are no longer open. */

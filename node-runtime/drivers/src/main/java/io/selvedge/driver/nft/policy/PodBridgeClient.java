@@ -2,23 +2,36 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.nft.policy;
 
+import io.selvedge.driver.ip.ProbeNamespace;
 import io.selvedge.driver.netlink.Netlink;
 import io.selvedge.driver.netlink.NetlinkMessage;
 import io.selvedge.driver.netlink.NetlinkRequest;
+import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collection;
+import java.util.List;
 import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Configures the pod bridge for network policies over rtnetlink(7). */
 record PodBridgeClient(Netlink netlink) {
+    private static final Logger LOG = LoggerFactory.getLogger(PodBridgeClient.class);
     private static final int NEW_LINK = 16;
     private static final int GET_LINK = 18;
     private static final int DELETE_NEIGHBOR = 29;
+    private static final int ADDRESS = 1;
     private static final int NAME = 3;
+    private static final int PEER = 5;
     private static final int LINK_INFO = 18;
+    private static final int PEER_NAMESPACE = 37;
+    private static final int TARGET_NAMESPACE = 46;
+    private static final int MAC_BYTES = 6;
     private static final int CALL_IPTABLES = 36;
     private static final int CALL_IP6TABLES = 37;
     private static final int BOOLEAN_OPTIONS = 46;
@@ -70,6 +83,39 @@ record PodBridgeClient(Netlink netlink) {
                             .put(1, address.bytes().toArray()),
                     _ -> {});
         }
+    }
+
+    /** Returns the MAC addresses of the bridge and the probe pod, as far as they exist. */
+    List<Bytes> nodeMacAddresses(String bridge) throws IOException {
+        var addresses = new ArrayList<Bytes>();
+        Consumer<NetlinkMessage> collect =
+                reply ->
+                        addresses.add(Bytes.of(reply.skip(LINK_HEADER_BYTES).get(ADDRESS).bytes()));
+        execute(link(GET_LINK, bridge), collect);
+        var peers = new ArrayList<NetlinkRequest>();
+        execute(
+                link(GET_LINK, ProbeNamespace.VETH_NAME),
+                reply -> {
+                    var port = reply.skip(LINK_HEADER_BYTES);
+                    var index = port.get(PEER).bytes();
+                    var namespace = port.get(PEER_NAMESPACE).bytes();
+                    if (namespace.length > 0) {
+                        peers.add(
+                                new NetlinkRequest()
+                                        .message(GET_LINK, NetlinkRequest.ACK, 0, 0)
+                                        .extendHeader(Arrays.copyOf(index, LINK_HEADER_BYTES))
+                                        .put(TARGET_NAMESPACE, namespace));
+                    }
+                });
+        for (var peer : peers) {
+            try {
+                netlink.execute(peer, collect);
+            } catch (Netlink.RejectedException deleted) {
+                LOG.debug("failed to read the MAC address of the probe pod", deleted);
+            }
+        }
+        addresses.removeIf(address -> address.size() != MAC_BYTES);
+        return addresses;
     }
 
     private static byte[] pair(int first, int second) {

@@ -42,7 +42,10 @@ record PolicyFixedRules(
     private static final List<String> DROPS =
             List.of(DROP_INGRESS, DROP_EGRESS, DROP_CLOSED, DROP_SPOOFED);
 
-    /** The set in which the kernel records the first source MAC address of each open port. */
+    /** The set with the MAC addresses of the bridge and the probe pod. */
+    static final String NODE_MACS = "node_macs";
+
+    /** The set in which the kernel records the first source of each port without a known MAC. */
     static final String SENDERS = "senders";
 
     /** The sets that the kernel fills, in the reverse of the order in which it adds to them. */
@@ -118,6 +121,9 @@ record PolicyFixedRules(
                     .forEach(name -> sets.put(name, "typeof iifname"));
             sets.put("open_targets", "typeof iifname . " + TARGET);
             sets.put("used_targets", "typeof " + TARGET);
+            sets.put("open_macs", "type ifname . ether_addr");
+            sets.put("mac_ports", "typeof iifname");
+            Stream.of("used_macs", NODE_MACS).forEach(name -> sets.put(name, "typeof ether saddr"));
             var dynamic = "; size 65535; flags dynamic";
             sets.put(SENDERS, "type ifname . ether_addr" + dynamic);
             sets.put("sender_ports", "typeof iifname" + dynamic);
@@ -301,7 +307,7 @@ record PolicyFixedRules(
         chains.put(
                 "from_open",
                 expand(
-                        UNKNOWN_SENDER + " jump first_frame",
+                        "iifname . ether saddr != @open_macs jump other_mac",
                         "ether type != { ip, ip6, arp } goto drop_closed",
                         "iifname . ip saddr @open4 accept",
                         "iifname . arp saddr ip @open4 accept",
@@ -329,6 +335,14 @@ record PolicyFixedRules(
                         TARGET + " @used_targets goto drop_closed",
                         TARGET + " TARGETS goto drop_closed",
                         "accept"));
+        // Only a port whose MAC address is unknown may choose one, and only an unused one.
+        chains.put(
+                "other_mac",
+                expand(
+                        "iifname @mac_ports goto drop_spoofed",
+                        "ether saddr @used_macs goto drop_spoofed",
+                        "ether saddr @node_macs goto drop_spoofed",
+                        UNKNOWN_SENDER + " goto first_frame"));
         // The pair is looked up again, because another CPU may have added it in the meantime.
         chains.put(
                 "first_frame",
@@ -338,10 +352,13 @@ record PolicyFixedRules(
                         "add @senders { iifname . ether saddr } add @sender_ports { iifname }"
                                 + " add @sender_macs { ether saddr }"));
         // The bridge plugin announces a pod's address before the port opens. The announcement
-        // must update the neighbors' caches, unless the address is still in use.
+        // must update the neighbors' caches, unless the address is still in use. These rules also
+        // apply to foreign bridges, so they must not test MAC addresses that a pod has chosen.
         chains.put(
                 "from_other",
                 expand(
+                        "ether saddr @used_macs goto drop_closed",
+                        "ether saddr @node_macs goto drop_closed",
                         "arp saddr ip @used4 goto drop_closed",
                         "arp saddr ip RESERVED4 goto drop_closed",
                         "IP saddr @usedN goto drop_closed",

@@ -40,6 +40,7 @@ import java.util.stream.Stream;
  */
 final class PolicyTranslator {
     private static final String CHAIN_PREFIX = "policy_";
+    private static final Bytes MAC_PADDING = Bytes.of(new byte[2]);
 
     private final PolicyFixedRules fixed;
     private final Set<OpenPort> ports = new HashSet<>();
@@ -202,6 +203,11 @@ final class PolicyTranslator {
             var device = PolicyTableState.device(port.hostInterface());
             var address = port.address();
             add(table, "open", address, device, address.bytes());
+            if (port.mac().size() > 0) {
+                add(table, "open_macs", Element.of(device, port.mac(), MAC_PADDING));
+                add(table, "mac_ports", Element.of(device));
+                add(table, "used_macs", Element.of(port.mac()));
+            }
             if (address.isV6()) {
                 add(table, "open_targets", Element.of(device, address.bytes()));
                 add(table, "used_targets", Element.of(address.bytes()));

@@ -19,6 +19,7 @@ import io.selvedge.driver.PolicyTable.DropReason;
 import io.selvedge.driver.memory.MemoryPolicyTable;
 import io.selvedge.driver.nft.service.DnsFallbackTable;
 import io.selvedge.driver.testing.NetworkNamespace;
+import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.TransportProtocol;
@@ -101,7 +102,7 @@ class PolicyTableNetnsIT {
                                     port == UPLINK ? "address 02:00:00:00:00:01" : "master cni0",
                                     port,
                                     wires.name()));
-            peers.append("link set wire%d up\n".formatted(port));
+            peers.append("link set wire%d address 02:00:00:00:00:0%1$d up\n".formatted(port));
         }
         node.exec("ip -batch -", links.toString());
         wires.exec("ip -batch -", peers.toString());
@@ -293,6 +294,44 @@ class PolicyTableNetnsIT {
         assertThat(connects(pod(2, v6), pod(3, v6))).isTrue();
         assertThat(connects(pod(4, v6), pod(3, v6))).isTrue();
         assertThat(table.droppedPackets().get(DropReason.SPOOFED)).isPositive();
+    }
+
+    /** The MAC addresses of pods 2 and 3 are known, that of pod 4 is not, and port 5 is closed. */
+    @Test
+    void firstFrameCannotClaimMacAddressOfSilentNeighborProbeOrBridge() throws IOException {
+        var all = openPorts(4);
+        all.addAll(List.of(openPortWithMac(2), openPortWithMac(3)));
+        sync(all);
+
+        for (int port : List.of(2, 4, 5)) {
+            for (int victim : List.of(3, PROBE, GATEWAY)) {
+                assertThat(sendsFrom(port, mac(victim))).as("%d as %d", port, victim).isFalse();
+            }
+        }
+        assertThat(sendsFrom(2, mac(4))).isFalse();
+        assertThat(node.exec("bridge fdb show br cni0 dynamic")).doesNotContain("02:00:00:00:00");
+        for (int port : List.of(2, 3, 4, 5)) {
+            assertThat(sendsFrom(port, mac(port))).as("port %d", port).isTrue();
+        }
+        assertThat(table.sync("cni0", CIDRS, all)).isZero();
+        node.exec("nft -f -", "flush ruleset\n" + node.exec("nft list ruleset"));
+        assertThat(sendsFrom(2, mac(2))).isTrue();
+        assertThat(sendsFrom(5, mac(PROBE))).isFalse();
+    }
+
+    @Test
+    void claimedMacAddressIsLostToNewPodOrNewProbePod() throws IOException {
+        sync(openPorts(2, 3, 4));
+        assertThat(sendsFrom(2, mac(5))).isTrue();
+        assertThat(sendsFrom(4, mac(7))).isTrue();
+
+        table.change(new PolicyChange(List.of(), List.of(openPortWithMac(5))));
+        wires.exec("ip link set wire%d address 02:00:00:00:00:07".formatted(PROBE));
+        assertThat(table.isUntouched()).isTrue();
+
+        assertThat(sendsFrom(2, mac(5))).isFalse();
+        assertThat(sendsFrom(5, mac(5))).isTrue();
+        assertThat(sendsFrom(4, mac(7))).isFalse();
     }
 
     @ParameterizedTest
@@ -570,6 +609,10 @@ class PolicyTableNetnsIT {
         return ports;
     }
 
+    private static OpenPort openPortWithMac(int host) {
+        return new OpenPort("veth" + host, pod(host, false), Bytes.ofHex(mac(host)));
+    }
+
     private static List<PolicyResource> isolate(IpAddress pod, Hook hook, ChainRule... allowed) {
         var name = hook.name().toLowerCase(Locale.ROOT) + "_" + pod.bytes().hex();
         var rules = Stream.concat(Stream.of(allowed), Stream.of(DROP)).toList();
@@ -602,6 +645,15 @@ class PolicyTableNetnsIT {
 
     private static byte[] udp(IpAddress from, int source, IpAddress to, int port) {
         return request(UDP, from, source, to, port);
+    }
+
+    /** Returns whether a port can announce its own IP address from a source MAC address. */
+    private boolean sendsFrom(int port, String sourceMac) {
+        var own = pod(port, false);
+        var frame = concat(hex(BROADCAST + sourceMac), announcement(sourceMac, own, own));
+        socket(PROBE).receive();
+        socket(port).send(frame);
+        return socket(PROBE).receive().stream().anyMatch(each -> Arrays.equals(each, frame));
     }
 
     private boolean connects(IpAddress from, IpAddress to) {
