@@ -11,9 +11,12 @@ import java.util.List;
  *
  * @param part the number of this record, if the entries are split over several records
  * @param parts the number of records that existed when this record was written
+ * @param withdrawn whether the node has stopped reporting, so that {@link NodePods} applies again
  */
-public record PodAddresses(List<Entry> entries, int part, int parts) implements Payload {
+public record PodAddresses(List<Entry> entries, int part, int parts, boolean withdrawn)
+        implements Payload {
     public static final int MAX_PARTS = 16;
+    public static final PodAddresses WITHDRAWN = new PodAddresses(List.of(), 0, 1, true);
 
     public PodAddresses {
         entries = List.copyOf(entries);
@@ -21,7 +24,7 @@ public record PodAddresses(List<Entry> entries, int part, int parts) implements 
 
     /** Creates the list of all addresses of a node. */
     public PodAddresses(List<Entry> entries) {
-        this(entries, 0, 1);
+        this(entries, 0, 1, false);
     }
 
     @Override

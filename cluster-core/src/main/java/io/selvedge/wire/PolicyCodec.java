@@ -163,6 +163,7 @@ public final class PolicyCodec {
                 .addAllEntries(addresses.entries().stream().map(PolicyCodec::entry).toList())
                 .setPart(addresses.part())
                 .setParts(addresses.parts())
+                .setWithdrawn(addresses.withdrawn())
                 .build();
     }
 
@@ -177,8 +178,8 @@ public final class PolicyCodec {
         }
         int parts =
                 WireFields.number("addresses.parts", proto.getParts(), 1, PodAddresses.MAX_PARTS);
-        return new PodAddresses(
-                entries, WireFields.number("addresses.part", proto.getPart(), 0, parts - 1), parts);
+        int part = WireFields.number("addresses.part", proto.getPart(), 0, parts - 1);
+        return new PodAddresses(entries, part, parts, proto.getWithdrawn());
     }
 
     private static PodAddressProto entry(PodAddresses.Entry entry) {

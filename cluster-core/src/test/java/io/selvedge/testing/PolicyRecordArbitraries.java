@@ -35,6 +35,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Function;
+import net.jqwik.api.Arbitraries;
 import net.jqwik.api.Arbitrary;
 
 /** Generators of the records for network policies, covering all values of the wire format. */
@@ -68,7 +69,8 @@ public final class PolicyRecordArbitraries {
 
     static Arbitrary<PodAddresses> podAddresses() {
         var entries = combine(names(), texts(), few(addresses())).as(PodAddresses.Entry::new);
-        return combine(few(entries), integers().between(0, 3), integers().between(4, 16))
+        var withdrawn = Arbitraries.of(false, true);
+        return combine(few(entries), integers().between(0, 3), integers().between(4, 16), withdrawn)
                 .as(PodAddresses::new);
     }
 

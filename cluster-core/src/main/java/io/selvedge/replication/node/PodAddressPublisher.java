@@ -40,6 +40,7 @@ final class PodAddressPublisher {
     private final Consumer<String> onFailure;
     private final TokenBucket rate = new TokenBucket(FloodLimits.POD_ADDRESSES, Instant.EPOCH);
     private @Nullable List<PodAddresses.Entry> desired;
+    private boolean withdrawn;
     private boolean dirty;
 
     PodAddressPublisher(
@@ -52,6 +53,7 @@ final class PodAddressPublisher {
     /** Sets all addresses. Until the first call, the records of an earlier run stay in effect. */
     void set(PodAddresses addresses) {
         desired = addresses.entries();
+        withdrawn = addresses.withdrawn();
         dirty = true;
     }
 
@@ -70,14 +72,16 @@ final class PodAddressPublisher {
         var before = new HashMap<Integer, List<PodAddresses.Entry>>();
         int count = 1;
         for (var part : PolicyReader.addressParts(stored, self.subject(), self.signer().key())) {
-            before.put(part.part(), part.entries());
+            if (part.withdrawn() == withdrawn) {
+                before.put(part.part(), part.entries());
+            }
             count = Math.max(count, part.parts());
         }
         var after = assign(before, count);
         var records = new ArrayList<SignedRecord>();
         for (int part = 0; part < after.size(); part++) {
             if (!after.get(part).equals(before.get(part))) {
-                var payload = new PodAddresses(after.get(part), part, after.size());
+                var payload = new PodAddresses(after.get(part), part, after.size(), withdrawn);
                 var header =
                         new RecordHeader(
                                 payload.type(),

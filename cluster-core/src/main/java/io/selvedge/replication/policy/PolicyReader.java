@@ -169,7 +169,10 @@ public final class PolicyReader {
         var entries = parts.stream().flatMap(part -> part.entries().stream()).toList();
         boolean complete = parts.stream().allMatch(part -> part.parts() <= parts.size());
         // The first addresses of a node replace those from the API, so they must be complete.
-        boolean usable = !parts.isEmpty() && (complete || podAddresses.containsKey(node));
+        boolean usable =
+                !parts.isEmpty()
+                        && parts.stream().noneMatch(PodAddresses::withdrawn)
+                        && (complete || podAddresses.containsKey(node));
         podAddresses = podAddresses.with(node, usable ? new PodAddresses(entries) : null);
     }
 

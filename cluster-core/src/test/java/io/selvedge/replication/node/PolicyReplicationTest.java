@@ -304,6 +304,18 @@ class PolicyReplicationTest {
     }
 
     @Test
+    void withdrawnAddressesAreAbsentUntilNodeReportsAgain() {
+        on(new ReplicaInput.LocalRecordChanged(addresses(250, 0)));
+        on(new ReplicaInput.LocalRecordChanged(PodAddresses.WITHDRAWN));
+        assertThat(policies.podAddresses()).doesNotContainKey(SELF);
+
+        reboot(replica.records().copy());
+        assertThat(policies.podAddresses()).doesNotContainKey(SELF);
+        on(new ReplicaInput.LocalRecordChanged(addresses(0, 0)));
+        assertThat(ownAddresses()).isEmpty();
+    }
+
+    @Test
     void combinesAddressChangesWithinHalfOfTheNodesRate() {
         long records = 0;
         for (int change = 1; change <= 200; change++) {

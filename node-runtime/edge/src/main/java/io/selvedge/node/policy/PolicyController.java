@@ -113,7 +113,7 @@ public final class PolicyController {
     private @Nullable View nodesView;
     private List<PodAttachment> attachments = List.of();
     private List<RunningPod> runningPods = List.of();
-    private @Nullable List<PodAddresses.Entry> published;
+    private @Nullable PodAddresses published;
     private Mode mode = Mode.WAITING;
     private @Nullable String problem;
     private @Nullable String error;
@@ -257,6 +257,11 @@ public final class PolicyController {
             return Mode.NO_PODS;
         }
         if (snapshot != null && !snapshot.enabled()) {
+            // The addresses become outdated from now on, and a release without network policies
+            // would never replace them.
+            if (published != null || policies.podAddresses().containsKey(plan.self())) {
+                publish(PodAddresses.WITHDRAWN, policies, plan.self());
+            }
             remove();
             return Mode.DISABLED;
         }
@@ -278,7 +283,7 @@ public final class PolicyController {
             return Mode.CLOSED;
         }
         boolean awaitsLabels = awaitsLabels(now);
-        if (!awaitsLabels || published != null) {
+        if (!awaitsLabels || (published != null && !published.withdrawn())) {
             publishAddresses(policies, plan.self());
         }
         if (!enforced && hasPods && (!isReadyToEnable(update, plan, now) || awaitsLabels)) {
@@ -410,6 +415,9 @@ public final class PolicyController {
         }
         enablingSince = Math.min(enablingSince, now);
         var grants = nodes(update.view(), plan.self());
+        // With a manifest directory, only the peers provide the addresses of their pods.
+        boolean hasAddresses = Objects.requireNonNull(update.policies().snapshot()).listsAllPods();
+        var reported = update.policies().podAddresses();
         boolean complete =
                 !update.policies().updating()
                         && tracker.ports().unidentified().isEmpty()
@@ -418,7 +426,9 @@ public final class PolicyController {
                                     var grant = grants.get(peer);
                                     return grant == null
                                             || !grant.edge()
-                                            || known.containsKey(peer);
+                                            || (known.containsKey(peer)
+                                                    && (hasAddresses
+                                                            || reported.containsKey(peer)));
                                 });
         return !isBefore(now, enablingSince + (complete ? MIN_ENABLE_MILLIS : MAX_ENABLE_MILLIS));
     }
@@ -542,11 +552,14 @@ public final class PolicyController {
                         .sorted(Comparator.comparing(PodAttachment::id))
                         .map(pod -> new PodAddresses.Entry(pod.id(), pod.uid(), pod.addresses()))
                         .toList();
-        var stored = policies.podAddresses().get(self);
-        var previous = published == null && stored != null ? stored.entries() : published;
-        published = entries;
-        if (!entries.equals(previous)) {
-            deps.core().accept(new NodeInput.LocalRecordChanged(new PodAddresses(entries)));
+        publish(new PodAddresses(entries), policies, self);
+    }
+
+    private void publish(PodAddresses addresses, TrustedPolicies policies, Subject self) {
+        var previous = published == null ? policies.podAddresses().get(self) : published;
+        published = addresses;
+        if (!addresses.equals(previous)) {
+            deps.core().accept(new NodeInput.LocalRecordChanged(addresses));
         }
     }
 

@@ -289,6 +289,39 @@ class PolicyControllerTest {
     }
 
     @Test
+    void withdrawsAddressesWhileDisabledEvenIfPreviousProcessPublishedThem() {
+        var enabled = snapshot;
+        snapshot = snapshot(false, Map.of());
+        bridge.attach(DB);
+        deliver();
+        assertThat(published).isEmpty();
+
+        addresses = Map.of(SELF, addressesOf(DB));
+        deliver();
+        deliver();
+        snapshot = enabled;
+        deliver();
+
+        assertThat(published)
+                .containsExactly(
+                        new NodeInput.LocalRecordChanged(PodAddresses.WITHDRAWN),
+                        new NodeInput.LocalRecordChanged(addressesOf(DB)));
+    }
+
+    @Test
+    void enablingWithManifestDirectoryWaitsForAddressesOfPeers() {
+        snapshot = new Snapshot(true, false, 1, Map.of(), Map.of(), Map.of());
+        bridge.attach(WEB);
+        deliver();
+        advance(PolicyController.MIN_ENABLE_MILLIS);
+        assertThat(table.isInstalled()).isFalse();
+
+        addresses = Map.of(PEER, new PodAddresses(List.of()));
+        deliver();
+        assertThat(table.isInstalled()).isTrue();
+    }
+
+    @Test
     void reportsFailureAndAcknowledgesPodOnlyAfterRetry() {
         deliver();
         table.failNext(2);
