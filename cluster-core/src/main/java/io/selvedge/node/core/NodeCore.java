@@ -228,9 +228,19 @@ public final class NodeCore {
         }
     }
 
+    /**
+     * Passes the desired plan until a plan with a pod network is applied. The ports of a new node
+     * must be closed before its first pod starts. After a reboot they are closed already, and must
+     * not wait for the routes, the firewall or the IKE daemons, any of which may fail.
+     */
     private void updatePolicies() {
-        if (policies != null && view != null) {
-            effects.add(new NodeEffect.UpdatePolicies(policies, view, scheduler.applied()));
+        var plan = scheduler.applied();
+        var desired = scheduler.desired();
+        if (desired != null && !desired.cni().isEmpty() && (plan == null || plan.cni().isEmpty())) {
+            plan = desired;
+        }
+        if (policies != null && view != null && plan != null) {
+            effects.add(new NodeEffect.UpdatePolicies(policies, view, plan));
         }
     }
 

@@ -89,12 +89,11 @@ public sealed interface NodeEffect {
 
     /**
      * Gives the policy controller its inputs. It is first emitted when the stored policies have
-     * been loaded and the fabric settings are known, and again when any of the inputs changes.
+     * been loaded and a plan exists, and again when any of the inputs changes.
      *
-     * @param plan the plan that is applied to the host, or null if no plan has been applied yet
+     * @param plan the plan that is applied to the host, or the first plan with a pod network
      */
-    record UpdatePolicies(TrustedPolicies policies, View view, @Nullable Plan plan)
-            implements NodeEffect {}
+    record UpdatePolicies(TrustedPolicies policies, View view, Plan plan) implements NodeEffect {}
 
     /** Publishes a record about the local node through gossip. */
     record PublishLocalRecord(Payload payload) implements NodeEffect {}

@@ -20,6 +20,7 @@ import io.selvedge.plan.Fabrics.Attachment;
 import io.selvedge.plan.Fabrics.NodeShape;
 import io.selvedge.plan.IncrementalPlanner;
 import io.selvedge.plan.Plan;
+import io.selvedge.replication.policy.TrustedPolicies;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.ObservedEndpoint;
 import io.selvedge.replication.trust.View;
@@ -79,6 +80,17 @@ class NodeCoreTest {
                         new NodeEffect.JoinCluster(pair),
                         new NodeEffect.ScheduleResync(INTERVAL));
         assertThat(core.appliedPlan()).isEqualTo(plan(pair));
+    }
+
+    @Test
+    void updatesPoliciesWhileNoPlanCanBeApplied() {
+        var policies = new NodeInput.PoliciesUpdated(TrustedPolicies.NONE);
+        var update = new NodeEffect.UpdatePolicies(TrustedPolicies.NONE, pair, plan(pair));
+        assertThat(core.on(policies)).isEmpty();
+        assertThat(core.on(new NodeInput.ViewUpdated(pair))).contains(update);
+
+        core.on(new NodeInput.ReconcileFailed());
+        assertThat(core.on(policies)).containsExactly(update);
     }
 
     @Test

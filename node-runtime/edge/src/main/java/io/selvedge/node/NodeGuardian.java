@@ -75,9 +75,6 @@ final class NodeGuardian extends AbstractBehavior<NodeGuardian.Message> {
 
         Behavior<PolicyActor.Command> policies(Consumer<NodeInput> core);
 
-        /** Returns whether the container runtime already has Selvedge's CNI configuration. */
-        boolean canStartPods();
-
         Behavior<ReportsActor.Command> reports(Consumer<NodeInput> core);
 
         /**
@@ -277,28 +274,11 @@ final class NodeGuardian extends AbstractBehavior<NodeGuardian.Message> {
         }
     }
 
-    /**
-     * Passes an update to the policy actor once a plan is applied. A node that is about to get its
-     * first conflist passes its desired plan, because it must close the bridge ports before that
-     * plan lets the first pod start.
-     */
     private void updatePolicies(NodeEffect.UpdatePolicies update, long at) {
-        var plan = update.plan();
-        var desired = core.desiredPlan();
-        if (desired != null
-                && !desired.cni().isEmpty()
-                && (plan == null ? !wiring.canStartPods() : plan.cni().isEmpty())) {
-            plan = desired;
-        }
-        if (plan == null) {
-            return;
-        }
         if (policies == null) {
             policies = spawnLater(wiring::policies, "policies");
         }
-        policies.tell(
-                new PolicyActor.Update(
-                        new NodeEffect.UpdatePolicies(update.policies(), update.view(), plan), at));
+        policies.tell(new PolicyActor.Update(update, at));
     }
 
     private <T> ActorRef<T> spawnLater(

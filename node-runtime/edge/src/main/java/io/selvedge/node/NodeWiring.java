@@ -57,7 +57,6 @@ import io.selvedge.paths.ClusterProbe;
 import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.Plan;
 import io.selvedge.replication.trust.View;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -263,11 +262,6 @@ record NodeWiring(
         return PolicyActor.create(
                 new PolicyActor.Dependencies(
                         new PolicyWiring(settings, kernel), pods, ledger, statusRegistry, core));
-    }
-
-    @Override
-    public boolean canStartPods() {
-        return Files.exists(settings.cniConfDir().resolve(CniDriver.FILE));
     }
 
     private Consumer<NodeInput> policer() {

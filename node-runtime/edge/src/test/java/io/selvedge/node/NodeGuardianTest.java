@@ -60,7 +60,6 @@ class NodeGuardianTest {
     private final List<Report> reported = new CopyOnWriteArrayList<>();
     private final AtomicReference<StatusRegistry.ViewAndPlan> decided = new AtomicReference<>();
     private final TestProbe<PolicyActor.Command> policies = kit.createTestProbe();
-    private final AtomicBoolean hasConflist = new AtomicBoolean(true);
     private final ChangeLatencies changes = new ChangeLatencies(() -> false);
     private final SmallFabric smallFabric = new SmallFabric("127.0.85.0/24", 2);
 
@@ -86,15 +85,11 @@ class NodeGuardianTest {
     }
 
     @Test
-    void policyActorOfNewNodeStartsBeforePlanIsApplied() {
+    void policyActorStartsBeforePlanIsApplied() {
         var guardian = spawn();
         guardian.tell(inputMessage(new NodeInput.PoliciesUpdated(TrustedPolicies.NONE)));
         guardian.tell(inputMessage(new NodeInput.ViewUpdated(smallFabric.view())));
         var plan = machine.receiveMessage().plan();
-        policies.expectNoMessage(SHORT_WAIT);
-
-        hasConflist.set(false);
-        guardian.tell(inputMessage(new NodeInput.PoliciesUpdated(TrustedPolicies.NONE)));
         assertThat(policies.expectMessageClass(PolicyActor.Update.class).update().plan())
                 .isSameAs(plan);
     }
@@ -236,11 +231,6 @@ class NodeGuardianTest {
         @Override
         public Behavior<PolicyActor.Command> policies(Consumer<NodeInput> core) {
             return forward(policies);
-        }
-
-        @Override
-        public boolean canStartPods() {
-            return hasConflist.get();
         }
 
         @Override

@@ -212,11 +212,11 @@ public final class PolicyController {
      */
     public synchronized long reconcile() {
         var update = desired;
-        var plan = update == null ? null : update.plan();
         long now = TimeUnit.NANOSECONDS.toMillis(deps.nanos().getAsLong());
-        if (update == null || plan == null) {
+        if (update == null) {
             return CHECK_MILLIS;
         }
+        var plan = update.plan();
         if (now < retryAt && mode == Mode.FAILED) {
             return retryAt - now;
         }
