@@ -217,8 +217,9 @@ public final class NftPolicyTable implements PolicyTable {
         return hasBridgeNetfilter
                 ? null
                 : "the kernel module br_netfilter is not loaded, so pods that a network policy"
-                        + " isolates cannot communicate with other pods on this node; run 'modprobe"
-                        + " br_netfilter' and add the module to /etc/modules-load.d";
+                        + " isolates cannot communicate with other pods on this node; run as root on"
+                        + " the host: modprobe br_netfilter && echo br_netfilter"
+                        + " >/etc/modules-load.d/br_netfilter.conf";
     }
 
     @Override

@@ -502,7 +502,8 @@ class PolicyTableNetnsIT {
         all.addAll(isolate(pod(2, false), Hook.INGRESS, allow()));
         sync(all);
 
-        assertThat(table.problem()).contains("modprobe br_netfilter");
+        assertThat(table.problem())
+                .contains("modprobe br_netfilter", "/etc/modules-load.d/br_netfilter.conf");
         assertThat(connects(pod(3, false), pod(2, false))).isFalse();
         assertThat(connects(pod(3, false), pod(4, false))).isTrue();
         assertThat(connects(remote(false), pod(2, false))).isTrue();
