@@ -9,6 +9,7 @@ import io.selvedge.lab.NodeStatusReply;
 import io.selvedge.lab.ProcessRunner;
 import io.selvedge.testkit.FixtureResetExtension;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
@@ -72,10 +73,24 @@ abstract class HostileHost {
         assertThat(expectedCleartextPackets).as("cleartext packets").isEqualTo(before);
     }
 
-    void assertFaultReported(String node, String expected) {
-        assertThat(Await.until(TIMEOUT, () -> faults(node).anyMatch(it -> it.contains(expected))))
-                .as(() -> "a fault containing '" + expected + "' among " + faults(node).toList())
-                .isTrue();
+    /**
+     * Waits for a fault, and returns all faults of the status that contained it. A second query
+     * could find none, because a starting node on a busy host may not respond in time.
+     */
+    List<String> assertFaultReported(String node, String expected) {
+        var seen = new ArrayList<String>();
+        var _ =
+                Await.until(
+                        TIMEOUT,
+                        () -> {
+                            seen.clear();
+                            faults(node).forEach(seen::add);
+                            return seen.stream().anyMatch(it -> it.contains(expected));
+                        });
+        assertThat(seen)
+                .as("a fault of %s that contains '%s'", node, expected)
+                .anyMatch(it -> it.contains(expected));
+        return seen;
     }
 
     void assertPingSucceeds(String from, String address) {

@@ -482,8 +482,8 @@ class HostileHostIT extends HostileHost {
         var portOwner = bindUdpPorts(node, 500, 4500);
         try {
             fabric.lab().process(node).start();
-            assertFaultReported(node, "UDP port");
-            assertThat(faults(node)).anyMatch(it -> it.contains("process " + portOwner.pid()));
+            assertThat(assertFaultReported(node, "UDP port"))
+                    .anyMatch(it -> it.contains("process " + portOwner.pid()));
             assertPingSucceeds(
                     "edge1-a",
                     fabric.lab().podAddress(node.equals("edge1") ? "cloud1-a" : "edge4-a"));

@@ -55,6 +55,13 @@ public final class CharonDaemon {
     private @Nullable IOException startFailure;
     private long startFailedAt;
     private boolean removed;
+
+    /**
+     * Whether the daemon that was started last has not passed {@link #verify}. A daemon responds
+     * over VICI even if it has failed to bind its ports, so a response proves nothing until then.
+     */
+    private volatile boolean unverified;
+
     private volatile long unresponsiveSince;
 
     /**
@@ -174,6 +181,9 @@ public final class CharonDaemon {
         }
         var running = process();
         if (running == null ? launcher.isResponsive() : checkHealthOrKill(running)) {
+            if (unverified && running != null) {
+                verify(running); // The daemon responded only after its start had timed out.
+            }
             hasRun = true;
             return false;
         }
@@ -189,16 +199,8 @@ public final class CharonDaemon {
         }
         try {
             launcher.requireBinary();
-            var started = launcher.launch(prepare());
-            try {
-                launcher.requirePorts(started);
-                requireDevice();
-            } catch (IOException incomplete) {
-                started.destroyForcibly();
-                throw incomplete;
-            }
-            routing.onDaemonStarted();
-            startFailure = null;
+            unverified = true;
+            verify(launcher.launch(prepare()));
             hasRun = true;
             return true;
         } catch (IOException failure) {
@@ -206,6 +208,21 @@ public final class CharonDaemon {
             startFailedAt = System.nanoTime();
             throw failure;
         }
+    }
+
+    /** Accepts a new daemon if it has its UDP ports and its tunnel device, or else kills it. */
+    private void verify(ProcessHandle started) throws IOException {
+        try {
+            launcher.requirePorts(started);
+            requireDevice();
+        } catch (IOException incomplete) {
+            started.destroyForcibly();
+            started.onExit().completeOnTimeout(started, 5, TimeUnit.SECONDS).join();
+            throw incomplete;
+        }
+        routing.onDaemonStarted();
+        startFailure = null;
+        unverified = false;
     }
 
     /**
@@ -257,11 +274,12 @@ public final class CharonDaemon {
 
     /**
      * Returns whether the IKE daemon needs a health check before the next VICI call. That is the
-     * case if it has lost its tunnel device. It is also the case if the daemon that starts before
-     * it has hung, because the same cause may have hung this daemon.
+     * case if it is still starting or has lost its tunnel device. It is also the case if the daemon
+     * that starts before it has hung, because the same cause may have hung this daemon.
      */
     boolean needsHealthCheck() {
-        return !isIntact()
+        return unverified
+                || !isIntact()
                 || (predecessor != null && predecessor.hangCount.get() != predecessorHangCount);
     }
 

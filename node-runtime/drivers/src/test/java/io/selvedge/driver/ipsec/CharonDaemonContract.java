@@ -22,6 +22,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -465,6 +466,35 @@ abstract class CharonDaemonContract extends IpsecBackendContract {
         assertThatThrownBy(after::ensureRunning)
                 .hasMessageContaining("IKE daemon not found at /no/charon");
         assertThat(leftCharon.process()).isEqualTo(process);
+    }
+
+    /** The daemon responds over VICI until the thread that started it has checked its ports. */
+    @Test
+    void reportsBoundPortWhileAnotherThreadStartsDaemon() throws Exception {
+        leftCharon.stop();
+        Files.deleteIfExists(leftCharon.socket());
+        var command = new ArrayList<>(leftNamespace.prefix());
+        command.addAll(
+                List.of(
+                        "perl",
+                        "-MIO::Socket::INET",
+                        "-e",
+                        "$s = IO::Socket::INET->new(Proto=>'udp', LocalPort=>4500) or die;"
+                                + " syswrite STDOUT, 'b'; sleep 600"));
+        var portOwner = new ProcessBuilder(command).start();
+        try {
+            assertThat(portOwner.getInputStream().read()).isEqualTo('b');
+            var start = new FutureTask<>(leftCharon::ensureRunning);
+            Thread.ofPlatform().start(start);
+            await().pollInterval(Duration.ofMillis(1))
+                    .until(() -> Files.exists(leftCharon.socket()));
+
+            assertThatThrownBy(left::observe).hasMessageContaining("process " + portOwner.pid());
+            assertThatThrownBy(start::get).hasMessageContaining("UDP port 4500");
+            assertThat(leftCharon.process()).isNull();
+        } finally {
+            portOwner.destroyForcibly().waitFor();
+        }
     }
 
     @Test
