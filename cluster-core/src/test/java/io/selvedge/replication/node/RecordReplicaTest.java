@@ -249,10 +249,8 @@ class RecordReplicaTest {
         }
         assertThat(processed).isEqualTo(MAX_ANNOUNCEMENTS_PER_TICK);
         assertThat(node.rejections())
-                .containsEntry(
-                        RejectionReason.RATE, (long) MAX_ANNOUNCEMENTS_PER_TICK)
-                .containsEntry(
-                        RejectionReason.MALFORMED, (long) MAX_ANNOUNCEMENTS_PER_TICK);
+                .containsEntry(RejectionReason.RATE, (long) MAX_ANNOUNCEMENTS_PER_TICK)
+                .containsEntry(RejectionReason.MALFORMED, (long) MAX_ANNOUNCEMENTS_PER_TICK);
         tick(1);
         assertThat(
                         node.on(
@@ -266,9 +264,7 @@ class RecordReplicaTest {
     void replayedAnnouncementsDoNotBlockNewOnes() {
         receiveAnnouncement(endpointOfTwo(TestKeys.signer(2), 1_000));
         tick(1);
-        for (int captured = 1;
-                captured <= 2 * MAX_ANNOUNCEMENTS_PER_TICK;
-                captured++) {
+        for (int captured = 1; captured <= 2 * MAX_ANNOUNCEMENTS_PER_TICK; captured++) {
             receiveAnnouncement(endpointOfTwo(TestKeys.signer(2), captured));
         }
 

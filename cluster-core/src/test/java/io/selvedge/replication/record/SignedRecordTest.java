@@ -125,7 +125,9 @@ class SignedRecordTest {
         assertThat(verifies(datagram.toArray())).isFalse();
     }
 
-    /** Records have no prefix, so the bytes that a message's signature covers must not be a body. */
+    /**
+     * Records have no prefix, so the bytes that a message's signature covers must not be a body.
+     */
     @ParameterizedTest
     @EnumSource(SignedEnvelope.Kind.class)
     void signedBytesOfMessageAreNotRecordBody(SignedEnvelope.Kind kind) throws MalformedRecord {

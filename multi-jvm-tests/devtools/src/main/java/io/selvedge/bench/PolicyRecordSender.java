@@ -103,8 +103,8 @@ final class PolicyRecordSender implements AutoCloseable {
     }
 
     /**
-     * Signs the records that changed since the last call, waits until the edge's rate limit has room
-     * for them, and returns a task that sends them.
+     * Signs the records that changed since the last call, waits until the edge's rate limit has
+     * room for them, and returns a task that sends them.
      */
     Runnable prepareChange(PolicyIntent intent, String edge) {
         var records = new ArrayList<>(changedSnapshot(intent));

@@ -84,7 +84,9 @@ class SimulateCommandTest {
     @Test
     void chaosChecksNetworkPolicies(@TempDir Path directory) {
         var report = directory.resolve("report.md");
-        assertThat(run("chaos --network-policy --seed 1 --report " + report)).as("%s%s", out, err).isZero();
+        assertThat(run("chaos --network-policy --seed 1 --report " + report))
+                .as("%s%s", out, err)
+                .isZero();
         assertThat(out.toString()).isNotBlank();
         assertThat(report).doesNotExist();
     }

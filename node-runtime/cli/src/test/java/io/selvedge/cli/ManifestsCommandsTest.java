@@ -235,12 +235,15 @@ class ManifestsCommandsTest {
         "namespaces, Namespace, shop, sales, support"
     })
     void appliesGetsAndDeletesObjectsOfNetworkPolicies(
-            String typed, String kind, String name, String value, String edited) throws IOException {
+            String typed, String kind, String name, String value, String edited)
+            throws IOException {
         var all = write("shop.yaml", String.join("---\n", SHOP, POLICY, CLUSTER_POLICY));
         assertThat(run("apply", "-f", all)).as("%s", err).isZero();
-        assertThat(out.toString()).contains("groups of connections -", kind + " " + name + " created");
+        assertThat(out.toString())
+                .contains("groups of connections -", kind + " " + name + " created");
         assertThat(run("get", typed)).isZero();
-        assertThat(out.toString()).containsPattern(kind + " +" + name + " +shop.yaml:\\d+ +accepted");
+        assertThat(out.toString())
+                .containsPattern(kind + " +" + name + " +shop.yaml:\\d+ +accepted");
         assertThat(run("get", typed, "-o", "json")).isZero();
         assertThat(JsonSchemas.violations("get.schema.json", out.toString())).isEmpty();
 
@@ -276,9 +279,13 @@ class ManifestsCommandsTest {
         var config = kubernetes(SHOP);
         var deployment = "apiVersion: apps/v1\nkind: Deployment\nmetadata: { name: web }\n---\n";
 
-        assertThat(execute("diff", write("app.yaml", deployment + POLICY), config)).as("%s", err).isZero();
+        assertThat(execute("diff", write("app.yaml", deployment + POLICY), config))
+                .as("%s", err)
+                .isZero();
         assertThat(out.toString())
-                .contains("from    shop/{app=web} (3 pods)\n    to      shop/db\n", "ignores this object")
+                .contains(
+                        "from    shop/{app=web} (3 pods)\n    to      shop/db\n",
+                        "ignores this object")
                 .endsWith("\ngroups of connections -2\n")
                 .doesNotContain("other pods", "no existing pod");
 
@@ -288,25 +295,31 @@ class ManifestsCommandsTest {
         assertThat(execute("diff", write("db.yaml", POLICY.replace("5432", "0")), config))
                 .isEqualTo(ExitCode.REFUSED.code());
         assertThat(err.toString()).contains("db.yaml:6:");
-        assertThat(execute("apply", "-f", write("db.yaml", POLICY), config)).isEqualTo(ExitCode.USAGE.code());
+        assertThat(execute("apply", "-f", write("db.yaml", POLICY), config))
+                .isEqualTo(ExitCode.USAGE.code());
     }
 
     @Test
     void diffPredictsChangesToObjectsOfKubernetesCluster() throws IOException {
         var config = kubernetes(SHOP + "---\n" + POLICY);
 
-        assertThat(execute("diff", write("db.yaml", POLICY.replace("5432", "80")), config)).isZero();
+        assertThat(execute("diff", write("db.yaml", POLICY.replace("5432", "80")), config))
+                .isZero();
         assertThat(out.toString()).contains("- blocked on 5432/tcp", "+ allowed on 80/tcp");
         assertThat(execute("diff", "--delete", "networkpolicy/shop/db", config)).isZero();
         assertThat(out.toString()).endsWith("\ngroups of connections +2\n");
-        assertThat(execute("diff", "--delete", "networkpolicy/db", config)).isEqualTo(ExitCode.NOT_FOUND.code());
+        assertThat(execute("diff", "--delete", "networkpolicy/db", config))
+                .isEqualTo(ExitCode.NOT_FOUND.code());
 
         var fabric = DemoCloudNode.text("fabric.yaml");
         assertThat(execute("diff", write("fabric.yaml", fabric), config)).isZero();
         assertThat(out.toString()).startsWith("no changes");
-        var disabled = fabric.replace("\nspec:\n", "\nspec:\n  networkPolicy: { enabled: false }\n");
+        var disabled =
+                fabric.replace("\nspec:\n", "\nspec:\n  networkPolicy: { enabled: false }\n");
         assertThat(execute("diff", write("fabric.yaml", disabled), config)).isZero();
-        assertThat(out.toString()).endsWith("\ngroups of connections +2\n").doesNotContain("other pods");
+        assertThat(out.toString())
+                .endsWith("\ngroups of connections +2\n")
+                .doesNotContain("other pods");
 
         var communities = communitiesWithoutEdge4().toString();
         assertThat(execute("plan", "--what-if", communities, config)).isZero();
@@ -330,7 +343,10 @@ class ManifestsCommandsTest {
                 Files.readString(demo.config())
                         .replaceAll("folder = .*", "kubernetes = in-cluster")
                         .replaceAll("state = .*", "state = \"%s\"".formatted(directory));
-        return "--config=" + write("node.conf", config + "selvedge.node.authority.key = \"%s\"\n".formatted(key));
+        return "--config="
+                + write(
+                        "node.conf",
+                        config + "selvedge.node.authority.key = \"%s\"\n".formatted(key));
     }
 
     private String write(String file, String text) throws IOException {
@@ -339,12 +355,12 @@ class ManifestsCommandsTest {
 
     private static String pod(String name, String app, String node) {
         return """
-                ---
-                apiVersion: v1
-                kind: Pod
-                metadata: { name: %s, namespace: shop, labels: { app: %s } }
-                spec: { nodeName: %s }
-                """
+        ---
+        apiVersion: v1
+        kind: Pod
+        metadata: { name: %s, namespace: shop, labels: { app: %s } }
+        spec: { nodeName: %s }
+        """
                 .formatted(name, app, node);
     }
 

@@ -139,7 +139,8 @@ public record ProposedChange(
 
     /** Returns warnings about parts of the change that are valid but may be unintended. */
     public List<String> notes() {
-        var warnings = new ArrayList<>(UnlabelledNodeWarning.warnings(nodes(current), nodes(proposed)));
+        var warnings =
+                new ArrayList<>(UnlabelledNodeWarning.warnings(nodes(current), nodes(proposed)));
         var now = intent(current);
         if (location.directories().cluster() != null && now != null && !now.policies().enabled()) {
             warnings.add(

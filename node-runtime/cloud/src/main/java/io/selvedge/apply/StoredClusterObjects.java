@@ -55,7 +55,8 @@ record StoredClusterObjects(List<DeclaredObject> objects) {
         all.removeIf(each -> keys.contains(each.key()));
         all.addAll(added.declarations());
         return new Snapshot(
-                all, added.rejections().stream().map(StoredClusterObjects::ignoreOtherKind).toList());
+                all,
+                added.rejections().stream().map(StoredClusterObjects::ignoreOtherKind).toList());
     }
 
     /** Returns the objects without the one that is given as {@code KIND/NAME}. */
@@ -78,7 +79,8 @@ record StoredClusterObjects(List<DeclaredObject> objects) {
         if (!rejection.key().isEmpty() || !error.problem().startsWith("kind '")) {
             return rejection;
         }
-        var location = new SourceLocation(error.file(), error.line(), error.column(), error.field());
+        var location =
+                new SourceLocation(error.file(), error.line(), error.column(), error.field());
         return new Rejection(
                 "",
                 location.warning(error.problem(), "the prediction ignores this object"),

@@ -169,7 +169,8 @@ final class ClusterSetController {
             throws IOException, IntentReconciler.NoReplyException, InterruptedException {
         boolean restored = store.isRestored();
         boolean all = restored || !comparedWithJournal;
-        var expected = state.recovered(self, StoredClusterSetRecords.ownRecords(view), false).members();
+        var expected =
+                state.recovered(self, StoredClusterSetRecords.ownRecords(view), false).members();
         Predicate<String> mayDiffer =
                 id -> {
                     var member = state.members().get(id);

@@ -261,8 +261,7 @@ class DryRunTest {
         assertThat(connections(isolated, shop("old", dbPolicy(WEB))))
                 .containsExactly("- [shop/{app=old} (2 pods)] to [shop/db] on 5432/tcp");
         var disabled = intent().withPolicies(PolicyIntent.DISABLED);
-        assertThat(connections(isolated, disabled))
-                .isEqualTo(connections(isolated, shop("web")));
+        assertThat(connections(isolated, disabled)).isEqualTo(connections(isolated, shop("web")));
         assertThat(forecast(isolated, disabled).policies().notes())
                 .singleElement()
                 .asString()
@@ -276,10 +275,7 @@ class DryRunTest {
                         Cidr.parse("192.0.2.0/24"),
                         new TreeSet<>(Set.of(Cidr.parse("192.0.2.0/25"))));
 
-        assertThat(
-                        connections(
-                                shop("web", dbPolicy(WEB)),
-                                shop("web", dbPolicy(WEB, office))))
+        assertThat(connections(shop("web", dbPolicy(WEB)), shop("web", dbPolicy(WEB, office))))
                 .containsExactly("+ [the rest of 192.0.2.0/24] to [shop/db] on 5432/tcp");
     }
 
@@ -328,7 +324,8 @@ class DryRunTest {
         var proposed = withCloud(CloudNetwork.Cni.CALICO).withPolicies(PolicyIntent.DISABLED);
         var view = View.of(SignedRecords.decoded(records()), root.key());
 
-        assertThat(PolicyDiffCalculator.compare(current, proposed, view, 1_000).changes()).isEmpty();
+        assertThat(PolicyDiffCalculator.compare(current, proposed, view, 1_000).changes())
+                .isEmpty();
     }
 
     private Intent withCloud(CloudNetwork.Cni cni) {

@@ -42,9 +42,9 @@ public final class ClusterSetTransitions {
 
     /**
      * Returns the state to store before {@link ClusterSetAssembler#plan} is called. It includes the
-     * limits from the Cluster objects, and marks the members as removed that have left or whose Cluster was
-     * deleted. When this cluster leaves a cluster set, it retains the pod CIDRs of the other
-     * clusters.
+     * limits from the Cluster objects, and marks the members as removed that have left or whose
+     * Cluster was deleted. When this cluster leaves a cluster set, it retains the pod CIDRs of the
+     * other clusters.
      *
      * @param isAbsent tests whether the source certainly has no Cluster with a name. An invalid
      *     object, or one that may be missing by mistake, is not absent.

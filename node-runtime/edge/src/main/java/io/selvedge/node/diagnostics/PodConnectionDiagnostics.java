@@ -141,8 +141,8 @@ record PodConnectionDiagnostics(
     }
 
     /**
-     * Explains the connections to the backends of a Service, and the path to the first backend.
-     * The backends that policies probably deny are checked first.
+     * Explains the connections to the backends of a Service, and the path to the first backend. The
+     * backends that policies probably deny are checked first.
      */
     private Map<String, @Nullable Object> explainService(
             ViewAndPlan state,

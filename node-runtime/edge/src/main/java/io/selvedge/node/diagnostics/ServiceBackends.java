@@ -95,7 +95,8 @@ record ServiceBackends(String name, PortSpan port, List<Backend> backends) {
         for (var port : service.ports()) {
             boolean sameProtocol = port.protocol().equals(protocol);
             if (target.hasNamedPort()
-                    ? port.name().equals(target.port()) && (sameProtocol || target.protocol() == null)
+                    ? port.name().equals(target.port())
+                            && (sameProtocol || target.protocol() == null)
                     : String.valueOf(port.port()).equals(target.port()) && sameProtocol) {
                 return port;
             }

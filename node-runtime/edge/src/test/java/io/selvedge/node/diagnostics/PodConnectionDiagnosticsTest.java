@@ -251,7 +251,8 @@ class PodConnectionDiagnosticsTest {
         "0, 10.96.0.9:80/tcp"
     })
     void checksBackendsOfServiceWithTranslatedPort(int node, String server) {
-        setService("store", "10.96.0.9", backend("cache", "10.244.2.6"), backend("db", "10.244.2.5"));
+        setService(
+                "store", "10.96.0.9", backend("cache", "10.244.2.6"), backend("db", "10.244.2.5"));
 
         assertThat(whyNot(node, "shop/web " + server))
                 .contains(
@@ -285,13 +286,18 @@ class PodConnectionDiagnosticsTest {
         setService("db", "", backend("db", "10.244.2.5"));
 
         assertThat(whyNot(0, "shop/web shop/db:sql")).doesNotContain("Service").endsWith("exit 0");
-        assertThat(whyNot(0, "shop/web svc/shop/db:80")).contains("shop/db on 80/tcp").endsWith("exit 1");
-        assertThat(whyNot(0, "shop/web svc/shop/db:main")).contains("on 5432/tcp").endsWith("exit 0");
+        assertThat(whyNot(0, "shop/web svc/shop/db:80"))
+                .contains("shop/db on 80/tcp")
+                .endsWith("exit 1");
+        assertThat(whyNot(0, "shop/web svc/shop/db:main"))
+                .contains("on 5432/tcp")
+                .endsWith("exit 0");
     }
 
     @Test
     void rejectsUnusableService() {
-        var unready = ServiceSpec.PodAttributes.DEFAULT.withCondition(ServiceSpec.Condition.UNREADY);
+        var unready =
+                ServiceSpec.PodAttributes.DEFAULT.withCondition(ServiceSpec.Condition.UNREADY);
         setService("store", "10.96.0.9", backend("db", "10.244.2.5").withTraits(unready));
 
         assertThat(whyNot(0, "shop/web shop/store")).contains("has no ready backend");
@@ -306,7 +312,9 @@ class PodConnectionDiagnosticsTest {
         add(Tier.NAMESPACE, "agent", "agent", Direction.INGRESS, WEB_TO_SQL);
         setService("store", "10.96.0.9", backend("agent", "192.168.50.12"));
 
-        assertThat(whyNot(0, "shop/batch shop/store")).doesNotContain("ingress on").endsWith("exit 0");
+        assertThat(whyNot(0, "shop/batch shop/store"))
+                .doesNotContain("ingress on")
+                .endsWith("exit 0");
     }
 
     @Test
@@ -361,7 +369,11 @@ class PodConnectionDiagnosticsTest {
                 new Intent(settings, new TreeMap<>(), new TreeMap<>())
                         .withPolicies(
                                 new PolicyIntent(
-                                        true, true, new TreeMap<>(policies), new TreeMap<>(), byNode));
+                                        true,
+                                        true,
+                                        new TreeMap<>(policies),
+                                        new TreeMap<>(),
+                                        byNode));
     }
 
     /** Adds a Service that translates port 80 to 5432. It is headless if the address is empty. */
@@ -370,7 +382,8 @@ class PodConnectionDiagnosticsTest {
                 ServiceSpec.tombstone("shop", name)
                         .withFrontend(
                                 address.isEmpty() ? List.of() : List.of(IpAddress.parse(address)),
-                                new TreeSet<>(List.of(new ServiceSpec.Port("main", "TCP", 80, 5432, 0))))
+                                new TreeSet<>(
+                                        List.of(new ServiceSpec.Port("main", "TCP", 80, 5432, 0))))
                         .withPods(List.of(backends));
         services = services.toBuilder().put(spec.id(), spec, new RecordVersion(1, 1)).build();
     }
