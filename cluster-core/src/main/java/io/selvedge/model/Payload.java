@@ -254,10 +254,12 @@ public sealed interface Payload
 
         /** Returns whether the pods of this node and of another node of its cluster may connect. */
         public boolean mayReach(NodeGrant other) {
-            return name.equals(other.name)
-                    || (isEdge() && other.isEdge()
-                            ? !Collections.disjoint(communities, other.communities)
-                            : !isIsolatedFrom(other));
+            if (name.equals(other.name)) {
+                return true;
+            }
+            return isEdge() && other.isEdge()
+                    ? !Collections.disjoint(communities, other.communities)
+                    : !isIsolatedFrom(other);
         }
 
         /** Returns whether the node can host the authority. Edges and cloud agents cannot. */

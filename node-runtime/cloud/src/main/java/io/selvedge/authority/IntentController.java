@@ -25,7 +25,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.SortedSet;
+import java.util.NavigableSet;
 import java.util.TreeSet;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Semaphore;
@@ -82,9 +82,9 @@ final class IntentController implements AutoCloseable {
 
     private volatile RegistrationStore.@Nullable Snapshot keys;
     private volatile Map<String, String> nodeProblems = Map.of();
-    private SortedSet<String> unfulfilled = new TreeSet<>();
+    private NavigableSet<String> unfulfilled = new TreeSet<>();
     private List<ManifestError> clusterSetErrors = List.of();
-    private SortedSet<String> clusterSetProblems = new TreeSet<>();
+    private NavigableSet<String> clusterSetProblems = new TreeSet<>();
 
     private volatile Progress lastProgress = Progress.NONE;
     private volatile boolean initialized;
@@ -435,7 +435,7 @@ final class IntentController implements AutoCloseable {
     }
 
     @SafeVarargs
-    private void reportProgress(SortedSet<String>... problemSets) {
+    private void reportProgress(NavigableSet<String>... problemSets) {
         var now = new TreeSet<String>();
         for (var some : problemSets) {
             now.addAll(some);

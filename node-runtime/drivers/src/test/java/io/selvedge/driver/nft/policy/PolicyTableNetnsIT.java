@@ -298,7 +298,7 @@ class PolicyTableNetnsIT {
 
     /** The MAC addresses of pods 2 and 3 are known, that of pod 4 is not, and port 5 is closed. */
     @Test
-    void firstFrameCannotClaimMacAddressOfSilentNeighborProbeOrBridge() throws IOException {
+    void firstFrameCannotClaimMacAddressOfIdleNeighborProbeOrBridge() throws IOException {
         var all = openPorts(4);
         all.addAll(List.of(openPortWithMac(2), openPortWithMac(3)));
         sync(all);
