@@ -24,8 +24,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.NavigableSet;
+import java.util.Optional;
+import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Semaphore;
@@ -82,7 +83,7 @@ final class IntentController implements AutoCloseable {
 
     private volatile RegistrationStore.@Nullable Snapshot keys;
     private volatile Map<String, String> nodeProblems = Map.of();
-    private NavigableSet<String> unfulfilled = new TreeSet<>();
+    private SortedSet<String> unfulfilled = new TreeSet<>();
     private List<ManifestError> clusterSetErrors = List.of();
     private NavigableSet<String> clusterSetProblems = new TreeSet<>();
 
@@ -435,7 +436,7 @@ final class IntentController implements AutoCloseable {
     }
 
     @SafeVarargs
-    private void reportProgress(NavigableSet<String>... problemSets) {
+    private void reportProgress(SortedSet<String>... problemSets) {
         var now = new TreeSet<String>();
         for (var some : problemSets) {
             now.addAll(some);

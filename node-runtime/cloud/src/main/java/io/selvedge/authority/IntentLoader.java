@@ -24,7 +24,7 @@ import io.selvedge.node.status.IntentSourceState;
 import java.io.IOException;
 import java.util.List;
 import java.util.Set;
-import java.util.NavigableSet;
+import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
@@ -122,13 +122,13 @@ final class IntentLoader implements AutoCloseable {
      * Loads the latest declared objects into the intent, and returns messages for the parts that
      * were rejected.
      */
-    NavigableSet<String> load() throws IOException {
+    SortedSet<String> load() throws IOException {
         var problems = loadDeclared();
-        effectiveIntent.damageReport().ifPresent(problems::add);
+        effectiveIntent.damageReport().ifPresent(report -> problems.add(report));
         return problems;
     }
 
-    private NavigableSet<String> loadDeclared() throws IOException {
+    private SortedSet<String> loadDeclared() throws IOException {
         return switch (declared) {
             case null -> new TreeSet<>();
             case DeclaredObjects.Unreadable(var reason) -> {
@@ -182,7 +182,7 @@ final class IntentLoader implements AutoCloseable {
      * desired state stays in effect, and is loaded from disk after a restart, so that nodes can
      * still join and be revoked.
      */
-    private NavigableSet<String> onUnreadable(String reason) {
+    private SortedSet<String> onUnreadable(String reason) {
         if (intent == null
                 && effectiveIntent.stored(sourceName) instanceof IntentResult.Loaded loaded) {
             accept(loaded);

@@ -217,7 +217,7 @@ final class ApiSession implements AutoCloseable {
             for (int beats = 1; true; beats++) {
                 Thread.sleep(heartbeat);
                 events.add(new SessionEvent.Heartbeat(client.currentVersion(IntentKind.FABRIC)));
-                if (beats % RECHECK_HEARTBEATS == 0 && missing.stream().anyMatch(this::isServed)) {
+                if (isMissingKindServed(beats)) {
                     events.add(
                             new SessionEvent.WatchEnded(
                                     new WatcherException(
@@ -232,6 +232,17 @@ final class ApiSession implements AutoCloseable {
         } catch (InterruptedException interrupted) {
             // The session is closed, so no more heartbeats are needed.
         }
+    }
+
+    /**
+     * Returns whether a missing kind has become available. ClusterNetworkPolicies are checked at
+     * every heartbeat, because they are often created together with their CRD, and traffic that they
+     * deny passes until they are read.
+     */
+    private boolean isMissingKindServed(int beats) {
+        return missing.stream()
+                .filter(kind -> kind == IntentKind.CLUSTER_POLICY || beats % RECHECK_HEARTBEATS == 0)
+                .anyMatch(this::isServed);
     }
 
     private boolean isServed(IntentKind kind) {
