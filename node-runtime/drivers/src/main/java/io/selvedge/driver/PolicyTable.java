@@ -35,7 +35,10 @@ public interface PolicyTable extends AutoCloseable {
     /** Returns whether ports were closed since the last {@link #remove}, even before a reboot. */
     boolean isEnforcing();
 
-    /** Returns true only if no other program has changed the rules since the last {@link #sync}. */
+    /**
+     * Returns false if another program may have changed the rules since the last {@link #sync}. A
+     * change can remain unnoticed until the kernel's notification about it has arrived.
+     */
     boolean isUntouched() throws IOException;
 
     /** Describes a missing kernel feature and its remedy, or returns null if none is missing. */

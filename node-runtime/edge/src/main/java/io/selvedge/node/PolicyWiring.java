@@ -26,13 +26,7 @@ record PolicyWiring(NodeSettings settings, KernelMonitor kernel) implements Poli
     @Override
     public PolicyTable openTable(Runnable touched, Runnable portsChanged) throws IOException {
         var table = new NftPolicyTable(new CommandRunner(List.of()), settings.dataDir());
-        kernel.onTableChange(
-                NftPolicyTable.NAME,
-                sender -> {
-                    if (sender != table.port()) {
-                        touched.run();
-                    }
-                });
+        kernel.onTableChange(NftPolicyTable.NAME, table.monitor(touched));
         // The probe pod is attached whenever the bridge is created, and a new bridge needs its
         // netfilter settings.
         kernel.onLinkChange(link -> {

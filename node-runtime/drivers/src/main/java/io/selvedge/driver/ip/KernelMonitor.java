@@ -327,6 +327,7 @@ public final class KernelMonitor implements AutoCloseable {
     private void listenToNft() throws IOException {
         try (var socket = new Netlink(Netlink.NFTABLES_GROUP)) {
             scheduleNotify();
+            tableListeners.values().forEach(listener -> listener.accept(0));
             for (var events = socket.next(); !closed; events = socket.next()) {
                 if (events == null) {
                     onEvent(true, true);

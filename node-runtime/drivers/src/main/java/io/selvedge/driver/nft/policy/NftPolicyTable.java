@@ -26,6 +26,8 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.IntConsumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -66,6 +68,11 @@ public final class NftPolicyTable implements PolicyTable {
     /** The nftables generation number that is expected if no other program has made a change. */
     private int generation;
 
+    /** Whether another program may have changed these tables since the last check. */
+    private final AtomicBoolean changeReported = new AtomicBoolean();
+
+    private boolean monitored;
+
     /**
      * Creates a policy table for the network namespace of the calling thread. The commands must run
      * in the same namespace.
@@ -85,17 +92,28 @@ public final class NftPolicyTable implements PolicyTable {
     }
 
     /**
-     * Returns the netlink port ID that the kernel reports as the sender of this object's changes.
-     * The rare changes of the fixed rules have another sender.
+     * Makes {@link #isUntouched} ignore the transactions for other tables, which are frequent on
+     * many hosts. The returned listener must receive the netlink port ID of the sender of every
+     * change to these tables, or 0 if events may have been missed. It may run on any thread.
+     *
+     * @param touched runs when another program may have changed these tables
      */
-    public int port() {
-        return netlink.port();
+    public IntConsumer monitor(Runnable touched) {
+        monitored = true;
+        return sender -> {
+            // The rare changes of the fixed rules also have another sender.
+            if (sender != netlink.port()) {
+                changeReported.set(true);
+                touched.run();
+            }
+        };
     }
 
     @Override
     public int sync(String bridge, Collection<Cidr> podCidrs, Collection<PolicyResource> all)
             throws IOException {
         translator = null;
+        changeReported.set(false);
         generation = netlink.generation();
         int before = generation;
         var found = new EnumMap<Family, PolicyTableState>(Family.class);
@@ -192,16 +210,23 @@ public final class NftPolicyTable implements PolicyTable {
     /** Also adapts to changes of the bridge and the probe pod, which nftables does not report. */
     @Override
     public boolean isUntouched() throws IOException {
-        var current = translator;
-        if (current != null) {
-            podBridge.prepare(current.fixed().bridge(), List.of());
-            if (netlink.generation() == generation) {
-                reserveNodeMacAddresses(current.fixed());
-            }
+        // Only a sync adopts a foreign generation number, because its event may still arrive.
+        boolean suspected = changeReported.getAndSet(false) || !monitored;
+        if (suspected && netlink.generation() != generation) {
+            changeReported.set(true);
+            return false;
         }
-        return netlink.generation() == generation
-                && (current == null
-                        || (isEnforcing() && hasBridgeNetfilter == Files.exists(bridgeNetfilter)));
+        var current = translator;
+        if (current == null) {
+            return true;
+        }
+        podBridge.prepare(current.fixed().bridge(), List.of());
+        try {
+            reserveNodeMacAddresses(current.fixed());
+        } catch (IOException changedMeanwhile) {
+            return false;
+        }
+        return isEnforcing() && hasBridgeNetfilter == Files.exists(bridgeNetfilter);
     }
 
     @Override

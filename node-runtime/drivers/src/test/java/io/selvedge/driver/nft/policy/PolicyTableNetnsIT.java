@@ -16,6 +16,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.PolicyTable.DropReason;
+import io.selvedge.driver.ip.KernelMonitor;
 import io.selvedge.driver.memory.MemoryPolicyTable;
 import io.selvedge.driver.nft.service.DnsFallbackTable;
 import io.selvedge.driver.testing.NetworkNamespace;
@@ -53,7 +54,10 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -466,6 +470,48 @@ class PolicyTableNetnsIT {
             assertThat(connects(pod(3, false), remote(false))).as(script).isTrue();
             assertThat(table.sync("cni0", CIDRS, all)).as(script).isZero();
         }
+    }
+
+    @Test
+    void changesToOtherTablesRequireNoSync() throws Exception {
+        var touched = new Semaphore(0);
+        try (var monitor = node.inside(() -> new KernelMonitor(node.commands(), Set.of()))) {
+            var otherTable = new Semaphore(0);
+            monitor.onTableChange("other", sender -> otherTable.release(sender == 0 ? 0 : 1));
+            monitor.onTableChange(NftPolicyTable.NAME, table.monitor(touched::release));
+            sync(openPorts(2));
+            for (int i = 0; !otherTable.tryAcquire(200, TimeUnit.MILLISECONDS); i++) {
+                assertThat(i).as("attempts until the monitor has caught up").isLessThan(100);
+                node.exec("nft -f -", "add table ip other\ndelete table ip other\n");
+            }
+            sync(openPorts(2));
+
+            node.exec("nft add table ip other");
+            table.change(new PolicyChange(List.of(), openPorts(3)));
+            assertThat(table.isUntouched()).isTrue();
+
+            touched.drainPermits();
+            node.exec("nft insert rule inet selvedge-policy ingress_rules accept");
+            assertThat(touched.tryAcquire(20, TimeUnit.SECONDS)).isTrue();
+            assertThat(table.isUntouched()).isFalse();
+        }
+    }
+
+    @Test
+    void changeIsDetectedIfItsEventIsLateOrLost() throws IOException {
+        var events = table.monitor(() -> {});
+        sync(openPorts(2));
+        events.accept(0);
+        assertThat(table.isUntouched()).isTrue();
+
+        node.exec("nft insert rule inet selvedge-policy ingress_rules accept");
+        assertThat(table.isUntouched()).isTrue();
+        events.accept(0);
+        assertThat(table.isUntouched()).isFalse();
+
+        sync(openPorts(2));
+        node.exec("nft flush ruleset");
+        assertThat(table.isUntouched()).isFalse();
     }
 
     @Test
