@@ -13,17 +13,24 @@ import java.util.Set;
 
 /**
  * Tracks the ports of the bridge. It reads them after a link has changed, and polls only while a
- * port is unidentified. Times are monotonic milliseconds. Not thread-safe.
+ * port is unidentified, or is new and lacks the name of its pod. Times are monotonic milliseconds. Not thread-safe.
  */
 final class PortTracker {
     /** The time within which a container runtime normally reports the pod on a new port. */
     private static final long REPORT_MILLIS = 1_000;
+
+    /**
+     * The time for which a new port is polled if only its addresses are known. On a busy host, the
+     * CNI plugin reports the pod after the addresses were found, and its report causes no event.
+     */
+    private static final long NAME_MILLIS = 30_000;
 
     private static final long MIN_POLL_MILLIS = 10;
     private static final long MAX_POLL_MILLIS = 60_000;
 
     private final AttachmentSource source;
     private final Map<String, Long> unidentifiedSince = new HashMap<>();
+    private final Map<String, Long> anonymousSince = new HashMap<>();
     private Ports ports = Ports.NONE;
     private boolean known;
     private boolean changed = true;
@@ -69,12 +76,22 @@ final class PortTracker {
         }
         known = true;
         changed = false;
+        var anonymous = new HashSet<String>();
+        ports.attachments().stream()
+                .filter(pod -> pod.name().isEmpty())
+                .forEach(pod -> anonymous.add(pod.hostInterface()));
+        anonymousSince.putAll(unidentifiedSince);
+        anonymousSince.keySet().retainAll(anonymous);
+        anonymousSince.values().removeIf(since -> now - since >= NAME_MILLIS);
         unidentifiedSince.keySet().retainAll(ports.unidentified());
         ports.unidentified().forEach(port -> unidentifiedSince.putIfAbsent(port, now));
         pollAt = Long.MAX_VALUE;
-        for (long since : unidentifiedSince.values()) {
-            long pause = Math.clamp((now - since) / 8, MIN_POLL_MILLIS, MAX_POLL_MILLIS);
-            pollAt = Math.min(pollAt, now + pause);
-        }
+        unidentifiedSince.values().forEach(since -> schedulePoll(since, now));
+        anonymousSince.values().forEach(since -> schedulePoll(since, now));
+    }
+
+    private void schedulePoll(long since, long now) {
+        long pause = Math.clamp((now - since) / 8, MIN_POLL_MILLIS, MAX_POLL_MILLIS);
+        pollAt = Math.min(pollAt, now + pause);
     }
 }

@@ -366,6 +366,37 @@ class PolicyControllerTest {
     }
 
     @Test
+    void podOpensSoonIfItsReportArrivesAfterItsAddressesWereFound() {
+        deliver();
+        bridge.addUnidentified("veth2");
+        controller.portsChanged();
+        reconcile();
+        advance(1_000);
+        bridge.attach(new PodAttachment("veth2", "", "", "", WEB.addresses()));
+        advance(300);
+        assertThat(isOpen(WEB)).isFalse();
+
+        bridge.attach(WEB);
+        advance(200);
+        assertThat(reaches(WEB)).isTrue();
+        assertThat(published.getLast())
+                .isEqualTo(new NodeInput.LocalRecordChanged(addressesOf(WEB)));
+        assertThat(due - millis).isGreaterThan(60_000);
+    }
+
+    @Test
+    void stopsPollingForPodThatIsNeverReported() {
+        deliver();
+        bridge.addUnidentified("veth2");
+        controller.portsChanged();
+        reconcile();
+        bridge.attach(new PodAttachment("veth2", "", "", "", WEB.addresses()));
+        advance(60_000);
+
+        assertThat(due - millis).isGreaterThan(60_000);
+    }
+
+    @Test
     void measuresTimeFromRecordToKernel() {
         deliver();
         attach(DB);
