@@ -13,6 +13,7 @@ import io.selvedge.replication.index.RecordSet;
 import io.selvedge.replication.policy.PolicyReader;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.wire.PolicyCodec;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -62,8 +63,14 @@ final class PodAddressPublisher {
         dirty = true;
     }
 
-    boolean isDue(Instant now) {
-        return dirty && desired != null && !rate.isEmpty(now);
+    /**
+     * Returns whether there are changes that the rate limit allows now or within the given time.
+     * Records that are signed early are charged as usual, so the average rate does not increase.
+     */
+    boolean isDue(Instant now, Duration within) {
+        return dirty
+                && desired != null
+                && (!rate.isEmpty(now) || rate.millisUntil(0, now) < within.toMillis());
     }
 
     /** Returns the records that make the stored addresses equal to the desired addresses. */

@@ -65,6 +65,7 @@ public final class RecordReplica {
     private final ClusterSetReplicator clusterSet;
     private final PolicyReader policies;
     private final PodAddressPublisher podAddresses;
+    private final Duration tickInterval;
 
     private final TreeSet<Subject> reachable = new TreeSet<>();
     private final TreeSet<Scope> changed = new TreeSet<>();
@@ -99,6 +100,7 @@ public final class RecordReplica {
             GossipSettings settings) {
         this.self = self;
         this.verifier = verifier;
+        this.tickInterval = settings.tick();
         this.effects = new ReplicaEffectQueue(self.signer());
         this.gate = new DatagramAuthenticator(self.subject(), verifier, settings);
         this.gossip =
@@ -239,7 +241,7 @@ public final class RecordReplica {
                     clusterSet.receive(from, bytes, now, random);
             case ReplicaInput.LocalRecordChanged(PodAddresses addresses) -> {
                 podAddresses.set(addresses);
-                writePodAddresses(now, random);
+                writePodAddresses(Duration.ZERO, now, random);
             }
             case ReplicaInput.LocalRecordChanged(var payload) -> {
                 localRecords.put(payload);
@@ -299,8 +301,10 @@ public final class RecordReplica {
         return records().records(record.slot()).contains(record);
     }
 
-    private void writePodAddresses(Instant now, RandomGenerator random) {
-        if (podAddresses.isDue(now) && !duplicateKeyGuard.isDuplicateDetected() && !isRemoved()) {
+    private void writePodAddresses(Duration within, Instant now, RandomGenerator random) {
+        if (podAddresses.isDue(now, within)
+                && !duplicateKeyGuard.isDuplicateDetected()
+                && !isRemoved()) {
             write(podAddresses.changes(records()), now, random);
         }
     }
@@ -364,7 +368,7 @@ public final class RecordReplica {
                     effects.add(new ReplicaEffect.DuplicateIdentity(seen));
         }
         writeOwn(now, random);
-        writePodAddresses(now, random);
+        writePodAddresses(tickInterval, now, random);
         clusterSet.tick(now, random);
         if (ticks % ANNOUNCE_TICKS == 1) {
             announce();

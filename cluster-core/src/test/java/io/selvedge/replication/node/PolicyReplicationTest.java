@@ -332,6 +332,34 @@ class PolicyReplicationTest {
     }
 
     @Test
+    void publishesEachAddressWithinOneSecondWhileManyPodsRestart() {
+        var entries = new ArrayList<>(addresses(100, 0).entries());
+        on(new ReplicaInput.LocalRecordChanged(new PodAddresses(entries)));
+        var random = new Random(1);
+        var waitingSince = new HashMap<PodAddresses.Entry, Integer>();
+        int restarted = 0;
+        for (int millis = 0; restarted < 100 || !waitingSince.isEmpty(); millis += 100) {
+            now = now.plusMillis(100);
+            if (millis % 500 == 0) {
+                on(new ReplicaInput.Tick());
+            }
+            if (restarted < 100 && random.nextInt(8) == 0) {
+                var old = entries.get(restarted);
+                var moved =
+                        new PodAddresses.Entry(
+                                old.pod(), old.uid(), pod(300 + restarted, "").addresses());
+                entries.set(restarted++, moved);
+                waitingSince.put(moved, millis);
+                on(new ReplicaInput.LocalRecordChanged(new PodAddresses(entries)));
+            }
+            ownAddresses().forEach(waitingSince::remove);
+            for (int since : waitingSince.values()) {
+                assertThat(millis - since).isLessThan(1_000);
+            }
+        }
+    }
+
+    @Test
     void skipsAndReportsAddressesThatCannotBeEncoded() {
         var entries = new ArrayList<>(addresses(1, 0).entries());
         entries.add(new PodAddresses.Entry("x".repeat(400), "", List.of()));
