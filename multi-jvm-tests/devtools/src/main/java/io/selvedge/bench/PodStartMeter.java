@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executors;
@@ -82,7 +83,12 @@ final class PodStartMeter implements AutoCloseable {
                         "newAddressP99Seconds",
                         "peer's new address allowed in a partition, p99",
                         Unit.SECONDS,
-                        ClusterSetBenchmark.percentile(seconds, 99)));
+                        ClusterSetBenchmark.percentile(seconds, 99)),
+                new Measurement(
+                        "newAddressMedianSeconds",
+                        "  median",
+                        Unit.SECONDS,
+                        ClusterSetBenchmark.percentile(seconds, 50)));
     }
 
     /** Restarts four pods concurrently, and counts the forbidden packets from and to them. */
@@ -98,6 +104,8 @@ final class PodStartMeter implements AutoCloseable {
                             .stream()
                             .mapToLong(CompletableFuture::join)
                             .sum();
+        } catch (CompletionException failed) {
+            throw failed.getCause() instanceof LabException cause ? cause : failed;
         }
         long leaked = forbiddenMessages.stream().mapToLong(restricted::received).sum();
         return List.of(
@@ -111,7 +119,12 @@ final class PodStartMeter implements AutoCloseable {
                         "podStartP99Seconds",
                         "  time until the first allowed packet, p99",
                         Unit.SECONDS,
-                        ClusterSetBenchmark.percentile(List.copyOf(startSeconds), 99)));
+                        ClusterSetBenchmark.percentile(List.copyOf(startSeconds), 99)),
+                new Measurement(
+                        "podStartMedianSeconds",
+                        "  time until the first allowed packet, median",
+                        Unit.SECONDS,
+                        ClusterSetBenchmark.percentile(List.copyOf(startSeconds), 50)));
     }
 
     /**
