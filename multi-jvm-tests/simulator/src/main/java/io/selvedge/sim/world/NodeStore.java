@@ -138,10 +138,12 @@ final class NodeStore {
 
     void append(List<SignedRecord> added) throws IOException {
         records().append(added);
+        records().compactIfNeeded();
     }
 
     void drop(List<SignedRecord> dropped) throws IOException {
         records().drop(dropped);
+        records().compactIfNeeded();
     }
 
     /** Opens the saved policy snapshot and returns its records. */
@@ -160,6 +162,7 @@ final class NodeStore {
         }
         policyFile.append(added);
         policyFile.delete(removed);
+        policyFile.compactIfNeeded();
     }
 
     private FileRecordStore records() throws IOException {

@@ -481,6 +481,8 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
             // Evict record bodies from memory only after an input, not at startup, because the
             // first input reads all service records.
             replica.evictBodies();
+            file.compactIfNeeded();
+            policySnapshot.compactIfNeeded();
         } catch (IOException full) {
             statusRegistry
                     .faults()

@@ -25,9 +25,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The on-disk store for a node's records. It consists of a snapshot and an append-only log, which
- * are compacted into a new snapshot when most of their content is obsolete. Each record has an HMAC
- * with a node-local key, so signatures need not be verified again at startup. Only the locations of
- * the records are in memory.
+ * {@link #compactIfNeeded} compacts into a new snapshot. Each record has an HMAC with a node-local
+ * key, so signatures need not be verified again at startup. Only the locations of the records are
+ * in memory.
  *
  * <p>Appended records survive any crash. A torn write is truncated when the store is opened.
  * Corrupt records are skipped, and gossip fetches them again. A call that throws an {@link
@@ -228,7 +228,6 @@ public final class FileRecordStore implements RecordBodyReader, AutoCloseable {
         for (int i = 0; i < locations.size(); i++) {
             index.merge(fresh.get(i), locations.get(i));
         }
-        compactIfNeeded();
     }
 
     /** Deletes the given records, like {@link #delete}. */
@@ -246,7 +245,6 @@ public final class FileRecordStore implements RecordBodyReader, AutoCloseable {
         appendFrames(
                 stored.stream().map(hash -> new StoreFrame(StoreFrame.Kind.DROP, hash)).toList());
         stored.forEach(index::remove);
-        compactIfNeeded();
     }
 
     @Override
@@ -267,9 +265,9 @@ public final class FileRecordStore implements RecordBodyReader, AutoCloseable {
 
     /**
      * Compacts the store if most of it is obsolete. If compaction fails, the files stay valid and
-     * keep growing.
+     * keep growing. Compaction is slow, so call this after the written records have been used.
      */
-    private void compactIfNeeded() {
+    public void compactIfNeeded() {
         if (files.size() <= Math.max(compactAbove, 2 * index.bytes())) {
             return;
         }

@@ -47,6 +47,7 @@ class FileRecordStoreTest {
         try (var file = open(1)) {
             file.append(RECORDS);
             file.append(List.of(record(2, 2)));
+            file.compactIfNeeded();
 
             assertThat(file.read(RECORDS.get(1).hash())).isEqualTo(RECORDS.get(1));
             assertThat(file.read(record(2, 2).hash())).isEqualTo(record(2, 2));
@@ -117,6 +118,7 @@ class FileRecordStoreTest {
             file.append(RECORDS);
             file.append(List.of(record(0, 2), record(1, 2), record(2, 2), record(3, 2)));
             file.append(List.of(record(0, 3), record(1, 3), record(2, 3), record(3, 3)));
+            file.compactIfNeeded();
         }
         var snapshot = disk.list().stream().filter(n -> n.startsWith("snapshot")).findAny();
         var name = snapshot.orElseThrow();
@@ -202,6 +204,7 @@ class FileRecordStoreTest {
         try (var file = open(2_000)) {
             for (int version = 1; version <= 100; version++) {
                 file.append(List.of(record(1, version), record(2, version)));
+                file.compactIfNeeded();
                 assertThat(disk.size()).isLessThan(3_000);
             }
         }

@@ -103,7 +103,12 @@ final class StoreWorkload {
             next.merge(record);
             steps.add(next);
         }
-        runTracked(steps, () -> file.append(records));
+        runTracked(
+                steps,
+                () -> {
+                    file.append(records);
+                    file.compactIfNeeded();
+                });
     }
 
     private void drop(FileRecordStore file) throws IOException {
@@ -116,7 +121,12 @@ final class StoreWorkload {
             next.remove(record);
             steps.add(next);
         }
-        runTracked(steps, () -> file.drop(records));
+        runTracked(
+                steps,
+                () -> {
+                    file.drop(records);
+                    file.compactIfNeeded();
+                });
     }
 
     private interface Operation {
