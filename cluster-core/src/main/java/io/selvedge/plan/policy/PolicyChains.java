@@ -42,7 +42,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class PolicyChains {
     private static final Verdict ACCEPT = new Verdict.Accept();
-    private static final Verdict DROP = new Verdict.Drop();
 
     /** The number of combinations of peers and ports above which the ports get their own chain. */
     private static final int INLINE_RULES_MAX = 8;
@@ -95,7 +94,7 @@ final class PolicyChains {
         Verdict verdict;
         if (hook != Hook.EGRESS_TO_NODE && !isolating.isEmpty()) {
             var certain = isolating.stream().filter(Selection::certain).toList();
-            verdict = tier(certain, direction, FINAL, DROP);
+            verdict = tier(certain, direction, FINAL, new Verdict.Drop(direction));
         } else if (isolating.stream().anyMatch(Selection::certain)) {
             verdict = ACCEPT;
         } else {
@@ -214,14 +213,15 @@ final class PolicyChains {
         if (Objects.equals(sources.put(name, selection.policy()), selection.policy())) {
             return name;
         }
+        var drop = new Verdict.Drop(direction);
         var compiled = new ArrayList<ChainRule>();
         for (var rule : rules(selection, direction)) {
             if (PolicyEvaluator.deniesAll(rule)) {
-                compiled.add(new ChainRule(List.of(), DROP));
+                compiled.add(new ChainRule(List.of(), drop));
                 break;
             }
             if (rule.action() == Action.DENY) {
-                compile(rule, direction, Certainty.MAYBE, DROP, compiled);
+                compile(rule, direction, Certainty.MAYBE, drop, compiled);
                 continue;
             }
             boolean passes = rule.action() == Action.PASS;
@@ -354,9 +354,7 @@ final class PolicyChains {
         return name;
     }
 
-    /**
-     * Returns a chain with these rules. Directions share no chain, as drops are counted by each.
-     */
+    /** Returns a chain with these rules. */
     private String sharedChain(Direction direction, List<ChainRule> rules) {
         var name =
                 PolicySet.uniqueName(

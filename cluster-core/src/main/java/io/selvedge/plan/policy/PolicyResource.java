@@ -5,6 +5,7 @@ package io.selvedge.plan.policy;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.NetworkPolicy.Direction;
 import io.selvedge.model.TransportProtocol;
 import java.util.List;
 
@@ -94,8 +95,8 @@ public sealed interface PolicyResource {
     sealed interface Verdict {
         record Accept() implements Verdict {}
 
-        /** Drops and counts the packet. */
-        record Drop() implements Verdict {}
+        /** Drops the packet, and counts it for the direction of the policies that deny it. */
+        record Drop(Direction direction) implements Verdict {}
 
         /** Evaluates another chain, and continues with the next rule if that does not decide. */
         record Jump(String chain) implements Verdict {}

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.NetworkPolicy.Direction;
 import io.selvedge.plan.policy.PolicyChange;
 import io.selvedge.plan.policy.PolicyResource;
 import io.selvedge.plan.policy.PolicyResource.AddressElement;
@@ -22,7 +23,7 @@ import org.junit.jupiter.api.Test;
 /** Tests that the in-memory table rejects the changes that the kernel would reject. */
 class MemoryPolicyTableTest {
     private static final IpAddress POD = IpAddress.parse("10.244.1.2");
-    private static final Chain DROP = chain("drop", new Verdict.Drop());
+    private static final Chain DROP = chain("drop", new Verdict.Drop(Direction.INGRESS));
 
     @Test
     void inconsistentChangeIsRejectedAndChangesNothing() throws IOException {

@@ -58,10 +58,9 @@ public final class NftPolicyTable implements PolicyTable {
     private final PolicyNetlinkClient client;
     private final PodBridgeClient podBridge;
 
-    /** The desired state, or null if a full synchronization is required before a change. */
+    /** The translator for changes, or null if a full synchronization is required first. */
     private @Nullable PolicyTranslator translator;
 
-    private Map<Family, PolicyTableState> installed = Map.of();
     private boolean hasPortFilter = true;
     private boolean hasBridgeNetfilter = true;
 
@@ -122,8 +121,8 @@ public final class NftPolicyTable implements PolicyTable {
                         bridge,
                         podCidrs,
                         (rules, family) -> found.put(family, repair(rules, family)));
-        var next = new PolicyTranslator(fixed);
-        var desired = next.apply(List.of(), all);
+        var next = new PolicyTranslator(fixed, all);
+        var desired = next.start(all);
         var inet = found.getOrDefault(Family.INET, new PolicyTableState()).sets();
         var opened =
                 addresses(all)
@@ -134,8 +133,7 @@ public final class NftPolicyTable implements PolicyTable {
         podBridge.prepare(bridge, opened.toList());
         reserveNodeMacAddresses(fixed);
         operations += write(found, withoutObservedSets(desired));
-        installed = desired;
-        operations += releaseMacAddresses();
+        operations += releaseMacAddresses(next);
         writeBootFile(fixed);
         translator = next;
         return operations;
@@ -168,15 +166,18 @@ public final class NftPolicyTable implements PolicyTable {
                     "cannot update the policy table incrementally: it has not been synchronized");
         }
         translator = null;
-        var desired = withoutObservedSets(current.apply(change.removed(), change.added()));
+        if (!current.canAdd(change.added())) {
+            throw new IOException(
+                    "cannot update the policy table incrementally: a pod has a new address family");
+        }
+        var difference = current.apply(change.removed(), change.added());
         var opened = addresses(change.added()).toList();
         if (!opened.isEmpty()) {
             podBridge.prepare(current.fixed().bridge(), opened);
         }
-        int operations = write(installed, desired);
-        installed = desired;
+        int operations = write(difference.from(), difference.to());
         if (addresses(change.removed()).findAny().isPresent()) {
-            operations += releaseMacAddresses();
+            operations += releaseMacAddresses(current);
         }
         translator = current;
         return operations;
@@ -185,7 +186,6 @@ public final class NftPolicyTable implements PolicyTable {
     @Override
     public int remove() throws IOException {
         translator = null;
-        installed = Map.of();
         var script = new StringBuilder();
         for (var family : Family.values()) {
             if (client.exists(family)) {
@@ -368,21 +368,19 @@ public final class NftPolicyTable implements PolicyTable {
     }
 
     /** Forgets the MAC addresses of the ports that are no longer open. */
-    private int releaseMacAddresses() throws IOException {
-        var ports = installed.get(Family.BRIDGE);
-        if (ports == null) {
+    private int releaseMacAddresses(PolicyTranslator ports) throws IOException {
+        if (!ports.fixed().portFilter()) {
             return 0;
         }
         var found = new PolicyTableState();
         for (var set : PolicyFixedRules.SENDER_SETS) {
             found.sets().put(set, client.elements(Family.BRIDGE, set));
         }
-        var open = ports.sets().getOrDefault("open_ports", Set.of());
         var valid = new HashSet<Element>();
         for (var sender : found.sets().getOrDefault(PolicyFixedRules.SENDERS, Set.of())) {
             var key = sender.key().toArray();
             var port = Element.of(Bytes.of(Arrays.copyOf(key, 16)));
-            if (open.contains(port)) {
+            if (ports.isOpen(port)) {
                 valid.addAll(
                         List.of(
                                 sender,

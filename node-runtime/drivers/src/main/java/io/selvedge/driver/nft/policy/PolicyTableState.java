@@ -13,7 +13,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The installed or desired content of one policy table, as far as it is written over netlink.
+ * The installed or desired content of one policy table, as far as it is written over netlink, or
+ * the part of that content that a change affects.
  *
  * @param chains the rules of each chain, by name
  * @param sets the elements of each set or map, by name

@@ -10,6 +10,7 @@ import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Digests;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.NetworkPolicy.Direction;
 import io.selvedge.model.TransportProtocol;
 import io.selvedge.plan.policy.PolicyResource;
 import io.selvedge.plan.policy.PolicyResource.AddressElement;
@@ -25,208 +26,284 @@ import io.selvedge.plan.policy.PolicyResource.Verdict;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.EnumMap;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Translates policy resources into the content of the policy tables. Successive results share the
- * chains and sets that did not change, so that comparing them is cheap. Not thread-safe.
+ * Translates policy resources into the content of the policy tables. The work for a change depends
+ * only on its size. To save memory, the translator stores neither the rules of policies nor the
+ * elements of their sets, so each change must match the previous changes. Not thread-safe.
  */
 final class PolicyTranslator {
     private static final String CHAIN_PREFIX = "policy_";
+    private static final String OPEN_PORTS = "open_ports";
     private static final Bytes MAC_PADDING = Bytes.of(new byte[2]);
 
     private final PolicyFixedRules fixed;
-    private final Set<OpenPort> ports = new HashSet<>();
-    private final Set<PodChain> pods = new HashSet<>();
-    private final Map<String, Chain> chains = new HashMap<>();
-    private final Map<String, Set<Element>> elements = new HashMap<>();
-    private final Map<String, TranslatedChain> translated = new HashMap<>();
-    private final Map<String, List<PolicyRule>> entryChains = new HashMap<>();
 
     /**
-     * The rules of a chain for one direction.
-     *
-     * @param sets the sets to which the rules refer, with the elements of constant sets
+     * The values of {@link IpAddress#isV6} for which policies get rules and sets. Packets and
+     * transactions take longer with each rule and set, so a family without pods gets none.
      */
-    private record TranslatedChain(
-            boolean ingress, List<PolicyRule> rules, Map<String, Set<Element>> sets) {}
+    private final List<Boolean> ipFamilies;
 
-    PolicyTranslator(PolicyFixedRules fixed) {
+    /** The open ports and the pod chains of each local address. */
+    private final Map<IpAddress, List<PolicyResource>> pods = new HashMap<>();
+
+    /** The number of uses of each set, and of each object that several resources can need. */
+    private final Map<TableObject, Integer> references = new HashMap<>();
+
+    /**
+     * The part of the tables that a change affects, before and after the change. A set is listed
+     * with only its affected elements, and is missing from a state in which it does not exist.
+     */
+    record Difference(Map<Family, PolicyTableState> from, Map<Family, PolicyTableState> to) {}
+
+    private sealed interface TableObject {}
+
+    private record NamedSet(Family family, String name) implements TableObject {}
+
+    private record SharedElement(NamedSet set, Element element) implements TableObject {}
+
+    private record EntryChain(String name) implements TableObject {}
+
+    /** Creates a translator for the address families of the pod CIDRs and of the given pods. */
+    PolicyTranslator(PolicyFixedRules fixed, Collection<PolicyResource> all) {
         this.fixed = fixed;
+        this.ipFamilies =
+                Stream.concat(
+                                fixed.podCidrs().stream().map(Cidr::base),
+                                localAddresses(all.stream()))
+                        .map(IpAddress::isV6)
+                        .distinct()
+                        .sorted()
+                        .toList();
     }
 
     PolicyFixedRules fixed() {
         return fixed;
     }
 
-    /** Applies a change and returns the desired content of the tables. */
-    Map<Family, PolicyTableState> apply(
-            Collection<PolicyResource> removed, Collection<PolicyResource> added) {
-        var changedSets = new HashMap<String, Set<Element>>();
-        removed.forEach(each -> update(each, false, changedSets));
-        added.forEach(each -> update(each, true, changedSets));
-        elements.putAll(changedSets);
-        elements.values().removeIf(Set::isEmpty);
-        var tables = new EnumMap<Family, PolicyTableState>(Family.class);
-        for (var family : fixed.families()) {
-            var table = new PolicyTableState();
-            PolicyFixedRules.sets(family)
-                    .keySet()
-                    .forEach(name -> table.sets().put(name, new HashSet<>()));
+    /** Returns the whole content of the tables. It must be called once, before any change. */
+    Map<Family, PolicyTableState> start(Collection<PolicyResource> all) {
+        var tables = apply(List.of(), all).to();
+        tables.forEach((family, table) -> {
+            for (var name : PolicyFixedRules.sets(family).keySet()) {
+                table.sets().putIfAbsent(name, Set.of());
+                count(new NamedSet(family, name), 1);
+            }
             for (var name : PolicyFixedRules.baseChains(family).keySet()) {
                 table.chains().put(name, List.of(jump(PolicyFixedRules.rulesOf(name))));
             }
-            for (var port : ports) {
-                add(table, "used", port.address(), port.address().bytes());
-                add(table, "open_ports", Element.of(PolicyTableState.device(port.hostInterface())));
-            }
-            if (family == Family.INET) {
-                addChains(table);
-                addPods(table);
-            } else {
-                addPorts(table);
-            }
-            tables.put(family, table);
-        }
+        });
         return tables;
     }
 
-    private void update(PolicyResource resource, boolean present, Map<String, Set<Element>> sets) {
-        switch (resource) {
-            case OpenPort port -> update(ports, port, present);
-            case PodChain pod -> update(pods, pod, present);
-            case Chain chain -> {
-                translated.remove(chain.name());
-                chains.compute(chain.name(), (_, _) -> present ? chain : null);
+    /** Returns false if the resources include a pod of an address family that has no rules. */
+    boolean canAdd(Collection<PolicyResource> added) {
+        return localAddresses(added.stream()).allMatch(each -> ipFamilies.contains(each.isV6()));
+    }
+
+    /** Applies a change that {@link #canAdd} accepts, and returns its effect on the tables. */
+    Difference apply(Collection<PolicyResource> removed, Collection<PolicyResource> added) {
+        var addresses =
+                localAddresses(Stream.concat(removed.stream(), added.stream()))
+                        .collect(Collectors.toSet());
+        var existed = new HashMap<NamedSet, Boolean>();
+        var from = new Collector(-1, existed);
+        addresses.forEach(from::collectPod);
+        removed.forEach(from::collect);
+        var to = new Collector(1, existed);
+        added.forEach(to::collect);
+        addresses.forEach(to::collectPod);
+        existed.forEach((set, existedBefore) -> {
+            if (existedBefore) {
+                from.elements(set);
             }
-            case AddressElement(var set, var address) ->
-                    update(
-                            copy(SetType.ADDRESSES.nftName(set, address.isV6()), sets),
-                            Element.of(address.bytes()),
-                            present);
-            case CidrElement(var set, var cidr) ->
-                    update(
-                            copy(SetType.CIDRS.nftName(set, cidr.isV6()), sets),
-                            Element.of(cidr),
-                            present);
-            case PortElement(var set, var address, var protocol, int port) ->
-                    update(
-                            copy(SetType.PORTS.nftName(set, address.isV6()), sets),
-                            Element.of(address.bytes(), PolicyRule.portKey(protocol, port)),
-                            present);
-        }
-    }
-
-    private static <T> void update(Set<T> set, T member, boolean present) {
-        if (present) {
-            set.add(member);
-        } else {
-            set.remove(member);
-        }
-    }
-
-    private Set<Element> copy(String set, Map<String, Set<Element>> copies) {
-        return copies.computeIfAbsent(
-                set, _ -> new HashSet<>(elements.getOrDefault(set, Set.of())));
-    }
-
-    private void addChains(PolicyTableState table) {
-        var ingress = new HashSet<String>();
-        pods.stream()
-                .filter(pod -> pod.hook() == Hook.INGRESS)
-                .forEach(pod -> addReachable(pod.chain(), ingress));
-        for (var chain : chains.values()) {
-            boolean isIngress = ingress.contains(chain.name());
-            var result = translated.get(chain.name());
-            if (result == null || result.ingress() != isIngress) {
-                result = translate(chain, isIngress);
-                translated.put(chain.name(), result);
+            if (references.containsKey(set)) {
+                to.elements(set);
             }
-            table.chains().put(CHAIN_PREFIX + chain.name(), result.rules());
-            table.sets().putAll(result.sets());
-        }
-        table.sets().putAll(elements);
+        });
+        return new Difference(from.tables, to.tables);
     }
 
-    private void addReachable(String name, Set<String> reachable) {
-        var chain = chains.get(name);
-        if (chain != null && reachable.add(name)) {
-            for (var rule : chain.rules()) {
-                if (rule.verdict() instanceof Verdict.Jump(var target)) {
-                    addReachable(target, reachable);
-                } else if (rule.verdict() instanceof Verdict.Goto(var target)) {
-                    addReachable(target, reachable);
+    /** Returns whether the port filter has an open port with this device name. */
+    boolean isOpen(Element port) {
+        var set = new NamedSet(Family.BRIDGE, OPEN_PORTS);
+        return references.containsKey(new SharedElement(set, port));
+    }
+
+    private static Stream<IpAddress> localAddresses(Stream<PolicyResource> resources) {
+        return resources.mapMulti((resource, addresses) -> {
+            if (resource instanceof OpenPort port) {
+                addresses.accept(port.address());
+            } else if (resource instanceof PodChain pod) {
+                addresses.accept(pod.address());
+            }
+        });
+    }
+
+    /** Adds or removes a reference, and returns whether it is the first or was the last. */
+    private boolean count(TableObject object, int sign) {
+        int count = references.merge(object, sign, Integer::sum);
+        if (count == 0) {
+            references.remove(object);
+        }
+        return count == (sign > 0 ? 1 : 0);
+    }
+
+    /** Collects the objects that a change removes (sign -1) or adds (sign +1). */
+    private final class Collector {
+        private final Map<Family, PolicyTableState> tables = new EnumMap<>(Family.class);
+        private final int sign;
+
+        /** Whether each set that the change affects existed before the change. */
+        private final Map<NamedSet, Boolean> existed;
+
+        Collector(int sign, Map<NamedSet, Boolean> existed) {
+            this.sign = sign;
+            this.existed = existed;
+            fixed.families().forEach(family -> tables.put(family, new PolicyTableState()));
+        }
+
+        void collect(PolicyResource resource) {
+            switch (resource) {
+                case OpenPort port -> updatePod(port.address(), port);
+                case PodChain pod -> updatePod(pod.address(), pod);
+                case Chain chain -> addChain(chain);
+                case AddressElement(var set, var address) ->
+                        addUnique(
+                                SetType.ADDRESSES.nftName(set, address.isV6()),
+                                Element.of(address.bytes()));
+                case CidrElement(var set, var cidr) ->
+                        addUnique(SetType.CIDRS.nftName(set, cidr.isV6()), Element.of(cidr));
+                case PortElement(var set, var address, var protocol, int port) ->
+                        addUnique(
+                                SetType.PORTS.nftName(set, address.isV6()),
+                                Element.of(address.bytes(), PolicyRule.portKey(protocol, port)));
+            }
+        }
+
+        private void updatePod(IpAddress address, PolicyResource resource) {
+            var resources = pods.computeIfAbsent(address, _ -> new ArrayList<>());
+            if (sign > 0) {
+                resources.add(resource);
+            } else if (resources.remove(resource) && resources.isEmpty()) {
+                pods.remove(address);
+            }
+        }
+
+        /** Collects the objects for the current open ports and pod chains of an address. */
+        void collectPod(IpAddress address) {
+            var resources = pods.getOrDefault(address, List.of());
+            var hooks = EnumSet.noneOf(Hook.class);
+            for (var resource : resources) {
+                if (resource instanceof PodChain pod) {
+                    hooks.add(pod.hook());
+                    addPodChain(pod);
+                }
+            }
+            for (var resource : resources) {
+                if (resource instanceof OpenPort port) {
+                    addPort(port, hooks);
                 }
             }
         }
-    }
 
-    /** Maps each pod to an entry chain, which applies the exemptions before the pod's chain. */
-    private void addPods(PolicyTableState table) {
-        for (var pod : pods) {
+        private void addChain(Chain chain) {
+            var sets = new HashMap<String, Set<Element>>();
+            table(Family.INET).chains().put(CHAIN_PREFIX + chain.name(), translate(chain, sets));
+            sets.forEach((name, constants) -> {
+                use(new NamedSet(Family.INET, name));
+                constants.forEach(element -> addShared(Family.INET, name, element));
+            });
+        }
+
+        /** Maps a pod to an entry chain, which applies the exemptions before the pod's chain. */
+        private void addPodChain(PodChain pod) {
             var hook = pod.hook().name().toLowerCase(Locale.ROOT);
             var address = pod.address().bytes();
+            int version = version(pod.address());
             var target = CHAIN_PREFIX + pod.chain();
             var entry = pod.hook() == Hook.EGRESS_TO_NODE ? target : hook + "_" + target;
-            if (!entry.equals(target)) {
-                table.chains()
-                        .put(
-                                entry,
-                                entryChains.computeIfAbsent(
-                                        entry, _ -> List.of(jump(hook + "_exempt"), jump(target))));
+            if (!entry.equals(target) && count(new EntryChain(entry), sign)) {
+                var rules = List.of(jump(hook + "_exempt"), jump(target));
+                table(Family.INET).chains().put(entry, rules);
             }
-            add(table, hook + version(pod.address()), new Element(address, Bytes.EMPTY, entry));
-            add(table, hook + "_pods", pod.address(), address, address);
+            addShared(Family.INET, hook + version, new Element(address, Bytes.EMPTY, entry));
+            addShared(Family.INET, hook + "_pods" + version, Element.of(address, address));
         }
-        entryChains.keySet().retainAll(table.chains().keySet());
-    }
 
-    private void addPorts(PolicyTableState table) {
-        var ingress = new HashSet<IpAddress>();
-        var isolated = new HashSet<IpAddress>();
-        for (var pod : pods) {
-            if (pod.hook() == Hook.INGRESS) {
-                ingress.add(pod.address());
-            }
-            if (pod.hook() != Hook.EGRESS_TO_NODE) {
-                isolated.add(pod.address());
-            }
-        }
-        for (var port : ports) {
+        private void addPort(OpenPort port, Set<Hook> hooks) {
             var device = PolicyTableState.device(port.hostInterface());
-            var address = port.address();
-            add(table, "open", address, device, address.bytes());
+            var address = port.address().bytes();
+            int version = version(port.address());
+            for (var family : fixed.families()) {
+                addShared(family, "used" + version, Element.of(address));
+                addShared(family, OPEN_PORTS, Element.of(device));
+            }
+            addToPortFilter("open" + version, device, address);
             if (port.mac().size() > 0) {
-                add(table, "open_macs", Element.of(device, port.mac(), MAC_PADDING));
-                add(table, "mac_ports", Element.of(device));
-                add(table, "used_macs", Element.of(port.mac()));
+                addToPortFilter("open_macs", device, port.mac(), MAC_PADDING);
+                addToPortFilter("mac_ports", device);
+                addToPortFilter("used_macs", port.mac());
             }
-            if (address.isV6()) {
-                add(table, "open_targets", Element.of(device, address.bytes()));
-                add(table, "used_targets", Element.of(address.bytes()));
+            if (port.address().isV6()) {
+                addToPortFilter("open_targets", device, address);
+                addToPortFilter("used_targets", address);
             }
-            if (ingress.contains(address)) {
-                add(table, "ingress_ports", Element.of(device));
+            if (hooks.contains(Hook.INGRESS)) {
+                addToPortFilter("ingress_ports", device);
             }
-            if (isolated.contains(address)) {
-                add(table, "isolated_ports", Element.of(device));
+            if (hooks.contains(Hook.INGRESS) || hooks.contains(Hook.EGRESS)) {
+                addToPortFilter("isolated_ports", device);
             }
         }
-    }
 
-    private static void add(PolicyTableState table, String set, IpAddress family, Bytes... key) {
-        add(table, set + version(family), Element.of(key));
-    }
+        private void addToPortFilter(String set, Bytes... key) {
+            if (fixed.portFilter()) {
+                addShared(Family.BRIDGE, set, Element.of(key));
+            }
+        }
 
-    private static void add(PolicyTableState table, String set, Element element) {
-        table.sets().computeIfAbsent(set, _ -> new HashSet<>()).add(element);
+        private void addShared(Family family, String name, Element element) {
+            var set = new NamedSet(family, name);
+            if (count(new SharedElement(set, element), sign)) {
+                use(set);
+                elements(set).add(element);
+            }
+        }
+
+        /** Adds an element that only one resource needs. */
+        private void addUnique(String name, Element element) {
+            if (ipFamilies.contains(SetType.isV6(name))) {
+                var set = new NamedSet(Family.INET, name);
+                use(set);
+                elements(set).add(element);
+            }
+        }
+
+        private void use(NamedSet set) {
+            existed.putIfAbsent(set, references.containsKey(set));
+            count(set, sign);
+        }
+
+        /** Returns the collected elements of a set, and lists the set if it is not yet listed. */
+        Set<Element> elements(NamedSet set) {
+            return table(set.family()).sets().computeIfAbsent(set.name(), _ -> new HashSet<>());
+        }
+
+        private PolicyTableState table(Family family) {
+            return Objects.requireNonNull(tables.get(family));
+        }
     }
 
     private static int version(IpAddress address) {
@@ -237,21 +314,24 @@ final class PolicyTranslator {
         return PolicyRule.of(List.of(), PolicyRule.JUMP, chain);
     }
 
-    /** Translates each rule into several rules, of which at most one matches a packet. */
-    private static TranslatedChain translate(Chain chain, boolean ingress) {
+    /**
+     * Translates each rule into several rules, of which at most one matches a packet.
+     *
+     * @param sets receives the sets to which the rules refer, with the elements of constant sets
+     */
+    private List<PolicyRule> translate(Chain chain, Map<String, Set<Element>> sets) {
         var rules = new ArrayList<PolicyRule>();
-        var sets = new HashMap<String, Set<Element>>();
         for (var rule : chain.rules()) {
             boolean anyFamily = rule.matches().stream().allMatch(Match.PortRange.class::isInstance);
-            for (boolean v6 : anyFamily ? List.of(false) : List.of(false, true)) {
+            for (boolean v6 : anyFamily ? List.of(false) : ipFamilies) {
                 List<List<Condition>> variants = List.of(List.of());
                 for (var match : rule.matches()) {
                     variants = combine(variants, alternatives(match, v6, sets));
                 }
-                variants.forEach(conditions -> rules.add(encode(conditions, rule, ingress)));
+                variants.forEach(conditions -> rules.add(encode(conditions, rule)));
             }
         }
-        return new TranslatedChain(ingress, rules, sets);
+        return rules;
     }
 
     private static List<List<Condition>> combine(
@@ -303,14 +383,16 @@ final class PolicyTranslator {
         return set;
     }
 
-    private static PolicyRule encode(List<Condition> conditions, ChainRule rule, boolean ingress) {
+    private static PolicyRule encode(List<Condition> conditions, ChainRule rule) {
         return switch (rule.verdict()) {
             case Verdict.Accept() -> PolicyRule.of(conditions, PolicyRule.ACCEPT, "");
-            case Verdict.Drop() ->
+            case Verdict.Drop(var direction) ->
                     PolicyRule.of(
                             conditions,
                             PolicyRule.GOTO,
-                            ingress ? PolicyFixedRules.DROP_INGRESS : PolicyFixedRules.DROP_EGRESS);
+                            direction == Direction.INGRESS
+                                    ? PolicyFixedRules.DROP_INGRESS
+                                    : PolicyFixedRules.DROP_EGRESS);
             case Verdict.Jump(var chain) ->
                     PolicyRule.of(conditions, PolicyRule.JUMP, CHAIN_PREFIX + chain);
             case Verdict.Goto(var chain) ->

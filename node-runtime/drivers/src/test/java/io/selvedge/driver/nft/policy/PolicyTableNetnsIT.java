@@ -23,6 +23,7 @@ import io.selvedge.driver.testing.NetworkNamespace;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.NetworkPolicy.Direction;
 import io.selvedge.model.TransportProtocol;
 import io.selvedge.plan.policy.PolicyChange;
 import io.selvedge.plan.policy.PolicyCompiler;
@@ -79,7 +80,6 @@ class PolicyTableNetnsIT {
     private static final String BROADCAST = "ffffffffffff";
     private static final List<Cidr> CIDRS =
             List.of(Cidr.parse("10.244.1.0/24"), Cidr.parse("fd00:1::/64"));
-    private static final ChainRule DROP = new ChainRule(List.of(), new Verdict.Drop());
 
     private final NetworkNamespace node = NetworkNamespace.create("machine-p");
     private final NetworkNamespace wires = NetworkNamespace.create("machine-p");
@@ -582,6 +582,25 @@ class PolicyTableNetnsIT {
     }
 
     @Test
+    void addressFamilyGetsRulesOnlyOnceItHasPods() throws IOException {
+        var onlyV4 = CIDRS.subList(0, 1);
+        var fromClients = allow(new Match.Address(Side.CLIENT, "clients", false));
+        var all = isolate(pod(2, false), Hook.INGRESS, fromClients);
+        all.add(new AddressElement("clients", remote(true)));
+        table.sync("cni0", onlyV4, all);
+        assertThat(node.exec("nft list ruleset"))
+                .contains("addresses4_clients")
+                .doesNotContain("addresses6_clients");
+
+        var added = isolate(pod(2, true), Hook.INGRESS, fromClients);
+        assertThatThrownBy(() -> table.change(new PolicyChange(List.of(), added)))
+                .hasMessageContaining("new address family");
+        all.addAll(added);
+        table.sync("cni0", onlyV4, all);
+        assertThat(node.exec("nft list ruleset")).contains("@addresses6_clients");
+    }
+
+    @Test
     void changeOfALargeTableIsSmallAndFast() throws IOException {
         var all = openPorts(2);
         for (int chain = 0; chain < 1_000; chain++) {
@@ -590,7 +609,7 @@ class PolicyTableNetnsIT {
                     allow(
                             new Match.Address(Side.CLIENT, "s" + chain % 200, false),
                             new Match.PortRange(TCP, 80, 80));
-            all.add(new Chain("c" + chain, List.of(rule, DROP)));
+            all.add(new Chain("c" + chain, List.of(rule, drop(Hook.INGRESS))));
             if (chain < 500) {
                 all.add(
                         new PodChain(
@@ -662,8 +681,13 @@ class PolicyTableNetnsIT {
 
     private static List<PolicyResource> isolate(IpAddress pod, Hook hook, ChainRule... allowed) {
         var name = hook.name().toLowerCase(Locale.ROOT) + "_" + pod.bytes().hex();
-        var rules = Stream.concat(Stream.of(allowed), Stream.of(DROP)).toList();
+        var rules = Stream.concat(Stream.of(allowed), Stream.of(drop(hook))).toList();
         return new ArrayList<>(List.of(new Chain(name, rules), new PodChain(pod, hook, name)));
+    }
+
+    private static ChainRule drop(Hook hook) {
+        var direction = hook == Hook.INGRESS ? Direction.INGRESS : Direction.EGRESS;
+        return new ChainRule(List.of(), new Verdict.Drop(direction));
     }
 
     private static ChainRule allow(Match... matches) {

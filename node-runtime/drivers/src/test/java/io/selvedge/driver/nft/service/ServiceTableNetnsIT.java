@@ -27,6 +27,7 @@ import io.selvedge.driver.testing.NetworkNamespace;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.NetworkPolicy.Direction;
 import io.selvedge.model.Subject;
 import io.selvedge.model.TransportProtocol;
 import io.selvedge.plan.CloudPlan;
@@ -180,7 +181,8 @@ class ServiceTableNetnsIT extends ServiceTableContract {
                 List.<Match>of(
                         new Match.Address(Side.CLIENT, "clients", false),
                         new Match.PortRange(TransportProtocol.TCP, 8080, 8080));
-        var drop = new ChainRule(List.of(), new Verdict.Drop());
+        var drop = new ChainRule(List.of(), new Verdict.Drop(Direction.INGRESS));
+        var dropEgress = new ChainRule(List.of(), new Verdict.Drop(Direction.EGRESS));
         var backend = IpAddress.parse(server);
         List<PolicyResource> clients =
                 List.of(
@@ -192,7 +194,7 @@ class ServiceTableNetnsIT extends ServiceTableContract {
                         new OpenPort("veth10", IpAddress.parse(client)),
                         new OpenPort("veth11", backend),
                         new Chain("in", List.of(new ChainRule(allow, new Verdict.Accept()), drop)),
-                        new Chain("out", List.of(drop)),
+                        new Chain("out", List.of(dropEgress)),
                         new PodChain(backend, Hook.INGRESS, "in"),
                         new PodChain(backend, Hook.EGRESS, "out")));
         try (var policies = host.node.inside(this::openPolicyTable)) {
