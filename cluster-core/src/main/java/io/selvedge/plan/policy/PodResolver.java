@@ -56,6 +56,7 @@ public final class PodResolver {
     private Map<Subject, NodeRecords> nodes = Map.of();
     private Map<String, PodIdentity> cloudPods = Map.of();
     private Map<IpAddress, LocalPod> localPods = Map.of();
+    private LocalRecords localRecords = new LocalRecords(null, List.of(), List.of());
     private Networks networks = Networks.NONE;
 
     /** A pod address on this node, with the bridge port that may use it. */
@@ -77,6 +78,9 @@ public final class PodResolver {
 
     private record NodeRecords(
             SortedSet<Cidr> cidrs, @Nullable NodePods pods, @Nullable PodAddresses addresses) {}
+
+    private record LocalRecords(
+            @Nullable NodePods pods, List<PodAttachment> attachments, List<RunningPod> running) {}
 
     /** Returns a resolver for the given state. */
     public static PodResolver of(PolicyInputs inputs) {
@@ -142,9 +146,14 @@ public final class PodResolver {
         }
         cloudPods = cloudNow;
 
-        var localNow = resolveLocalPods(inputs);
-        touched.addAll(BucketedMap.changedKeys(localPods, localNow));
-        localPods = localNow;
+        var own = inputs.policies().nodePods().get(inputs.self());
+        var recordsNow = new LocalRecords(own, inputs.attachments(), inputs.runningPods());
+        if (!recordsNow.equals(localRecords)) {
+            var localNow = resolveLocalPods(recordsNow);
+            touched.addAll(BucketedMap.changedKeys(localPods, localNow));
+            localPods = localNow;
+            localRecords = recordsNow;
+        }
 
         var previous = new HashMap<IpAddress, @Nullable PolicyPod>();
         for (var address : touched) {
@@ -267,11 +276,10 @@ public final class PodResolver {
         return first;
     }
 
-    private static Map<IpAddress, LocalPod> resolveLocalPods(PolicyInputs inputs) {
-        var pods = inputs.policies().nodePods().get(inputs.self());
+    private static Map<IpAddress, LocalPod> resolveLocalPods(LocalRecords records) {
         var local = new HashMap<IpAddress, LocalPod>();
-        for (var attachment : inputs.attachments()) {
-            var pod = identify(attachment, pods, inputs.runningPods());
+        for (var attachment : records.attachments()) {
+            var pod = identify(attachment, records.pods(), records.running());
             for (var address : attachment.addresses()) {
                 local.put(address, new LocalPod(attachment.hostInterface(), attachment.mac(), pod));
             }

@@ -24,7 +24,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -42,11 +41,12 @@ public final class PolicyCompiler {
     private final PodResolver resolver = new PodResolver();
     private final PolicyChains chains = new PolicyChains(new ChangeRecorder());
 
-    // The key of these maps is a namespace. The key "" means any or an unknown namespace.
+    /** The known pods by namespace. The key is "" if the namespace is unknown. */
     private final Map<String, Map<IpAddress, PolicyPod>> pods = new HashMap<>();
-    private final Map<String, Map<String, PolicySet>> sets = new HashMap<>();
-    private final Map<String, Map<String, NetworkPolicy>> policiesByNamespace = new HashMap<>();
 
+    private final PodLabelIndex podsByLabel = new PodLabelIndex();
+    private final SelectorIndex<PolicySet> sets = new SelectorIndex<>();
+    private final SelectorIndex<NetworkPolicy> policiesBySubject = new SelectorIndex<>();
     private final Map<IpAddress, Assignment> assignments = new HashMap<>();
 
     /** The net change of the current update: +1 for an added resource, -1 for a removed one. */
@@ -65,7 +65,7 @@ public final class PolicyCompiler {
      */
     private record PodClass(String id, Map<Hook, String> chains) {}
 
-    /** The class of a local address, with its open port and its chain assignments. */
+    /** The class of a local address, with its chain assignments followed by its open port. */
     private record Assignment(String classId, List<PolicyResource> resources) {}
 
     /** Applies a new state, and returns the change from the previous state's resources. */
@@ -96,9 +96,7 @@ public final class PolicyCompiler {
     /** Returns all resources of the latest state. The list is computed on each call. */
     public List<PolicyResource> resources() {
         var all = new ArrayList<PolicyResource>(chains.all());
-        for (var group : sets.values()) {
-            group.forEach((name, set) -> allElements(name, set, all::add));
-        }
+        sets.forEach((name, set) -> allElements(name, set, all::add));
         assignments.values().forEach(assignment -> all.addAll(assignment.resources()));
         return all;
     }
@@ -106,8 +104,7 @@ public final class PolicyCompiler {
     /** Returns whether a policy restricts the local pod that has this address. */
     public boolean isFiltered(IpAddress address) {
         var assignment = assignments.get(address);
-        return assignment != null
-                && assignment.resources().stream().anyMatch(PodChain.class::isInstance);
+        return assignment != null && assignment.resources().getFirst() instanceof PodChain;
     }
 
     /** Returns the resolver with the latest state, which the next update modifies. */
@@ -124,12 +121,11 @@ public final class PolicyCompiler {
     }
 
     private void recordNetworkSets(int sign) {
-        group(sets, "")
-                .forEach((name, set) -> {
-                    if (set instanceof PolicySet.Fixed) {
-                        allElements(name, set, element -> record(element, sign));
-                    }
-                });
+        sets.forEach((name, set) -> {
+            if (set instanceof PolicySet.Fixed) {
+                allElements(name, set, element -> record(element, sign));
+            }
+        });
     }
 
     private void updatePods(Map<IpAddress, @Nullable PolicyPod> previous, Set<IpAddress> stale) {
@@ -143,14 +139,20 @@ public final class PolicyCompiler {
                             : resolver.claimant(address);
             if (pod != null) {
                 recordPod(address, pod, -1);
-                remove(pods, pod.namespace(), address);
+                podsByLabel.remove(address, pod);
+                var members = Objects.requireNonNull(pods.get(pod.namespace()));
+                members.remove(address);
+                if (members.isEmpty()) {
+                    pods.remove(pod.namespace());
+                }
             }
         }
         localPods = resolver.localPods();
         for (var address : changed) {
             var pod = resolver.claimant(address);
             if (pod != null) {
-                put(pods, pod.namespace(), address, pod);
+                pods.computeIfAbsent(pod.namespace(), _ -> new HashMap<>()).put(address, pod);
+                podsByLabel.add(address, pod);
                 recordPod(address, pod, 1);
             }
         }
@@ -163,20 +165,21 @@ public final class PolicyCompiler {
                         ? BucketedMap.changedKeys(before.namespaces(), now.namespaces())
                         : List.copyOf(pods.keySet());
         for (var namespace : changed) {
-            var members = group(pods, namespace);
+            var members = pods.getOrDefault(namespace, Map.of());
             Predicate<PodSelector> affected =
                     selector ->
                             before.matchNamespace(selector.namespaces(), namespace)
                                     != now.matchNamespace(selector.namespaces(), namespace);
             // A selector of one namespace can also have requirements on that namespace's labels.
-            if (Stream.of("", namespace)
-                    .flatMap(key -> group(policiesByNamespace, key).values().stream())
-                    .anyMatch(policy -> affected.test(policy.subject()))) {
+            var subjects = new ArrayList<PodSelector>();
+            policiesBySubject.forEachCandidate(
+                    namespace, null, (_, policy) -> subjects.add(policy.subject()));
+            if (subjects.stream().anyMatch(affected)) {
                 localPods.keySet().stream().filter(members::containsKey).forEach(stale::add);
             }
-            forEachCandidate(
-                    sets,
+            sets.forEachCandidate(
                     namespace,
+                    null,
                     (name, set) -> {
                         if (set instanceof PolicySet.Selected(var selector, _)
                                 && affected.test(selector)) {
@@ -197,10 +200,10 @@ public final class PolicyCompiler {
             var before = policies.get(id);
             var after = now.get(id);
             if (before != null) {
-                remove(policiesByNamespace, PodMatcher.onlyNamespace(before.subject()), id);
+                policiesBySubject.remove(before.subject(), id);
             }
             if (after != null) {
-                put(policiesByNamespace, PodMatcher.onlyNamespace(after.subject()), id, after);
+                policiesBySubject.put(after.subject(), id, after);
                 if (after.tier() == Tier.NAMESPACE) {
                     chains.rebuild(after);
                 }
@@ -284,9 +287,9 @@ public final class PolicyCompiler {
 
     private List<PolicyChains.Selection> selections(PolicyPod pod) {
         var selections = new ArrayList<PolicyChains.Selection>();
-        forEachCandidate(
-                policiesByNamespace,
+        policiesBySubject.forEachCandidate(
                 pod.namespace(),
+                pod.labels(),
                 (_, policy) -> {
                     var match = matcher.match(policy.subject(), pod);
                     if (match != Certainty.NO) {
@@ -319,9 +322,9 @@ public final class PolicyCompiler {
 
     private void recordPod(IpAddress address, PolicyPod pod, int sign) {
         Consumer<PolicyResource> out = element -> record(element, sign);
-        forEachCandidate(
-                sets,
+        sets.forEachCandidate(
                 pod.namespace(),
+                pod.labels(),
                 (name, set) -> elements(name, set, matcher, address, pod, out));
     }
 
@@ -338,6 +341,16 @@ public final class PolicyCompiler {
         }
         if (set == PolicySet.Fixed.CLAIMED) {
             networks.nodeAddresses().forEach(each -> out.accept(new AddressElement(name, each)));
+        }
+        var label = PodLabel.requiredBy(set.selector());
+        if (!label.equals(PodLabel.ANY) && PodMatcher.onlyNamespace(set.selector()).isEmpty()) {
+            podsByLabel.forEachCandidate(
+                    label,
+                    address -> {
+                        var pod = Objects.requireNonNull(resolver.claimant(address));
+                        elements(name, set, matcher, address, pod, out);
+                    });
+            return;
         }
         pods.forEach((namespace, members) -> {
             if (!(set instanceof PolicySet.Selected(var selector, _))
@@ -382,33 +395,6 @@ public final class PolicyCompiler {
         }
     }
 
-    /** Passes the sets or policies whose selector can match a pod of the namespace. */
-    private static <V> void forEachCandidate(
-            Map<String, Map<String, V>> index, String namespace, BiConsumer<String, V> action) {
-        if (namespace.isEmpty()) {
-            index.values().forEach(group -> group.forEach(action));
-        } else {
-            group(index, "").forEach(action);
-            group(index, namespace).forEach(action);
-        }
-    }
-
-    private static <K, V> Map<K, V> group(Map<String, Map<K, V>> index, String namespace) {
-        return index.getOrDefault(namespace, Map.of());
-    }
-
-    private static <K, V> void put(Map<String, Map<K, V>> index, String namespace, K key, V value) {
-        index.computeIfAbsent(namespace, _ -> new HashMap<>()).put(key, value);
-    }
-
-    private static <K, V> void remove(Map<String, Map<K, V>> index, String namespace, K key) {
-        var group = Objects.requireNonNull(index.get(namespace));
-        group.remove(key);
-        if (group.isEmpty()) {
-            index.remove(namespace);
-        }
-    }
-
     /** Adds created and deleted chains and sets to the current change. */
     private final class ChangeRecorder implements PolicyChains.Listener {
         @Override
@@ -419,9 +405,9 @@ public final class PolicyCompiler {
         @Override
         public void setChanged(String name, PolicySet set, int sign) {
             if (sign > 0) {
-                put(sets, set.namespace(), name, set);
+                sets.put(set.selector(), name, set);
             } else {
-                remove(sets, set.namespace(), name);
+                sets.remove(set.selector(), name);
             }
             allElements(name, set, element -> record(element, sign));
         }

@@ -3,6 +3,7 @@
 package io.selvedge.plan.policy;
 
 import io.selvedge.model.Digests;
+import io.selvedge.model.LabelSelector;
 import io.selvedge.model.NetworkPolicy.Port;
 import io.selvedge.model.PodSelector;
 import java.util.ArrayList;
@@ -55,11 +56,9 @@ sealed interface PolicySet {
         };
     }
 
-    /** Returns the only namespace whose pods can be in the set, or "" if there are several. */
-    default String namespace() {
-        return this instanceof Selected selected
-                ? PodMatcher.onlyNamespace(selected.selector())
-                : "";
+    /** Returns a selector that matches at least the pods that can be in the set. */
+    default PodSelector selector() {
+        return new PodSelector(LabelSelector.ALL, LabelSelector.ALL);
     }
 
     /**

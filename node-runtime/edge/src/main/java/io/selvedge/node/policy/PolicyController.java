@@ -549,8 +549,8 @@ public final class PolicyController {
         var entries =
                 attachments.stream()
                         .filter(pod -> !pod.name().isEmpty() && !pod.addresses().isEmpty())
-                        .sorted(Comparator.comparing(PodAttachment::id))
                         .map(pod -> new PodAddresses.Entry(pod.id(), pod.uid(), pod.addresses()))
+                        .sorted(Comparator.comparing(PodAddresses.Entry::pod))
                         .toList();
         publish(new PodAddresses(entries), policies, self);
     }
