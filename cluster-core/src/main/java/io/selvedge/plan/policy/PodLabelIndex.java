@@ -3,6 +3,7 @@
 package io.selvedge.plan.policy;
 
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.LabelSelector;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -10,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Indexes pod addresses by their labels, so that a selector need not be matched against every pod.
@@ -42,10 +44,36 @@ final class PodLabelIndex {
                 });
     }
 
-    /** Passes the addresses of the pods that have the label or whose labels are unknown. */
-    void forEachCandidate(PodLabel label, Consumer<IpAddress> action) {
-        addresses.getOrDefault(label, List.of()).forEach(action);
-        addresses.getOrDefault(PodLabel.ANY, List.of()).forEach(action);
+    /**
+     * Returns the addresses of the pods that have the selector's rarest required label or whose
+     * labels are unknown. Returns null if no required label is on fewer than {@code limit} pods.
+     */
+    @Nullable List<IpAddress> candidates(LabelSelector selector, int limit) {
+        List<List<IpAddress>> rarest = null;
+        int fewest = limit;
+        for (var requirement : selector.requirements()) {
+            if (requirement.operator() == LabelSelector.Operator.IN) {
+                var lists = new ArrayList<List<IpAddress>>();
+                for (var value : requirement.values()) {
+                    lists.add(withLabel(new PodLabel(requirement.key(), value)));
+                }
+                int count = lists.stream().mapToInt(List::size).sum();
+                if (count < fewest) {
+                    rarest = lists;
+                    fewest = count;
+                }
+            }
+        }
+        if (rarest == null) {
+            return null;
+        }
+        var candidates = new ArrayList<>(withLabel(PodLabel.ANY));
+        rarest.forEach(candidates::addAll);
+        return candidates;
+    }
+
+    private List<IpAddress> withLabel(PodLabel label) {
+        return addresses.getOrDefault(label, List.of());
     }
 
     private static void forEachLabel(PolicyPod pod, Consumer<PodLabel> action) {

@@ -342,14 +342,14 @@ public final class PolicyCompiler {
         if (set == PolicySet.Fixed.CLAIMED) {
             networks.nodeAddresses().forEach(each -> out.accept(new AddressElement(name, each)));
         }
-        var label = PodLabel.requiredBy(set.selector());
-        if (!label.equals(PodLabel.ANY) && PodMatcher.onlyNamespace(set.selector()).isEmpty()) {
-            podsByLabel.forEachCandidate(
-                    label,
-                    address -> {
-                        var pod = Objects.requireNonNull(resolver.claimant(address));
-                        elements(name, set, matcher, address, pod, out);
-                    });
+        var only = PodMatcher.onlyNamespace(set.selector());
+        int limit = only.isEmpty() ? Integer.MAX_VALUE : pods.getOrDefault(only, Map.of()).size();
+        var candidates = podsByLabel.candidates(set.selector().pods(), limit);
+        if (candidates != null) {
+            for (var address : candidates) {
+                var pod = Objects.requireNonNull(resolver.claimant(address));
+                elements(name, set, matcher, address, pod, out);
+            }
             return;
         }
         pods.forEach((namespace, members) -> {

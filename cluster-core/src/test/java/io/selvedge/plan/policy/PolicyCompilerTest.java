@@ -12,18 +12,23 @@ import static io.selvedge.plan.policy.PolicyExamples.rule;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.LabelSelector;
 import io.selvedge.model.NetworkPolicy;
 import io.selvedge.model.NodePods;
 import io.selvedge.model.PodIdentity;
+import io.selvedge.model.PodSelector;
 import io.selvedge.plan.policy.PolicyResource.AddressElement;
 import io.selvedge.plan.policy.PolicyResource.Chain;
 import io.selvedge.plan.policy.PolicyResource.OpenPort;
 import io.selvedge.replication.policy.TrustedPolicies;
 import io.selvedge.replication.policy.TrustedPolicies.Snapshot;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -79,6 +84,41 @@ class PolicyCompilerTest {
 
         localPods.put("x/c", pod("x", "c", "10.244.1.4", 80));
         assertThat(update().added()).hasSize(2).noneMatch(Chain.class::isInstance);
+    }
+
+    @Test
+    void podsAreNotMatchedAgainstEverySelector() {
+        var lookups = new AtomicInteger();
+        Comparator<String> counting =
+                (one, other) -> {
+                    lookups.incrementAndGet();
+                    return one.compareTo(other);
+                };
+        int pods = 1_000;
+        for (int i = 0; i < pods; i++) {
+            var labels = new TreeMap<String, String>(counting);
+            labels.putAll(Map.of("app", "shop", "group", "g" + i % 200));
+            var address = IpAddress.parse("10.244.%d.%d".formatted(9 + i / 200, 2 + i % 200));
+            var pod = new PodIdentity("y", "c" + i, "", labels, List.of(), List.of(address));
+            cloudPods.put(pod.id(), pod);
+        }
+        for (int i = 0; i < 200; i++) {
+            var labels = LabelSelector.of(Map.of("app", "shop", "group", "g" + i));
+            var peers =
+                    i % 2 == 0
+                            ? new PodSelector(LabelSelector.ALL, labels)
+                            : PodSelector.inNamespace("y", labels);
+            put(policy("x", "p" + i, INGRESS, rule(ACCEPT, new NetworkPolicy.Peer.Pods(peers))));
+        }
+
+        lookups.set(0);
+        assertThat(update().added()).filteredOn(AddressElement.class::isInstance).hasSize(pods);
+        assertThat(lookups.getAndSet(0)).as("the first update").isBetween(pods, 20 * pods);
+        assertThat(compiler.resources()).filteredOn(AddressElement.class::isInstance).hasSize(pods);
+        assertThat(lookups.getAndSet(0)).as("a full sync").isBetween(pods, 20 * pods);
+        localPods.clear();
+        assertThat(update().removed()).filteredOn(AddressElement.class::isInstance).hasSize(pods);
+        assertThat(lookups.get()).as("the last selected pod stops").isLessThan(20 * pods);
     }
 
     @Test
