@@ -141,6 +141,7 @@ final class PolicyPeerGrouper {
                             matches(pod.labels()),
                             pod.ports(),
                             addresses.stream().map(this::networks).toList(),
+                            grant == null || isSelectedByLabel(pod) ? null : reach(grant),
                             cni);
             members.computeIfAbsent(key, _ -> new ArrayList<>())
                     .add(
@@ -258,6 +259,19 @@ final class PolicyPeerGrouper {
                 members.stream().anyMatch(each -> each.nodes().isEmpty()) ? Set.of() : nodes,
                 first.cni(),
                 false);
+    }
+
+    /**
+     * Returns whether a policy selects a pod by its labels. Such pods form one group in all
+     * Communities, because their labels name the group.
+     */
+    private boolean isSelectedByLabel(PodIdentity pod) {
+        return !matches(pod.labels()).equals(matches(Map.of()));
+    }
+
+    /** Returns a key that is equal for nodes with the same access to other nodes. */
+    private static List<?> reach(NodeGrant grant) {
+        return List.of(grant.isEdge(), grant.access().denied(), grant.communities());
     }
 
     /** Returns the pod selectors that match the labels, by their position. */
