@@ -14,6 +14,7 @@ import io.selvedge.sim.scenario.ScenarioEvent;
 import io.selvedge.sim.scenario.ScenarioEvent.AddressChoice;
 import io.selvedge.sim.scenario.ScenarioEvent.ApiDataLost;
 import io.selvedge.sim.scenario.ScenarioEvent.DataLoss;
+import io.selvedge.sim.scenario.ScenarioEvent.DiskFilled;
 import io.selvedge.sim.scenario.ScenarioEvent.NodeCrashed;
 import io.selvedge.sim.scenario.ScenarioEvent.NodeIsolated;
 import io.selvedge.sim.scenario.ScenarioEvent.NodeStarted;
@@ -82,6 +83,13 @@ class NetworkPolicySimulationTest {
     @Test
     void enforcesLastKnownPoliciesAfterOfflineRebootDuringUpdate() {
         assertThat(violation(rebootDuringUpdate(), BugInjectionHooks.PRODUCTION)).isEmpty();
+    }
+
+    @Test
+    void enforcesPoliciesThatChangedWhileTheAuthorityDiskWasFull() {
+        var scenario = scenario(new DiskFilled(7_000, 0, 0));
+
+        assertThat(violation(scenario, BugInjectionHooks.PRODUCTION)).isEmpty();
     }
 
     @Test

@@ -51,8 +51,8 @@ public final class LivenessConditions {
 
     /**
      * Checks that replication has converged: all nodes that subscribe to a scope (a group of
-     * records) store the same records for it. Returns a description of the first difference, or
-     * null if there is none.
+     * records) store the same records for it, including the authority's latest policy records.
+     * Returns a description of the first difference, or null if there is none.
      */
     public @Nullable String checkRecordsConverged() {
         var byCluster = new HashMap<SimCluster, Map<Scope, SimNode>>();
@@ -82,6 +82,26 @@ public final class LivenessConditions {
                                     other.number(),
                                     honestRecords(other, scope).values());
                 }
+            }
+        }
+        return world.policies().isUsed() ? checkPolicyRecordsStored() : null;
+    }
+
+    /**
+     * Checks that the authority's node stores the policy records that the authority has signed. A
+     * record that did not fit on that node's disk is missing on all nodes until it is republished,
+     * so a comparison of the nodes cannot detect the loss.
+     */
+    private @Nullable String checkPolicyRecordsStored() {
+        var replica = world.nodes().getFirst().replica();
+        if (replica == null) {
+            return "the record store of node 0 is not open";
+        }
+        for (var record : world.clusters().getFirst().authority().published()) {
+            if (record.header().type().isPolicy()
+                    && !replica.view().isGarbage(record)
+                    && !replica.records().records(record.slot()).contains(record)) {
+                return "node 0 does not store the authority's record " + record;
             }
         }
         return null;

@@ -252,7 +252,8 @@ public final class SimAuthority {
         entities.failNext(times);
     }
 
-    List<SignedRecord> published() {
+    /** Returns the latest record that the authority has published in each slot. */
+    public List<SignedRecord> published() {
         return List.copyOf(published.values());
     }
 
