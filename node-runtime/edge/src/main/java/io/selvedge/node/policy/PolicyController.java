@@ -260,7 +260,7 @@ public final class PolicyController {
             // The addresses become outdated from now on, and a release without network policies
             // would never replace them.
             if (published != null || policies.podAddresses().containsKey(plan.self())) {
-                publish(PodAddresses.WITHDRAWN, policies, plan.self());
+                publish(PodAddresses.WITHDRAWN);
             }
             remove();
             return Mode.DISABLED;
@@ -284,7 +284,7 @@ public final class PolicyController {
         }
         boolean awaitsLabels = awaitsLabels(now);
         if (!awaitsLabels || (published != null && !published.withdrawn())) {
-            publishAddresses(policies, plan.self());
+            publishAddresses();
         }
         if (!enforced && hasPods && (!isReadyToEnable(update, plan, now) || awaitsLabels)) {
             return Mode.WAITING;
@@ -545,20 +545,24 @@ public final class PolicyController {
         }
     }
 
-    private void publishAddresses(TrustedPolicies policies, Subject self) {
+    private void publishAddresses() {
         var entries =
                 attachments.stream()
                         .filter(pod -> !pod.name().isEmpty() && !pod.addresses().isEmpty())
                         .map(pod -> new PodAddresses.Entry(pod.id(), pod.uid(), pod.addresses()))
                         .sorted(Comparator.comparing(PodAddresses.Entry::pod))
                         .toList();
-        publish(new PodAddresses(entries), policies, self);
+        publish(new PodAddresses(entries));
     }
 
-    private void publish(PodAddresses addresses, TrustedPolicies policies, Subject self) {
-        var previous = published == null ? policies.podAddresses().get(self) : published;
-        published = addresses;
-        if (!addresses.equals(previous)) {
+    /**
+     * Passes the addresses to the record replica, which signs only a difference. The replica needs
+     * them even if the stored records match, because it must correct an outdated record that a peer
+     * returns after this node has lost its disk.
+     */
+    private void publish(PodAddresses addresses) {
+        if (!addresses.equals(published)) {
+            published = addresses;
             deps.core().accept(new NodeInput.LocalRecordChanged(addresses));
         }
     }

@@ -250,7 +250,21 @@ class PolicyControllerTest {
         reportFromRuntime(WEB, Map.of("app", "web"));
 
         assertThat(table.resources()).isEqualTo(rules);
-        assertThat(published).isEmpty();
+        assertThat(published).containsExactly(new NodeInput.LocalRecordChanged(addressesOf(WEB)));
+    }
+
+    @Test
+    void restartPassesAddressesToReplicaOnceEvenIfStoredRecordMatches() {
+        deliver();
+        attach(DB);
+        addresses = Map.of(SELF, addressesOf(DB));
+        published.clear();
+
+        controller = newController();
+        deliver();
+        deliver();
+
+        assertThat(published).containsExactly(new NodeInput.LocalRecordChanged(addressesOf(DB)));
     }
 
     @Test
