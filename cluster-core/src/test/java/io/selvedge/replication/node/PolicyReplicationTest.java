@@ -304,6 +304,15 @@ class PolicyReplicationTest {
     }
 
     @Test
+    void signsNothingForUnchangedAddressesAfterReboot() {
+        on(new ReplicaInput.LocalRecordChanged(addresses(250, 0)));
+        reboot(replica.records().copy());
+        on(new ReplicaInput.LocalRecordChanged(addresses(250, 0)));
+
+        assertThat(written()).isZero();
+    }
+
+    @Test
     void withdrawnAddressesAreAbsentUntilNodeReportsAgain() {
         on(new ReplicaInput.LocalRecordChanged(addresses(250, 0)));
         on(new ReplicaInput.LocalRecordChanged(PodAddresses.WITHDRAWN));
