@@ -79,7 +79,7 @@ final class ImportReconciler {
         ObjectNode send(String method, String path, JsonNode body);
     }
 
-    private record Failure(String message, Backoff backoff, long retryAt) {}
+    private record Failure(String message, boolean forbidden, Backoff backoff, long retryAt) {}
 
     /** Replaces the desired objects of one owner, such as a global service. */
     void desire(String owner, Map<ImportKey, ObjectNode> objects) {
@@ -162,9 +162,12 @@ final class ImportReconciler {
     /** Returns a message for each object that cannot be written, and for each missing namespace. */
     SortedSet<String> problems() {
         var problems = new TreeSet<String>();
-        // A first failure is usually a conflict with a change that the watch is about to report.
+        // A first failure is usually a conflict with a change that the watch is about to report. A
+        // cluster without global services needs no permissions for them.
+        boolean needsPermissions = hasGlobalServices();
         failures.values().stream()
                 .filter(failure -> !failure.backoff().equals(RETRIES))
+                .filter(failure -> needsPermissions || !failure.forbidden())
                 .forEach(failure -> problems.add(failure.message()));
         withoutNamespace.stream()
                 .map(ImportKey::namespace)
@@ -226,7 +229,9 @@ final class ImportReconciler {
                                 .formatted(
                                         key,
                                         KubeApiConnectionConfig.describe(failed, PERMISSION_HINT));
-        failures.put(key, new Failure(message, backoff, millis + backoff.pause().toMillis()));
+        boolean forbidden = failed.getCode() == HttpURLConnection.HTTP_FORBIDDEN;
+        long retryAt = millis + backoff.pause().toMillis();
+        failures.put(key, new Failure(message, forbidden, backoff, retryAt));
     }
 
     /** Reconciles one object, and returns whether it sent a request. */

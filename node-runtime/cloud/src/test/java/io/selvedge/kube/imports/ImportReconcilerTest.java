@@ -226,6 +226,24 @@ class ImportReconcilerTest {
     }
 
     @Test
+    void reportsForbiddenWritesOnlyWhileGlobalServiceExists() {
+        reconciler.desire("", ImportObjects.of(dnsService()));
+        reconciler.observeNamespace(ImportPlanner.DNS_NAMESPACE, true);
+        ImportReconciler.Api forbidding =
+                (_, _, _) -> {
+                    throw new KubernetesClientException("forbidden", 403, null);
+                };
+        reconciler.reconcile(forbidding, 0, Instant.EPOCH);
+        reconciler.reconcile(forbidding, 60_000, Instant.EPOCH);
+        assertThat(reconciler.problems()).anyMatch(each -> each.contains(ImportPlanner.DNS_NAME));
+
+        reconciler.desire(TILL, Map.of());
+        reconciler.reconcile(forbidding, 120_000, Instant.EPOCH);
+
+        assertThat(reconciler.problems()).isEmpty();
+    }
+
+    @Test
     void waitsForMissingNamespace() {
         reconciler.observeNamespace("shop", false);
         assertThat(reconcile()).isEmpty();
