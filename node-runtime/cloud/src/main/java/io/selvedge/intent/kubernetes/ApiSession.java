@@ -236,12 +236,13 @@ final class ApiSession implements AutoCloseable {
 
     /**
      * Returns whether a missing kind has become available. ClusterNetworkPolicies are checked at
-     * every heartbeat, because they are often created together with their CRD, and traffic that they
-     * deny passes until they are read.
+     * every heartbeat, because they are often created together with their CRD, and traffic that
+     * they deny passes until they are read.
      */
     private boolean isMissingKindServed(int beats) {
         return missing.stream()
-                .filter(kind -> kind == IntentKind.CLUSTER_POLICY || beats % RECHECK_HEARTBEATS == 0)
+                .filter(kind ->
+                        kind == IntentKind.CLUSTER_POLICY || beats % RECHECK_HEARTBEATS == 0)
                 .anyMatch(this::isServed);
     }
 

@@ -13,7 +13,8 @@ import java.util.Set;
 
 /**
  * Tracks the ports of the bridge. It reads them after a link has changed, and polls only while a
- * port is unidentified, or is new and lacks the name of its pod. Times are monotonic milliseconds. Not thread-safe.
+ * port is unidentified, or is new and lacks the name of its pod. Times are monotonic milliseconds.
+ * Not thread-safe.
  */
 final class PortTracker {
     /** The time within which a container runtime normally reports the pod on a new port. */
