@@ -228,14 +228,14 @@ class ImportReconcilerTest {
     @Test
     void reportsForbiddenWritesOnlyWhileGlobalServiceExists() {
         reconciler.desire("", ImportObjects.of(dnsService()));
-        reconciler.observeNamespace(ImportPlanner.DNS_NAMESPACE, true);
+        reconciler.observeNamespace("selvedge", true);
         ImportReconciler.Api forbidding =
                 (_, _, _) -> {
                     throw new KubernetesClientException("forbidden", 403, null);
                 };
         reconciler.reconcile(forbidding, 0, Instant.EPOCH);
         reconciler.reconcile(forbidding, 60_000, Instant.EPOCH);
-        assertThat(reconciler.problems()).anyMatch(each -> each.contains(ImportPlanner.DNS_NAME));
+        assertThat(reconciler.problems()).anyMatch(each -> each.contains("fabdns"));
 
         reconciler.desire(TILL, Map.of());
         reconciler.reconcile(forbidding, 120_000, Instant.EPOCH);
