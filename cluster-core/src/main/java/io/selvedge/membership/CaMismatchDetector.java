@@ -28,10 +28,11 @@ record CaMismatchDetector(TlsStores stores) {
     boolean hasMismatch(InetSocketAddress node) {
         try (var socket = new Socket()) {
             socket.connect(node, TIMEOUT_MILLIS);
+            // The timeout starts afterwards, because decrypting the key store is slow.
+            var factory = TlsContexts.of(stores).getSocketFactory();
             var afterTimeout =
                     CompletableFuture.delayedExecutor(TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
             afterTimeout.execute(() -> close(socket));
-            var factory = TlsContexts.of(stores).getSocketFactory();
             var host = node.getAddress().getHostAddress();
             ((SSLSocket) factory.createSocket(socket, host, node.getPort(), true)).startHandshake();
             return false;
