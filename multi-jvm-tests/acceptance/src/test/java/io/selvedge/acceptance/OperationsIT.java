@@ -109,7 +109,7 @@ class OperationsIT {
                                 .as(
                                         "the status shows the packets that the filter of"
                                                 + " edge2 dropped")
-                                .containsPattern("edge2 +healthy +\\d{2,} "));
+                                .containsPattern("edge2 +healthy +\\d{2,}\\s"));
 
         var config = "--config=" + files("edge1").resolve("node.conf");
         assertThat(selvedge("edge1", "swanctl", config, "--direct", "--", "--list-sas").out())
