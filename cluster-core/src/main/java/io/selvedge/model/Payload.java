@@ -257,9 +257,10 @@ public sealed interface Payload
             if (name.equals(other.name)) {
                 return true;
             }
-            return isEdge() && other.isEdge()
-                    ? !Collections.disjoint(communities, other.communities)
-                    : !isIsolatedFrom(other);
+            if (isEdge() && other.isEdge()) {
+                return !Collections.disjoint(communities, other.communities);
+            }
+            return !isIsolatedFrom(other);
         }
 
         /** Returns whether the node can host the authority. Edges and cloud agents cannot. */
