@@ -70,7 +70,9 @@ abstract class HostileHost {
     void assertNoNewCleartextPackets() {
         long before = expectedCleartextPackets;
         expectedCleartextPackets = fabric.clearTextPackets();
-        assertThat(expectedCleartextPackets).as("cleartext packets").isEqualTo(before);
+        assertThat(expectedCleartextPackets)
+                .as(() -> "cleartext packets, by counter: " + fabric.lab().counters().read())
+                .isEqualTo(before);
     }
 
     /**
