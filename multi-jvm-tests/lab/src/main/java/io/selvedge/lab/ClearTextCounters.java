@@ -98,9 +98,28 @@ public final class ClearTextCounters {
         }
         return "table inet watch {\n\tcounter from-lan { }\n\tcounter from-wan { }\n"
                 + chain("iifname \"lan\" ", "from-lan", "iifname \"wan\" ", "from-wan")
+                + dropRouterReplies()
                 + "}\ntable bridge watch {\n\tcounter frames { }\n"
                 + chain("", "frames")
                 + "}\n";
+    }
+
+    /**
+     * Returns a chain that keeps the ICMP replies of the lab's own routers from the WAN counter.
+     *
+     * <p>Directly after {@code nft flush ruleset}, a node does not masquerade what its probe pod
+     * sends to the Internet. The routers then address their errors to that pod, although no node
+     * sent anything to a pod. The chain hides no leak, because the gateway has already counted
+     * every packet that arrived with a protected destination.
+     */
+    private String dropRouterReplies() {
+        var text = new StringBuilder("\tchain replies {\n\t\ttype filter hook ");
+        text.append("postrouting priority 0; policy accept;\n");
+        for (var cidr : protectedCidrs) {
+            text.append("\t\tiifname != \"lan\" oifname \"wan\" meta l4proto { icmp, ipv6-icmp }")
+                    .append(" %s daddr %s drop\n".formatted(cidr.isV6() ? "ip6" : "ip", cidr));
+        }
+        return text.append("\t}\n").toString();
     }
 
     private String chain(String... matchesAndCounters) {

@@ -103,6 +103,18 @@ class LabNetworkIT {
     }
 
     @Test
+    void doesNotCountRouterRepliesToUnmasqueradedPackets() {
+        var node = PATHS.netns("edge3");
+        node.ip(List.of("address add 10.244.3.254/32 dev lo"));
+        for (var target : List.of("192.168.60.1", "203.0.113.77")) {
+            var ping = List.of("ping", "-c1", "-W0.3", "-I", "10.244.3.254", target);
+            ProcessRunner.run(node.command(ping), "");
+        }
+        node.ip(List.of("address del 10.244.3.254/32 dev lo"));
+        assertThat(ClearTextCounters.total(COUNTERS.read())).isZero();
+    }
+
+    @Test
     void countsCleartextAtEveryHop() {
         assertThat(ClearTextCounters.total(COUNTERS.read()))
                 .as("the counters are zero after their self-test")
