@@ -9,7 +9,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>io.selvedge</groupId>
   <artifactId>selvedge</artifactId>
-  <version>0.1.0-SNAPSHOT</version>
+  <version>0.1.0</version>
   <packaging>pom</packaging>
   <name>Selvedge</name>
   <description>Secure container networking for Kubernetes at the edge</description>

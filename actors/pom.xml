@@ -10,7 +10,7 @@
   <parent>
     <groupId>io.selvedge</groupId>
     <artifactId>selvedge</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>0.1.0</version>
   </parent>
   <artifactId>actors</artifactId>
   <description>The authority's entities, and the actors that run them</description>

@@ -10,7 +10,7 @@
   <parent>
     <groupId>io.selvedge</groupId>
     <artifactId>selvedge</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>0.1.0</version>
   </parent>
   <artifactId>cluster-core</artifactId>
   <description>Records, gossip and the planner (without I/O), Akka cluster membership, and keys</description>

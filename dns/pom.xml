@@ -10,7 +10,7 @@
   <parent>
     <groupId>io.selvedge</groupId>
     <artifactId>selvedge</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>0.1.0</version>
   </parent>
   <artifactId>dns</artifactId>
   <description>The DNS server of a node, which answers from records and forwards other queries</description>

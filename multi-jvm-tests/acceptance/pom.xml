@@ -10,7 +10,7 @@
   <parent>
     <groupId>io.selvedge</groupId>
     <artifactId>multi-jvm-tests</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>0.1.0</version>
   </parent>
   <artifactId>acceptance</artifactId>
   <description>Acceptance and chaos tests with real node processes in network namespaces</description>

@@ -10,7 +10,7 @@
   <parent>
     <groupId>io.selvedge</groupId>
     <artifactId>multi-jvm-tests</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>0.1.0</version>
   </parent>
   <artifactId>lab</artifactId>
   <description>The lab, which runs a fabric in network namespaces on one host, and the demo</description>

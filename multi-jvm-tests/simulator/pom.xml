@@ -10,7 +10,7 @@
   <parent>
     <groupId>io.selvedge</groupId>
     <artifactId>multi-jvm-tests</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>0.1.0</version>
   </parent>
   <artifactId>simulator</artifactId>
   <description>A deterministic simulator that runs the production code in one thread with virtual time</description>

@@ -10,7 +10,7 @@
   <parent>
     <groupId>io.selvedge</groupId>
     <artifactId>multi-jvm-tests</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>0.1.0</version>
   </parent>
   <artifactId>testkit</artifactId>
   <description>The seed of a test run, and the isolation of tests that share a fixture</description>

@@ -10,7 +10,7 @@
   <parent>
     <groupId>io.selvedge</groupId>
     <artifactId>node-runtime</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>0.1.0</version>
   </parent>
   <artifactId>cli</artifactId>
   <description>The shipped command line: the commands of a node plus fabric management</description>
@@ -62,6 +62,18 @@
               <includeScope>runtime</includeScope>
               <!-- Not in lib, because the manifest would put every class on the test class path twice. -->
               <outputDirectory>${project.build.directory}/staged</outputDirectory>
+            </configuration>
+          </execution>
+          <execution>
+            <!-- OwnJars removes unused code from these jars, so it must start from the originals in every build. -->
+            <id>stage-own</id>
+            <phase>package</phase>
+            <goals><goal>copy-dependencies</goal></goals>
+            <configuration>
+              <includeScope>runtime</includeScope>
+              <includeGroupIds>${project.groupId}</includeGroupIds>
+              <outputDirectory>${project.build.directory}/staged</outputDirectory>
+              <overWriteReleases>true</overWriteReleases>
               <overWriteSnapshots>true</overWriteSnapshots>
             </configuration>
           </execution>
@@ -79,6 +91,9 @@
             <goals><goal>run</goal></goals>
             <configuration>
               <target>
+                <!-- Removes the jars that an earlier build staged for another version of Selvedge or of a library. -->
+                <pathconvert property="dependencies" refid="maven.runtime.classpath" pathsep=","><flattenmapper/></pathconvert>
+                <delete><fileset dir="${project.build.directory}/staged" excludes="${dependencies}"/></delete>
                 <exec executable="${java.home}/bin/java" failonerror="true">
                   <arg value="-Duser.timezone=UTC"/>
                   <arg value="-XX:TieredStopAtLevel=1"/>

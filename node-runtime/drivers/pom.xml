@@ -10,7 +10,7 @@
   <parent>
     <groupId>io.selvedge</groupId>
     <artifactId>node-runtime</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>0.1.0</version>
   </parent>
   <artifactId>drivers</artifactId>
   <description>Host drivers: routes, nftables, IPsec, CNI, pod discovery and crash-safe files</description>
