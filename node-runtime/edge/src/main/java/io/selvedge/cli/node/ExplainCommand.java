@@ -23,7 +23,7 @@ import picocli.CommandLine.Command;
             "with the records that configure that step. Exits with 1 if a check fails."
         },
         footer = {"  selvedge explain edge1 edge2", "  selvedge explain edge1 10.244.2.7 -o json"})
-public final class ExplainCommand extends ConnectivityCommand {
+public final class ExplainCommand extends AbstractPathCommand {
     public ExplainCommand(FabricQueryClient api) {
         super(api);
     }

@@ -26,7 +26,7 @@ import picocli.CommandLine.Command;
             "  selvedge why-not 10.244.1.9 10.244.2.7",
             "  selvedge why-not shop/web-0 shop/db-0 --port 5432"
         })
-public final class WhyNotCommand extends ConnectivityCommand {
+public final class WhyNotCommand extends AbstractPathCommand {
     /**
      * The steps of a path (firewall and route) whose failures must be fixed on the node that
      * reports them. The output names that node, because the failure message only refers to "this

@@ -21,7 +21,7 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /** The base class of the commands that diagnose connectivity between the pods of two nodes. */
-abstract class ConnectivityCommand implements Callable<Integer> {
+abstract class AbstractPathCommand implements Callable<Integer> {
     @SuppressWarnings("NullAway.Init") // creating a default value would initialize picocli
     @Spec
     private CommandSpec spec;
@@ -55,7 +55,7 @@ abstract class ConnectivityCommand implements Callable<Integer> {
     @Mixin private OutputOption output = new OutputOption();
     @Mixin private NoWaitOption waitOption = new NoWaitOption();
 
-    ConnectivityCommand(FabricQueryClient api) {
+    AbstractPathCommand(FabricQueryClient api) {
         this.api = api;
     }
 
