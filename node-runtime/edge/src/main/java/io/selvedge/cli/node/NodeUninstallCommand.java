@@ -38,7 +38,7 @@ import picocli.CommandLine.Spec;
             "  selvedge node uninstall",
             "  selvedge node uninstall --purge"
         })
-final class UninstallCommand implements Callable<Integer> {
+final class NodeUninstallCommand implements Callable<Integer> {
     @Spec private CommandSpec spec = CommandSpec.create();
     @Mixin private StoppedNodeOptions node = new StoppedNodeOptions();
 

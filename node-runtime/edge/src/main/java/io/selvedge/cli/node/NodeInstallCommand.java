@@ -37,7 +37,7 @@ import picocli.CommandLine.Spec;
             "  selvedge node install",
             "  selvedge node install --config /etc/selvedge/node.conf --root /mnt/image"
         })
-final class InstallCommand implements Callable<Integer> {
+final class NodeInstallCommand implements Callable<Integer> {
     private static final Path LOCAL_ROOT = Path.of("/");
 
     @Spec private CommandSpec spec = CommandSpec.create();
