@@ -10,6 +10,7 @@ import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.fabric8.kubernetes.api.model.GenericKubernetesResourceList;
 import io.fabric8.kubernetes.api.model.ListOptionsBuilder;
 import io.fabric8.kubernetes.api.model.ObjectMeta;
+import io.fabric8.kubernetes.client.Config;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientBuilder;
 import io.fabric8.kubernetes.client.KubernetesClientException;
@@ -47,13 +48,18 @@ public final class KubeApiClient implements AutoCloseable {
 
     private static final long WATCH_SECONDS = 600;
 
-    private final KubeApiConnectionConfig access;
+    private final String description;
     private final KubernetesClient client;
     private final List<Watch> watches = new ArrayList<>();
 
     public KubeApiClient(KubeApiConnectionConfig access) throws IOException {
-        this.access = access;
-        this.client = new KubernetesClientBuilder().withConfig(access.config()).build();
+        this(access.config(), access.toString());
+    }
+
+    /** Creates a client whose error messages refer to the cluster by {@code description}. */
+    public KubeApiClient(Config config, String description) {
+        this.description = description;
+        this.client = new KubernetesClientBuilder().withConfig(config).build();
     }
 
     /**
@@ -189,7 +195,7 @@ public final class KubeApiClient implements AutoCloseable {
             var message =
                     "request to the API server of %s failed: %s"
                             .formatted(
-                                    access,
+                                    description,
                                     KubeApiConnectionConfig.describe(
                                             failed, "use an account that has this permission"));
             throw failed.getCode() > 0
@@ -200,6 +206,11 @@ public final class KubeApiClient implements AutoCloseable {
 
     public static String name(JsonNode object) {
         return object.at("/metadata/name").asText();
+    }
+
+    @Override
+    public String toString() {
+        return description;
     }
 
     @Override

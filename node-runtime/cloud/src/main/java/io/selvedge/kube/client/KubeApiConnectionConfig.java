@@ -47,6 +47,11 @@ public record KubeApiConnectionConfig(@Nullable Path kubeconfig) {
                 kubeconfig == null
                         ? Config.autoConfigure(null)
                         : Config.fromKubeconfig(kubeconfig.toFile());
+        return withLimits(found);
+    }
+
+    /** Returns a copy of a client configuration with Selvedge's timeouts and without retries. */
+    public static Config withLimits(Config found) throws IOException {
         // Disable the client's own retries, because the callers implement their own backoff.
         return new ConfigBuilder(found)
                 .withClientKeyAlgo(keyAlgorithm(found))

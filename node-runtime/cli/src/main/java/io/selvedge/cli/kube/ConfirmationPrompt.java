@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.cli.kube;
+
+import io.selvedge.cli.support.CommandException;
+import io.selvedge.cli.support.ExitCode;
+import picocli.CommandLine.Option;
+
+/** A picocli mixin with {@code --yes}, which asks the user before a step that cannot be undone. */
+public final class ConfirmationPrompt {
+    @Option(
+            names = {"-y", "--yes"},
+            description = "Do not ask for confirmation. Required if there is no terminal.")
+    private boolean yes;
+
+    /** Returns whether standard input and standard output are a terminal. */
+    public static boolean hasTerminal() {
+        var console = System.console();
+        return console != null && console.isTerminal();
+    }
+
+    /** Returns whether the user confirmed in advance with {@code --yes}. */
+    public boolean isConfirmed() {
+        return yes;
+    }
+
+    /**
+     * Asks for confirmation on the terminal, unless {@code --yes} was given.
+     *
+     * @param action a lower-case verb phrase, such as "permanently revoke the keys of edge9"
+     * @throws CommandException if there is no terminal or the user does not answer yes
+     */
+    public void confirm(String action) {
+        if (yes) {
+            return;
+        }
+        var console = System.console();
+        if (console == null || !console.isTerminal()) {
+            throw new CommandException(
+                    ExitCode.USAGE,
+                    "cannot ask for confirmation without a terminal; add --yes to " + action);
+        }
+        var answer = console.readLine("Do you want to %s? [y/N] ", action);
+        if (answer == null || !answer.strip().matches("(?i)y|yes")) {
+            throw new CommandException(ExitCode.FAILED, "canceled; nothing was changed");
+        }
+    }
+}
