@@ -92,8 +92,8 @@
             <configuration>
               <target>
                 <!-- Removes the jars that an earlier build staged for another version of Selvedge or of a library. -->
-                <pathconvert property="dependencies" refid="maven.runtime.classpath" pathsep=","><flattenmapper/></pathconvert>
-                <delete><fileset dir="${project.build.directory}/staged" excludes="${dependencies}"/></delete>
+                <pathconvert property="staged.jars" refid="maven.runtime.classpath" pathsep=","><flattenmapper/></pathconvert>
+                <delete><fileset dir="${project.build.directory}/staged" excludes="${staged.jars}"/></delete>
                 <exec executable="${java.home}/bin/java" failonerror="true">
                   <arg value="-Duser.timezone=UTC"/>
                   <arg value="-XX:TieredStopAtLevel=1"/>
