@@ -13,6 +13,7 @@ import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.JsonFieldReader;
 import io.selvedge.cli.support.OutputOption;
 import io.selvedge.cli.support.TextTable;
+import io.selvedge.cli.support.WatchOption;
 import io.selvedge.enrollment.ClusterInventory;
 import io.selvedge.enrollment.ClusterInventoryEntry;
 import io.selvedge.enrollment.ClusterInventoryEntry.Stage;
@@ -28,6 +29,7 @@ import io.selvedge.model.Cidr;
 import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.settings.NodeSettings;
 import java.io.IOException;
+import java.io.PrintWriter;
 import java.net.ConnectException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -112,7 +114,7 @@ final class ClusterCommand extends CommandGroup {
         /** Prints the new state of a membership. */
         void print(String cluster, String host, Stage stage, String message, String... nextSteps) {
             var out = spec.commandLine().getOut();
-            if (output.isJson()) {
+            if (output.isStructured()) {
                 output.print(
                         out,
                         () -> "",
@@ -355,13 +357,19 @@ final class ClusterCommand extends CommandGroup {
                     "List this cluster and the other known clusters with their membership and connection.",
             footer = {"  selvedge cluster list", "  selvedge cluster list -o json"})
     static final class ListClusters extends Subcommand {
+        @Mixin private WatchOption watch = new WatchOption();
+
         @Override
         void run(LocalAuthorityPaths location, NodeEnrollment enrollment) throws IOException {
-            var clusters = inventory(location, enrollment).values();
+            watch.run(spec, output, out -> list(out, inventory(location, enrollment).values()));
+        }
+
+        private ExitCode list(PrintWriter out, Collection<ClusterInventoryEntry> clusters) {
             output.print(
-                    spec.commandLine().getOut(),
+                    out,
                     () -> text(clusters),
                     () -> Map.of("clusters", clusters.stream().map(ListClusters::fields).toList()));
+            return ExitCode.DONE;
         }
 
         private static String text(Collection<ClusterInventoryEntry> clusters) {

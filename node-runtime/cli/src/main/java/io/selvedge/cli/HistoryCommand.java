@@ -5,7 +5,9 @@ package io.selvedge.cli;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.JsonFieldReader;
+import io.selvedge.cli.support.NamespaceOption;
 import io.selvedge.cli.support.OutputOption;
+import io.selvedge.cli.support.Terminal;
 import io.selvedge.cli.support.TextTable;
 import java.io.IOException;
 import java.time.Duration;
@@ -13,6 +15,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -37,7 +40,7 @@ import picocli.CommandLine.Spec;
             "  selvedge history edge1",
             "  selvedge history edge1 edge2 --since 2h --follow",
             "  selvedge history network-policies",
-            "  selvedge history default/shop -n 20 -o json"
+            "  selvedge history shop -n default --limit 20 -o json"
         })
 final class HistoryCommand implements Callable<Integer> {
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
@@ -75,7 +78,7 @@ final class HistoryCommand implements Callable<Integer> {
     private @Nullable String until;
 
     @Option(
-            names = {"-n", "--limit"},
+            names = {"--limit", "--tail"},
             paramLabel = "N",
             description = "Show at most the N most recent events (default: ${DEFAULT-VALUE}).")
     private int limit = 1_000;
@@ -83,15 +86,16 @@ final class HistoryCommand implements Callable<Integer> {
     @Option(
             names = {"-a", "--all"},
             description =
-                    "Also show internal events that track the delivery of node"
-                            + " reports to the authority.")
+                    "Also show internal events: the publication of records, and the delivery of"
+                            + " node reports to the authority.")
     private boolean all;
 
     @Option(
-            names = {"-f", "--follow"},
+            names = {"-f", "--follow", "-w", "--watch"},
             description = "Keep running and print new events as they occur.")
     private boolean follow;
 
+    @Mixin private NamespaceOption namespace = new NamespaceOption();
     @Mixin private OutputOption output = new OutputOption();
 
     /** The highest printed sequence number of each entity. A name can refer to several entities. */
@@ -104,7 +108,16 @@ final class HistoryCommand implements Callable<Integer> {
     public Integer call() throws IOException, InterruptedException {
         var timeParser = TimeParser.fromNow();
         var query = new LinkedHashMap<String, String>();
-        query.put("name", String.join("|", names));
+        if (Objects.toString(namespace.name(), "").matches("\\d+")) {
+            throw new CommandException(
+                    ExitCode.USAGE,
+                    "-n selects a namespace; to limit the events, use --limit " + namespace.name());
+        }
+        query.put(
+                "name",
+                names.size() == 1
+                        ? namespace.qualify(names.getFirst()).replace(':', '|')
+                        : String.join("|", names));
         query.put("limit", Integer.toString(limit));
         query.put("notes", Boolean.toString(all));
         if (kind != null) {
@@ -144,14 +157,14 @@ final class HistoryCommand implements Callable<Integer> {
                                 entry.number("sequence")
                                         > printed.getOrDefault(entry.text("entity"), -1L))
                         .toList();
-        if (follow && output.isJson()) {
+        if (follow && output.isStructured()) {
             for (var entry : entries) {
-                out.println(entry.line());
+                out.print(output.streamItem(entry));
             }
             out.flush();
         } else {
-            var rows = entries.stream().map(HistoryCommand::row).toList();
-            output.print(out, () -> first ? table(rows) : lines(rows), () -> answer);
+            var shown = entries.stream().filter(entry -> all || !isInternal(entry)).toList();
+            output.print(out, () -> first ? table(shown).toString() : lines(shown), () -> answer);
         }
         entries.forEach(
                 entry -> printed.merge(entry.text("entity"), entry.number("sequence"), Math::max));
@@ -160,15 +173,20 @@ final class HistoryCommand implements Callable<Integer> {
         }
     }
 
-    private static String table(List<List<String>> rows) {
-        var table = new TextTable("TIME", "BY", "EVENT", "MESSAGE", "CAUSE");
-        rows.forEach(table::row);
-        return table.toString();
+    /** Returns whether an event only records that the previous event was sent to the nodes. */
+    static boolean isInternal(JsonFieldReader entry) {
+        return entry.text("event").equals("published");
     }
 
-    private static String lines(List<List<String>> rows) {
+    static TextTable table(List<JsonFieldReader> entries) {
+        var table = new TextTable("TIME", "BY", "EVENT", "MESSAGE", "CAUSE");
+        entries.forEach(entry -> table.row(row(entry)));
+        return table.optional("EVENT");
+    }
+
+    private static String lines(List<JsonFieldReader> entries) {
         var lines = new StringBuilder();
-        rows.forEach(row -> lines.append(String.join("  ", row)).append('\n'));
+        entries.forEach(entry -> lines.append(String.join("  ", row(entry))).append('\n'));
         return lines.toString();
     }
 
@@ -185,14 +203,16 @@ final class HistoryCommand implements Callable<Integer> {
     }
 
     /**
-     * Formats the cause of an event for the table: the rule that triggered the event, followed in
-     * parentheses by the records that the rule used.
+     * Formats the cause of an event for the table: the rule that triggered the event, and with
+     * {@code -o wide} the records that the rule used.
      */
     private static String cause(@Nullable JsonFieldReader cause) {
         if (cause == null) {
             return "";
         }
         var records = cause.list("records");
-        return records.isEmpty() ? cause.text("rule") : cause.text("rule") + " (" + records + ")";
+        return records.isEmpty() || !Terminal.isWide()
+                ? cause.text("rule")
+                : cause.text("rule") + " (" + records + ")";
     }
 }

@@ -6,10 +6,12 @@ import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.JsonFieldReader;
 import io.selvedge.cli.support.OutputOption;
 import io.selvedge.cli.support.TextTable;
+import io.selvedge.cli.support.WatchOption;
 import io.selvedge.enrollment.NodeInventory;
 import io.selvedge.enrollment.NodeInventoryEntry;
 import io.selvedge.model.Role;
 import java.io.IOException;
+import java.io.PrintWriter;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.util.LinkedHashMap;
@@ -42,10 +44,15 @@ final class NodesCommand implements Callable<Integer> {
 
     @Mixin private CloudNodeOptions node = new CloudNodeOptions();
     @Mixin private OutputOption output = new OutputOption();
+    @Mixin private WatchOption watch = new WatchOption();
     @Spec private CommandSpec spec = CommandSpec.create();
 
     @Override
     public Integer call() throws IOException {
+        return watch.run(spec, output, this::print);
+    }
+
+    private ExitCode print(PrintWriter out) throws IOException {
         var nodes =
                 NodeInventory.read(
                                 node.enrollment(),
@@ -53,10 +60,10 @@ final class NodesCommand implements Callable<Integer> {
                                 Instant.now())
                         .nodes();
         output.print(
-                spec.commandLine().getOut(),
+                out,
                 () -> table(nodes).toString(),
                 () -> Map.of("nodes", nodes.stream().map(NodesCommand::fields).toList()));
-        return ExitCode.DONE.code();
+        return ExitCode.DONE;
     }
 
     private static TextTable table(List<NodeInventoryEntry> nodes) {
@@ -70,6 +77,7 @@ final class NodesCommand implements Callable<Integer> {
                         "CERTIFICATE",
                         "RECORD KEY",
                         "IKE KEY");
+        table.optional("IKE KEY", "FABRIC", "SITE");
         for (var node : nodes) {
             table.row(
                     node.name(),

@@ -9,6 +9,7 @@ import io.selvedge.cli.support.FabricQueryClient;
 import io.selvedge.cli.support.JsonFieldReader;
 import io.selvedge.cli.support.OutputOption;
 import io.selvedge.cli.support.TextTable;
+import io.selvedge.cli.support.WatchOption;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.List;
@@ -51,6 +52,7 @@ abstract class PointInTimeQueryCommand implements Callable<Integer> {
     private @Nullable String at;
 
     @Mixin private OutputOption output = new OutputOption();
+    @Mixin private WatchOption watch = new WatchOption();
 
     /**
      * Creates a command that queries the given API path.
@@ -68,8 +70,9 @@ abstract class PointInTimeQueryCommand implements Callable<Integer> {
         return at == null ? Optional.of(authority) : Optional.empty();
     }
 
-    final boolean isJson() {
-        return output.isJson();
+    /** Returns whether the text is in a graphics format, whose lines must not be wrapped. */
+    boolean isDrawing() {
+        return false;
     }
 
     /** Returns the JSON output for the response. */
@@ -143,8 +146,11 @@ abstract class PointInTimeQueryCommand implements Callable<Integer> {
     }
 
     @Override
-    public Integer call() throws IOException {
-        return print(spec.commandLine().getOut()).code();
+    public Integer call() throws IOException, InterruptedException {
+        if (at != null && watch.isSet()) {
+            throw new CommandException(ExitCode.USAGE, "use either --at or --watch, not both");
+        }
+        return watch.run(spec, output, this::print);
     }
 
     /**
@@ -159,7 +165,11 @@ abstract class PointInTimeQueryCommand implements Callable<Integer> {
 
     ExitCode print(PrintWriter out) throws IOException {
         var answer = answer();
-        output.print(out, () -> page(answer), () -> document(answer));
+        if (isDrawing() && !output.isStructured()) {
+            out.append(page(answer)).flush();
+        } else {
+            output.print(out, () -> page(answer), () -> document(answer));
+        }
         return ExitCode.DONE;
     }
 }

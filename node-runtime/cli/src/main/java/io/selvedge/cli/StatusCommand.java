@@ -2,22 +2,24 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
+import io.selvedge.cli.node.DoctorCommand;
 import io.selvedge.cli.node.FastCliArguments;
 import io.selvedge.cli.support.ClusterTable;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.FabricQueryClient;
+import io.selvedge.cli.support.HealthWaitOptions;
 import io.selvedge.cli.support.JsonFieldReader;
 import io.selvedge.cli.support.NoWaitOption;
 import io.selvedge.cli.support.PolicyStatusTable;
 import io.selvedge.cli.support.TextTable;
+import io.selvedge.cli.support.WaitNotice;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -33,7 +35,7 @@ import picocli.CommandLine.Mixin;
         description =
                 "Show the nodes, tunnels, Communities and services of the fabric, now or at"
                         + " a past time.",
-        footer = {"  selvedge status", "  selvedge status --at 'yesterday 14:00' -o json"})
+        footer = {"  selvedge status", "  selvedge status --wait --timeout 2m", "  selvedge status --at 'yesterday 14:00' -o json"})
 final class StatusCommand extends PointInTimeQueryCommand {
     private static final int MAX_LISTED_SERVICES = 30;
 
@@ -44,15 +46,16 @@ final class StatusCommand extends PointInTimeQueryCommand {
      * other nodes, in milliseconds. The limit is shorter than the client timeout. If one node is
      * unresponsive, the client therefore still receives the results of the other nodes.
      */
-    private static final Map<String, String> CHECK_DEADLINE = Map.of("within", "4500");
+    private static final Map<String, String> CHECK_DEADLINE = Map.of("within", "2500");
 
     private static final JsonFieldReader EMPTY = new JsonFieldReader(Map.of());
     private static final String UNHEALTHY_WARNING =
             "! not all nodes report healthy tunnels; for details, run: selvedge doctor\n";
 
     @Mixin private NoWaitOption waitOption = new NoWaitOption();
+    @Mixin private HealthWaitOptions healthWait = new HealthWaitOptions();
 
-    private CompletableFuture<JsonFieldReader> firstChecks = new CompletableFuture<>();
+    private CompletableFuture<JsonFieldReader> runningChecks = new CompletableFuture<>();
 
     StatusCommand() {
         super("/v1/status", "nodes");
@@ -64,28 +67,47 @@ final class StatusCommand extends PointInTimeQueryCommand {
         return super.answer(question);
     }
 
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        if (healthWait.isSet() && (liveApi().isEmpty() || !waitOption.waits())) {
+            throw new CommandException(
+                    ExitCode.USAGE, "--wait cannot be combined with --at or --no-wait");
+        }
+        var timeout =
+                healthWait.await(() -> {
+                    var checks = liveApi().orElseThrow().query("checks", new LinkedHashMap<>());
+                    return DoctorCommand.firstError(new JsonFieldReader(checks));
+                });
+        int code = super.call();
+        if (timeout != null) {
+            throw timeout;
+        }
+        return code;
+    }
+
     /**
      * Prints the status. The health checks of the nodes run concurrently with the query to the
      * authority.
      */
     @Override
     ExitCode print(PrintWriter out) throws IOException {
-        firstChecks = checks(!(isJson() && waitOption.waits()));
-        var code = super.print(out);
-        if (!isJson() && waitOption.reportPending(out, firstChecks.join())) {
-            out.print(
-                    formatLateResults(
-                            firstChecks.join().texts("pending"),
-                            healthIncludingUnresponsive(checks(false).join())));
-            out.flush();
+        runningChecks = checks(!waitOption.waits());
+        return super.print(out);
+    }
+
+    private JsonFieldReader awaitChecks() {
+        if (runningChecks.isDone()) {
+            return runningChecks.join();
         }
-        return code;
+        try (var _ = WaitNotice.start("waiting for the nodes to respond")) {
+            return runningChecks.join();
+        }
     }
 
     /** Adds the state of the network policies to each node that has reported it. */
     @Override
     Map<?, ?> document(JsonFieldReader status) {
-        var checks = healthByNode(firstChecks.join());
+        var checks = healthByNode(awaitChecks());
         var nodes = new ArrayList<Map<?, ?>>();
         for (var node : status.objects("nodes")) {
             var fields = new LinkedHashMap<Object, Object>(node.fields());
@@ -143,23 +165,6 @@ final class StatusCommand extends PointInTimeQueryCommand {
         return health;
     }
 
-    private static String formatLateResults(
-            List<String> names, Map<String, JsonFieldReader> health) {
-        if (health.isEmpty()) {
-            return "! no health results arrived in time; to check again with a longer"
-                    + " timeout, run: selvedge doctor\n";
-        }
-        var late = names.stream().filter(health::containsKey).map(health::get).toList();
-        var table = new TextTable("NODE", "HEALTH", "DROPPED", "PROBLEM");
-        late.forEach(check ->
-                table.row(
-                        check.text("node"),
-                        check.text("health"),
-                        check.text("dropped"),
-                        check.text("problem")));
-        return table.toCompactString() + warning(health.values());
-    }
-
     private static String warning(Collection<JsonFieldReader> checks) {
         return checks.stream()
                         .allMatch(check ->
@@ -172,6 +177,7 @@ final class StatusCommand extends PointInTimeQueryCommand {
     @Override
     String text(JsonFieldReader status) {
         var tunnels = new TextTable("TUNNEL", "", "STATE", "SINCE", "UNTIL", "DETAIL", "CAUSE");
+        tunnels.optional("UNTIL", "SINCE");
         for (var tunnel : status.objects("tunnels")) {
             tunnels.row(
                     tunnel.text("low"),
@@ -187,7 +193,7 @@ final class StatusCommand extends PointInTimeQueryCommand {
             communities.row(
                     community.text("name"), community.list("members"), community.time("since"));
         }
-        var services = new TextTable("SERVICE", "ADDRESSES", "PORTS", "PODS", "SINCE");
+        var services = new TextTable("SERVICE", "ADDRESSES", "PORTS", "PODS", "SINCE").optional("SINCE");
         var all = status.objects("services");
         for (var service : all.subList(0, Math.min(all.size(), MAX_LISTED_SERVICES))) {
             services.row(
@@ -205,13 +211,16 @@ final class StatusCommand extends PointInTimeQueryCommand {
                 Stream.of(unhealthyNodes(status.objects("nodes")), tunnels, communities, services)
                         .map(TextTable::toCompactString)
                         .toList();
-        var health = healthByNode(firstChecks.join());
+        var health =
+                waitOption.waits()
+                        ? healthIncludingUnresponsive(awaitChecks())
+                        : healthByNode(awaitChecks());
         var tables =
                 Stream.concat(Stream.of(nodes(status, health).toCompactString()), others.stream())
                         .filter(table -> !table.isEmpty())
                         .collect(Collectors.joining("\n"));
         var clusters = ClusterTable.of(status);
-        var checks = firstChecks.join().objects("nodes");
+        var checks = awaitChecks().objects("nodes");
         return problems
                 + tables
                 + (all.size() > MAX_LISTED_SERVICES
@@ -223,11 +232,15 @@ final class StatusCommand extends PointInTimeQueryCommand {
                         : "")
                 + clusters.table()
                 + clusters.findings()
-                + warning(health.values());
+                + (liveApi().isPresent() && awaitChecks().fields().isEmpty()
+                        ? "\n! the health checks did not complete, so the recorded health is"
+                                + " shown; to repeat the checks, run: selvedge doctor\n"
+                        : warning(health.values()))
+                + waitOption.skippedNodes(awaitChecks());
     }
 
     private TextTable nodes(JsonFieldReader status, Map<String, JsonFieldReader> health) {
-        var pending = Set.copyOf(firstChecks.join().texts("pending"));
+        var pending = Set.copyOf(awaitChecks().texts("pending"));
         var nodes =
                 new TextTable(
                         "NODE",
@@ -240,11 +253,14 @@ final class StatusCommand extends PointInTimeQueryCommand {
                         "SINCE",
                         "LAST SEEN",
                         "PROBLEM");
+        nodes.optional("SINCE", "FABRIC", "LAST SEEN", "PODS", "ROLES");
         for (var node : status.objects("nodes")) {
             var check = health.getOrDefault(node.text("name"), EMPTY);
             nodes.row(
                     node.text("name"),
-                    pending.contains(node.text("name")) ? "pending" : health(node, check),
+                    !waitOption.waits() && pending.contains(node.text("name"))
+                            ? "pending"
+                            : health(node, check),
                     check.text("dropped"),
                     node.list("roles"),
                     node.text("site").isEmpty() ? node.text("name") : node.text("site"),
@@ -252,7 +268,7 @@ final class StatusCommand extends PointInTimeQueryCommand {
                     node.list("podCidrs"),
                     node.time("since"),
                     node.time("lastSeen"),
-                    node.text("problem"));
+                    node.text("problem").isEmpty() ? check.text("problem") : node.text("problem"));
         }
         return nodes;
     }

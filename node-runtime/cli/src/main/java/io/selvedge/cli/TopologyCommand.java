@@ -36,6 +36,11 @@ final class TopologyCommand extends PointInTimeQueryCommand {
     }
 
     @Override
+    boolean isDrawing() {
+        return svg || dot;
+    }
+
+    @Override
     String page(JsonFieldReader topology) {
         if (svg && dot) {
             throw new CommandException(ExitCode.USAGE, "use either --svg or --dot, not both");

@@ -6,12 +6,15 @@ import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.FabricQueryClient;
 import io.selvedge.cli.support.JsonFieldReader;
+import io.selvedge.cli.support.NamespaceOption;
 import io.selvedge.cli.support.NoWaitOption;
 import io.selvedge.cli.support.OutputOption;
+import io.selvedge.cli.support.WaitNotice;
 import io.selvedge.node.diagnostics.ConnectionTarget;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.LinkedHashMap;
+import java.util.SequencedMap;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
@@ -32,7 +35,7 @@ abstract class AbstractPathCommand implements Callable<Integer> {
             index = "0",
             paramLabel = "A",
             description =
-                    "Source: a pod as NAMESPACE/NAME, a node name or an IP address."
+                    "Source: a pod as NAME or NAMESPACE/NAME, a node name or an IP address."
                             + " For another cluster, use CLUSTER.NODE, CLUSTER.connector or a pod address.")
     private String from = "";
 
@@ -52,6 +55,7 @@ abstract class AbstractPathCommand implements Callable<Integer> {
                             + " container or Service port, optionally followed by /tcp, /udp or /sctp.")
     private @Nullable String port;
 
+    @Mixin private NamespaceOption namespace = new NamespaceOption();
     @Mixin private OutputOption output = new OutputOption();
     @Mixin private NoWaitOption waitOption = new NoWaitOption();
 
@@ -61,12 +65,6 @@ abstract class AbstractPathCommand implements Callable<Integer> {
 
     /** Formats a response for humans. Every line ends with a newline. */
     abstract String text(JsonFieldReader answer);
-
-    /**
-     * Formats the differences between the quick first response and the final response, which
-     * includes slow nodes. Returns an empty string if nothing has changed.
-     */
-    abstract String formatUpdate(JsonFieldReader first, JsonFieldReader last);
 
     @Override
     public Integer call() throws IOException {
@@ -87,29 +85,34 @@ abstract class AbstractPathCommand implements Callable<Integer> {
 
     private ExitCode print(PrintWriter out) throws IOException {
         var parameters = new LinkedHashMap<String, String>();
-        parameters.put("from", from);
+        parameters.put("from", namespace.qualify(from));
         parameters.put("to", target());
-        var first =
-                output.isJson() && waitOption.waits()
-                        ? new JsonFieldReader(api.query("explain", parameters))
-                        : NoWaitOption.quickQuery(api, "explain", parameters);
-        output.print(out, () -> text(withNodeNames(first)), first::fields);
-        if (output.isJson() || !waitOption.reportPending(out, first)) {
-            return code(first);
+        var answer = query(parameters);
+        output.print(
+                out,
+                () -> text(withNodeNames(answer)) + waitOption.skippedNodes(answer),
+                answer::fields);
+        return code(answer);
+    }
+
+    private JsonFieldReader query(SequencedMap<String, String> parameters) throws IOException {
+        try (var _ = WaitNotice.start("waiting for the nodes to respond")) {
+            return waitOption.waits()
+                    ? new JsonFieldReader(api.query("explain", parameters))
+                    : NoWaitOption.quickQuery(api, "explain", parameters);
         }
-        var last = new JsonFieldReader(api.query("explain", parameters));
-        var update = formatUpdate(withNodeNames(first), withNodeNames(last));
-        out.print(
-                update.isEmpty()
-                        ? "the result above has not changed after waiting for the nodes\n"
-                        : update);
-        out.flush();
-        return code(last);
     }
 
     private String target() {
         try {
-            return port == null ? to : ConnectionTarget.parse(to).withPort(port).toString();
+            if (port == null && namespace.name() == null) {
+                return to;
+            }
+            var given = ConnectionTarget.parse(to);
+            var target =
+                    new ConnectionTarget(
+                            namespace.qualify(given.server()), given.port(), given.protocol());
+            return (port == null ? target : target.withPort(port)).toString();
         } catch (IllegalArgumentException invalid) {
             throw new CommandException(
                     ExitCode.USAGE, String.valueOf(invalid.getMessage()), invalid);

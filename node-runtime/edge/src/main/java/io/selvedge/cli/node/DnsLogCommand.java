@@ -53,7 +53,7 @@ public final class DnsLogCommand implements Callable<Integer> {
         var out = spec.commandLine().getOut();
         var seen = queriesFrom(0);
         long next = seen.isEmpty() ? 0 : seen.getLast().number("number") + 1;
-        if (!output.isJson()) {
+        if (!output.isStructured()) {
             out.printf(ROW_FORMAT, "TIME", "CLIENT", "VIA", "RCODE", "ORIGIN", "TYPE", "NAME")
                     .flush();
         }
@@ -72,8 +72,8 @@ public final class DnsLogCommand implements Callable<Integer> {
                 }
                 next = query.number("number") + 1;
                 out.print(
-                        output.isJson()
-                                ? query.line() + "\n"
+                        output.isStructured()
+                                ? output.streamItem(query)
                                 : ROW_FORMAT.formatted(
                                         JsonFieldReader.time(Instant.now()),
                                         query.text("client"),

@@ -6,12 +6,18 @@ import io.selvedge.cli.support.ClusterTable;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.FabricQueryClient;
 import io.selvedge.cli.support.JsonFieldReader;
+import io.selvedge.cli.support.NoWaitOption;
 import io.selvedge.cli.support.OutputOption;
 import io.selvedge.cli.support.TextTable;
+import io.selvedge.cli.support.WaitNotice;
+import io.selvedge.cli.support.WatchOption;
 import java.io.IOException;
+import java.io.PrintWriter;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.TreeSet;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -34,6 +40,7 @@ public final class DoctorCommand implements Callable<Integer> {
     @Spec private CommandSpec spec = CommandSpec.create();
     @Mixin private final FabricQueryClient api;
     @Mixin private OutputOption output = new OutputOption();
+    @Mixin private WatchOption watch = new WatchOption();
 
     public DoctorCommand(FabricQueryClient api) {
         this.api = api;
@@ -41,22 +48,43 @@ public final class DoctorCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        var answer = new JsonFieldReader(api.query("checks", new LinkedHashMap<>()));
+        return watch.run(spec, output, this::print);
+    }
+
+    private JsonFieldReader checks() throws IOException {
+        try (var _ = WaitNotice.start("waiting for the nodes to respond")) {
+            return new JsonFieldReader(api.query("checks", new LinkedHashMap<>()));
+        }
+    }
+
+    private ExitCode print(PrintWriter out) throws IOException {
+        var answer = checks();
         var nodes = answer.objects("nodes");
         var problems = answer.texts("problems");
         var clusters = ClusterTable.of(answer);
         output.print(
-                spec.commandLine().getOut(),
+                out,
                 () -> text(nodes, clusters, policyFindings(answer), problems),
                 answer::fields);
-        return (problems.isEmpty()
-                                && answer.texts("policyErrors").isEmpty()
-                                && !clusters.hasFailure()
-                                && nodes.stream().allMatch(DoctorCommand::isHealthy)
-                                && nodes.stream().allMatch(DoctorCommand::hasOnlyHealthyTunnels)
-                        ? ExitCode.DONE
-                        : ExitCode.FAILED)
-                .code();
+        return firstError(answer).isEmpty() ? ExitCode.DONE : ExitCode.FAILED;
+    }
+
+    /** Summarizes the first error in the health checks, or returns an empty string. */
+    public static String firstError(JsonFieldReader checks) {
+        var unhealthy = new TreeSet<>(checks.texts("pending"));
+        checks.objects("nodes").stream()
+                .filter(node -> !isHealthy(node) || !hasOnlyHealthyTunnels(node))
+                .forEach(node -> unhealthy.add(node.text("node")));
+        if (!unhealthy.isEmpty()) {
+            return "the checks do not pass on " + NoWaitOption.listNodes(List.copyOf(unhealthy));
+        }
+        return Stream.concat(
+                        checks.texts("problems").stream(), checks.texts("policyErrors").stream())
+                .findFirst()
+                .orElse(
+                        ClusterTable.of(checks).hasFailure()
+                                ? "a remote cluster is unreachable"
+                                : "");
     }
 
     private static boolean isHealthy(JsonFieldReader node) {

@@ -5,9 +5,7 @@ package io.selvedge.cli.node;
 import io.selvedge.cli.support.FabricQueryClient;
 import io.selvedge.cli.support.JsonFieldReader;
 import io.selvedge.cli.support.TextTable;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import picocli.CommandLine.Command;
 
 /**
@@ -30,23 +28,9 @@ public final class ExplainCommand extends AbstractPathCommand {
 
     @Override
     String text(JsonFieldReader answer) {
-        return formatUpdate(new JsonFieldReader(Map.of()), answer);
-    }
-
-    @Override
-    String formatUpdate(JsonFieldReader first, JsonFieldReader last) {
-        var printed = new HashSet<String>();
-        first.objects("paths")
-                .forEach(direction ->
-                        direction
-                                .objects("links")
-                                .forEach(link -> printed.add(changeKey(direction, link))));
         var text = new StringBuilder();
-        for (var direction : last.objects("paths")) {
-            var links =
-                    direction.objects("links").stream()
-                            .filter(link -> !printed.contains(changeKey(direction, link)))
-                            .toList();
+        for (var direction : answer.objects("paths")) {
+            var links = direction.objects("links");
             var problem = direction.text("problem");
             if (!links.isEmpty() || !problem.isEmpty()) {
                 text.append(text.isEmpty() ? "" : "\n").append(title(direction)).append('\n');
@@ -54,30 +38,12 @@ public final class ExplainCommand extends AbstractPathCommand {
                 text.append(problem.isEmpty() ? "" : "! " + problem + "\n");
             }
         }
-        var policy = policyText(last);
-        if (!policy.equals(policyText(first))) {
-            text.append(text.isEmpty() ? "" : "\n").append(policy);
-        }
-        return text.toString();
-    }
-
-    /**
-     * Returns a key for detecting whether a step (link) of the path has changed between two
-     * responses. The key omits the step's message, because the message contains elapsed times that
-     * always differ.
-     */
-    private static String changeKey(JsonFieldReader direction, JsonFieldReader link) {
-        return String.join(
-                "|",
-                title(direction),
-                link.text("link"),
-                link.text("state"),
-                link.list("records"),
-                link.text("fix"));
+        var policy = policyText(answer);
+        return text + (text.isEmpty() || policy.isEmpty() ? "" : "\n") + policy;
     }
 
     private static String table(List<JsonFieldReader> links) {
-        var table = new TextTable("LINK", "STATE", "REASON", "RECORDS");
+        var table = new TextTable("LINK", "STATE", "REASON", "RECORDS").optional("RECORDS");
         var fixes = new StringBuilder();
         for (var link : links) {
             table.row(

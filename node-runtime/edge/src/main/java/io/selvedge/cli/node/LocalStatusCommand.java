@@ -5,11 +5,14 @@ package io.selvedge.cli.node;
 import com.fasterxml.jackson.jr.ob.JSON;
 import io.selvedge.cli.support.ClusterTable;
 import io.selvedge.cli.support.ExitCode;
+import io.selvedge.cli.support.HealthWaitOptions;
 import io.selvedge.cli.support.JsonFieldReader;
 import io.selvedge.cli.support.OutputOption;
 import io.selvedge.cli.support.PolicyStatusTable;
 import io.selvedge.cli.support.TextTable;
+import io.selvedge.cli.support.WatchOption;
 import java.io.IOException;
+import java.io.PrintWriter;
 import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -32,13 +35,35 @@ final class LocalStatusCommand implements Callable<Integer> {
     @Spec private CommandSpec spec = CommandSpec.create();
     @Mixin private NodeSocketClient node = new NodeSocketClient();
     @Mixin private OutputOption output = new OutputOption();
+    @Mixin private WatchOption watch = new WatchOption();
+    @Mixin private HealthWaitOptions healthWait = new HealthWaitOptions();
 
     @Override
-    public Integer call() throws IOException {
-        var reply = NodeSocketClient.request(node.requirePath(), "status");
-        var status = new JsonFieldReader(JSON.std.mapFrom(reply));
-        output.print(spec.commandLine().getOut(), () -> text(status), status::fields);
-        return ExitCode.DONE.code();
+    public Integer call() throws IOException, InterruptedException {
+        var timeout = healthWait.await(() -> problem(status()));
+        int code = watch.run(spec, output, this::print);
+        if (timeout != null) {
+            throw timeout;
+        }
+        return code;
+    }
+
+    private JsonFieldReader status() throws IOException {
+        return new JsonFieldReader(
+                JSON.std.mapFrom(NodeSocketClient.request(node.requirePath(), "status")));
+    }
+
+    private ExitCode print(PrintWriter out) throws IOException {
+        var status = status();
+        output.print(out, () -> text(status), status::fields);
+        return ExitCode.DONE;
+    }
+
+    private static String problem(JsonFieldReader status) {
+        if (!status.text("health").equals("healthy")) {
+            return "the health of this node is " + status.text("health");
+        }
+        return status.flag("inSync") ? "" : "this node has not applied the latest records";
     }
 
     private static String text(JsonFieldReader status) {

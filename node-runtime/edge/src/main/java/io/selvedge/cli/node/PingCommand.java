@@ -5,6 +5,7 @@ package io.selvedge.cli.node;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.FabricQueryClient;
 import io.selvedge.cli.support.JsonFieldReader;
+import io.selvedge.cli.support.NamespaceOption;
 import io.selvedge.cli.support.OutputOption;
 import java.io.IOException;
 import java.util.LinkedHashMap;
@@ -34,13 +35,13 @@ public final class PingCommand implements Callable<Integer> {
     @Spec private CommandSpec spec = CommandSpec.create();
     @Mixin private final FabricQueryClient api;
 
-    @Parameters(index = "0", paramLabel = "A", description = "Node from which to send the pings.")
+    @Parameters(index = "0", paramLabel = "A", description = "Node from which to send the pings, or a pod, which selects its node.")
     private String from = "";
 
     @Parameters(
             index = "1",
             paramLabel = "B",
-            description = "Destination node, or the address of a pod.")
+            description = "Destination node, or the name or address of a pod.")
     private String to = "";
 
     @Option(
@@ -51,6 +52,7 @@ public final class PingCommand implements Callable<Integer> {
                             + " ${DEFAULT-VALUE}).")
     private int count = 5;
 
+    @Mixin private NamespaceOption namespace = new NamespaceOption();
     @Mixin private OutputOption output = new OutputOption();
 
     public PingCommand(FabricQueryClient api) {
@@ -60,8 +62,8 @@ public final class PingCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         var parameters = new LinkedHashMap<String, String>();
-        parameters.put("from", from);
-        parameters.put("to", to);
+        parameters.put("from", namespace.qualify(from));
+        parameters.put("to", namespace.qualify(to));
         parameters.put("count", Integer.toString(count));
         var answer = new JsonFieldReader(api.query("ping", parameters));
         var roundTrips = answer.numbers("milliseconds");
@@ -83,7 +85,8 @@ public final class PingCommand implements Callable<Integer> {
                                 answered.size(),
                                 roundTrips.size());
         if (answered.isEmpty()) {
-            return "%s%n  - to find the cause: selvedge why-not %s %s%n".formatted(line, from, to);
+            return "%s%n  - to find the cause: selvedge why-not %s %s%n"
+                    .formatted(line, namespace.qualify(from), namespace.qualify(to));
         }
         var times = answered.stream().mapToDouble(Double::doubleValue).summaryStatistics();
         return String.format(

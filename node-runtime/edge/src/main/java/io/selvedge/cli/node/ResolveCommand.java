@@ -5,6 +5,7 @@ package io.selvedge.cli.node;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.FabricQueryClient;
 import io.selvedge.cli.support.JsonFieldReader;
+import io.selvedge.cli.support.NamespaceOption;
 import io.selvedge.cli.support.OutputOption;
 import io.selvedge.cli.support.TextTable;
 import java.io.IOException;
@@ -63,9 +64,10 @@ public final class ResolveCommand implements Callable<Integer> {
             description =
                     "Node whose DNS server resolves the name (default: the node"
                             + " that this command connects to). You can also give a pod on"
-                            + " that node, by IP address or, for a service's pod, by name.")
+                            + " that node, by name or IP address.")
     private @Nullable String from;
 
+    @Mixin private NamespaceOption namespace = new NamespaceOption();
     @Mixin private OutputOption output = new OutputOption();
 
     public ResolveCommand(FabricQueryClient api) {
@@ -74,10 +76,13 @@ public final class ResolveCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        var parameters = new LinkedHashMap<>(Map.of("name", name));
+        boolean relative = namespace.name() != null && name.matches("[\\w-]+");
+        var parameters =
+                new LinkedHashMap<>(
+                        Map.of("name", relative ? name + "." + namespace.name() : name));
         parameters.put("type", type);
         if (from != null) {
-            parameters.put("from", from);
+            parameters.put("from", namespace.qualify(from));
         }
         var answer = new JsonFieldReader(api.query("resolve", parameters));
         output.print(spec.commandLine().getOut(), () -> text(answer), answer::fields);

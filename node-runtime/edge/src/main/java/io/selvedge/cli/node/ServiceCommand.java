@@ -5,6 +5,7 @@ package io.selvedge.cli.node;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.FabricQueryClient;
 import io.selvedge.cli.support.JsonFieldReader;
+import io.selvedge.cli.support.NamespaceOption;
 import io.selvedge.cli.support.OutputOption;
 import io.selvedge.cli.support.TextTable;
 import java.io.IOException;
@@ -46,9 +47,10 @@ public final class ServiceCommand implements Callable<Integer> {
             description =
                     "Node from which the connections originate (default: the node"
                             + " that this command connects to). You can also give a pod on"
-                            + " that node, by IP address or, for a service's pod, by name.")
+                            + " that node, by name or IP address.")
     private @Nullable String from;
 
+    @Mixin private NamespaceOption namespace = new NamespaceOption();
     @Mixin private OutputOption output = new OutputOption();
 
     public ServiceCommand(FabricQueryClient api) {
@@ -57,9 +59,9 @@ public final class ServiceCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        var parameters = new LinkedHashMap<>(Map.of("name", name));
+        var parameters = new LinkedHashMap<>(Map.of("name", namespace.qualify(name).replaceFirst("^(svc|services?)/", "")));
         if (from != null) {
-            parameters.put("from", from);
+            parameters.put("from", namespace.qualify(from));
         }
         var answer = new JsonFieldReader(api.query("service", parameters));
         output.print(spec.commandLine().getOut(), () -> text(answer), answer::fields);
@@ -93,7 +95,7 @@ public final class ServiceCommand implements Callable<Integer> {
                                                 ? "cannot determine which pods it runs"
                                                 : "gets its list of pods from " + source));
         for (var port : answer.objects("ports")) {
-            var table = new TextTable("POD", "NODE", "ADDRESS", "VERDICT", "SINCE", "REASON");
+            var table = new TextTable("POD", "NODE", "ADDRESS", "VERDICT", "SINCE", "REASON").optional("SINCE");
             port.objects("endpoints")
                     .forEach(each ->
                             table.row(

@@ -72,7 +72,7 @@ final class TargetOptionAppender extends StringWriter {
                             && !parsed.matchedOption("--output")
                                     .getValue()
                                     .toString()
-                                    .equals("text");
+                                    .matches("text|wide");
         }
         if (!targetOptions.isEmpty()) {
             var root = call.commandSpec().commandLine();
@@ -130,10 +130,9 @@ final class TargetOptionAppender extends StringWriter {
                 added.append(' ').append(option.getKey()).append(' ').append(option.getValue());
             }
         }
-        // Arguments after "--" belong to another program, so insert the options before them.
-        int end = (command + " ").indexOf(" -- ");
-        return new StringBuilder(command)
-                .insert(end < 0 ? command.length() : end, added)
-                .toString();
+        // Arguments after "--" belong to another program, and a redirection or pipe ends the
+        // command, so insert the options before them.
+        return command.replaceFirst(
+                "(?= --( |$)| (>|<|\\||&&)|$)", Matcher.quoteReplacement(added.toString()));
     }
 }

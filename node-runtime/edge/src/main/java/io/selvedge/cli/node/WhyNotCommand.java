@@ -39,12 +39,6 @@ public final class WhyNotCommand extends AbstractPathCommand {
     }
 
     @Override
-    String formatUpdate(JsonFieldReader first, JsonFieldReader last) {
-        // Print nothing if the only change is that a note about a pending response has disappeared.
-        return text(first).startsWith(text(last)) ? "" : text(last);
-    }
-
-    @Override
     String text(JsonFieldReader answer) {
         var text = new StringBuilder(policyText(answer));
         var broken = answer.object("broken");
@@ -67,8 +61,8 @@ public final class WhyNotCommand extends AbstractPathCommand {
                                                     + " test rules for individual pods or ports\n")
                                     .formatted(both)
                             : (answer.texts("pending").isEmpty()
-                                            ? "cannot determine yet what is wrong between %s\n"
-                                            : "no failed check found so far between %s\n")
+                                            ? "cannot determine what is wrong between %s\n"
+                                            : "the checks between %s are incomplete\n")
                                     .formatted(both));
         } else {
             var link = broken.text("link");

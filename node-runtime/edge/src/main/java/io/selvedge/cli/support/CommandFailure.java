@@ -66,7 +66,7 @@ public record CommandFailure(ExitCode code, String message) {
         if (Boolean.getBoolean(TRACE_PROPERTY)) {
             thrown.printStackTrace(err);
         }
-        err.println("selvedge: " + failure.message());
+        err.println(Terminal.wrap("selvedge: " + failure.message()));
         err.flush();
         return failure.code().code();
     }

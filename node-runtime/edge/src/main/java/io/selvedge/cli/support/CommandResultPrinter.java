@@ -12,14 +12,14 @@ public final class CommandResultPrinter {
     private CommandResultPrinter() {}
 
     public static void print(PrintWriter out, String done, String... nextSteps) {
-        out.println(done);
+        out.println(Terminal.wrap(done));
         printNextSteps(out, nextSteps);
     }
 
     /** Prints additional next steps as list items. */
     public static void printNextSteps(PrintWriter out, String... steps) {
         for (var line : steps) {
-            out.println("  - " + line);
+            out.println(Terminal.wrap("  - " + line));
         }
         out.flush();
     }

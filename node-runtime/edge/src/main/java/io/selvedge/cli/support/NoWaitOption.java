@@ -3,22 +3,21 @@
 package io.selvedge.cli.support;
 
 import java.io.IOException;
-import java.io.PrintWriter;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.SequencedMap;
 import picocli.CommandLine.Option;
 
 /**
- * A picocli mixin with the {@code --no-wait} option. By default, a command first prints the results
- * that are available immediately, and then waits for slow or unresponsive nodes. The option skips
- * the waiting.
+ * A picocli mixin with the {@code --no-wait} option. By default, a command waits a few seconds for
+ * slow or unresponsive nodes before it prints its result. The option skips the waiting.
  */
 public final class NoWaitOption {
     public static final String NAME = "--no-wait";
 
     /**
-     * The time in milliseconds that a command waits for nodes before it prints its first results.
-     * The first output should appear within 200 ms, and startup and printing use the rest of that
+     * The time in milliseconds that a command waits for nodes if the option is set.
+     * The output should appear within 200 ms, and startup and printing use the rest of that
      * time.
      */
     private static final String QUICK_DEADLINE_MILLIS = "50";
@@ -61,23 +60,16 @@ public final class NoWaitOption {
         }
     }
 
-    /**
-     * Prints the nodes that have not responded yet, and returns whether the command should wait for
-     * them.
-     */
-    public boolean reportPending(PrintWriter out, JsonFieldReader answer) {
+    /** Returns a note about the nodes that the option has skipped, or an empty string. */
+    public String skippedNodes(JsonFieldReader answer) {
         var pending = answer.texts("pending");
-        if (pending.isEmpty()) {
-            return false;
-        }
-        var nodes =
-                pending.size() > MAX_LISTED_NODES
-                        ? pending.size() + " nodes"
-                        : String.join(", ", pending);
-        out.print(
-                (noWait ? "\ndid not wait for: %s\n" : "\nwaiting for %s ...\n\n")
-                        .formatted(nodes));
-        out.flush();
-        return waits();
+        return waits() || pending.isEmpty()
+                ? ""
+                : "\ndid not wait for: %s\n".formatted(listNodes(pending));
+    }
+
+    /** Returns the names of a few nodes, or the number of many nodes. */
+    public static String listNodes(List<String> nodes) {
+        return nodes.size() > MAX_LISTED_NODES ? nodes.size() + " nodes" : String.join(", ", nodes);
     }
 }

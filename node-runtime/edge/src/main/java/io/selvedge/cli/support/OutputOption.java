@@ -10,20 +10,23 @@ import java.util.function.Supplier;
 import picocli.CommandLine.Option;
 
 /**
- * A picocli mixin with the {@code --output} option, which selects text or JSON output. Every
- * command that prints a table supports both formats.
+ * A picocli mixin with the {@code --output} option. Every command that prints a table supports all
+ * of its formats.
  */
 public final class OutputOption {
     private enum Format {
         text,
-        json
+        wide,
+        json,
+        yaml
     }
 
     @Option(
             names = {"-o", "--output"},
             paramLabel = "FORMAT",
             description =
-                    "Output format: text or json (default: ${DEFAULT-VALUE}). See docs/reference/cli.md.")
+                    "Output format: text, wide (all columns, not fitted to the terminal), json or"
+                            + " yaml (default: ${DEFAULT-VALUE}).")
     private Format format = Format.text;
 
     /** Creates the option with the given format, without running picocli. */
@@ -33,17 +36,43 @@ public final class OutputOption {
         return option;
     }
 
+    /** Returns whether the output is meant for programs, as JSON and YAML are. */
+    public boolean isStructured() {
+        return format == Format.json || format == Format.yaml;
+    }
+
+    /** Returns whether the format is JSON. To choose text or not, use {@link #isStructured}. */
     public boolean isJson() {
         return format == Format.json;
     }
 
     /**
-     * Prints either the text or the JSON document, depending on the selected format. The text must
-     * end with a newline.
+     * Prints either the text or the document, depending on the selected format. The text must end
+     * with a newline, and is wrapped to the width of the terminal.
      */
     public void print(PrintWriter out, Supplier<String> text, Supplier<?> document) {
-        out.print(isJson() ? json(document.get()) : text.get());
+        out.print(
+                switch (format) {
+                    case text -> Terminal.wrap(text.get());
+                    case wide -> Terminal.formatWide(text);
+                    case json -> json(document.get());
+                    case yaml -> YamlText.of(document.get());
+                });
         out.flush();
+    }
+
+    /** Formats one item of a stream in a structured format: a JSON line or a YAML document. */
+    public String streamItem(JsonFieldReader item) throws IOException {
+        return isJson() ? item.line() + "\n" : "---\n" + YamlText.of(item.fields());
+    }
+
+    /** Returns the text between two complete results of a command that keeps running. */
+    String separator() {
+        return switch (format) {
+            case text, wide -> "\n";
+            case json -> "";
+            case yaml -> "---\n";
+        };
     }
 
     /** Formats a document as pretty-printed JSON with a trailing newline. */

@@ -4,18 +4,25 @@ package io.selvedge.cli.support;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
 /**
  * Formats rows of text as a table in which each column is as wide as its widest cell. The first row
- * is the header.
+ * is the header. Text is never truncated: on a narrow terminal, the table omits its optional
+ * columns, then wraps its cells, and finally lists the cells of each row on separate lines.
  */
 public final class TextTable {
     private static final int GAP = 2;
     private static final Pattern BREAK = Pattern.compile("(?<=[ ,])");
 
+    /** The width below which wrapping a column is worse than omitting an optional column. */
+    private static final int READABLE_WIDTH = 28;
+
     private final List<List<String>> rows = new ArrayList<>();
+    private List<String> optional = List.of();
+    private List<String> wideOnly = List.of();
 
     public TextTable(String... header) {
         rows.add(List.of(header));
@@ -31,54 +38,118 @@ public final class TextTable {
         return this;
     }
 
+    /** Names the columns to omit if the terminal is too narrow, starting with the least useful. */
+    public TextTable optional(String... headers) {
+        optional = List.of(headers);
+        return this;
+    }
+
+    /** Names the columns that only {@code -o wide} shows. */
+    public TextTable wideOnly(String... headers) {
+        wideOnly = List.of(headers);
+        return this;
+    }
+
     /**
      * Formats the table without the columns that are empty in every row. Returns an empty string if
      * the table has no rows.
      */
     public String toCompactString() {
         var body = rows.subList(1, rows.size());
-        var usedColumns =
-                IntStream.range(0, rows.getFirst().size())
-                        .filter(column -> body.stream().anyMatch(row -> !row.get(column).isEmpty()))
-                        .boxed()
-                        .toList();
-        var compact = new TextTable();
-        compact.rows.clear();
-        rows.forEach(row -> compact.row(usedColumns.stream().map(row::get).toList()));
-        return body.isEmpty() ? "" : compact.toString();
+        return body.isEmpty()
+                ? ""
+                : select(column -> body.stream().anyMatch(row -> !row.get(column).isEmpty()))
+                        .toString();
     }
 
     @Override
     public String toString() {
-        return format(Integer.getInteger("selvedge.columns", Integer.MAX_VALUE));
+        return format(Terminal.columns());
     }
 
-    /**
-     * Formats the table for a terminal of the given width, wrapping the widest cells if necessary.
-     */
+    private TextTable select(Predicate<Integer> isShown) {
+        var shown = IntStream.range(0, rows.getFirst().size()).boxed().filter(isShown).toList();
+        var table = new TextTable();
+        table.rows.clear();
+        table.optional = optional;
+        table.wideOnly = wideOnly;
+        rows.forEach(row -> table.row(shown.stream().map(row::get).toList()));
+        return table;
+    }
+
+    private TextTable without(List<String> headers) {
+        return headers.isEmpty()
+                ? this
+                : select(column -> !headers.contains(rows.getFirst().get(column)));
+    }
+
+    /** Formats the table for a terminal of the given width. */
     String format(int columns) {
+        var table = Terminal.isWide() ? this : without(wideOnly);
+        for (var header : optional) {
+            if (columns != Terminal.UNLIMITED && total(table.widths(READABLE_WIDTH)) > columns) {
+                table = table.without(List.of(header));
+            }
+        }
+        var widths = table.widths(Terminal.UNLIMITED);
+        if (total(widths) > columns) {
+            var minWidths = table.widths(0);
+            if (total(minWidths) > columns) {
+                return table.stacked(columns);
+            }
+            narrow(widths, table.widths(READABLE_WIDTH), columns);
+            narrow(widths, minWidths, columns);
+        }
+        var text = new StringBuilder();
+        table.rows.forEach(row -> write(text, row, widths));
+        return text.toString();
+    }
+
+    /** Returns the width of each column if cells are wrapped at the given width. */
+    private List<Integer> widths(int limit) {
         var widths = new ArrayList<Integer>();
-        var minWidths = new ArrayList<Integer>();
         for (var row : rows) {
             for (int column = 0; column < row.size(); column++) {
                 if (column == widths.size()) {
                     widths.add(0);
-                    minWidths.add(0);
                 }
-                var cell = row.get(column);
-                widths.set(column, Math.max(widths.get(column), cell.length()));
-                minWidths.set(column, Math.max(minWidths.get(column), longest(lines(cell, 0))));
+                widths.set(
+                        column,
+                        Math.max(widths.get(column), longest(lines(row.get(column), limit))));
             }
         }
-        narrow(widths, minWidths, columns);
+        return widths;
+    }
+
+    private static int total(List<Integer> widths) {
+        int total = -GAP;
+        for (int width : widths) {
+            total += width + GAP;
+        }
+        return total;
+    }
+
+    /** Formats each row as a paragraph with one labeled line for each cell. */
+    private String stacked(int columns) {
+        var header = rows.getFirst();
+        int labelWidth = longest(header);
         var text = new StringBuilder();
-        rows.forEach(row -> write(text, row, widths));
+        for (var row : rows.subList(1, rows.size())) {
+            text.append(text.isEmpty() ? "" : "\n");
+            for (int column = 0; column < row.size(); column++) {
+                var cell = row.get(column);
+                if (!cell.isEmpty()) {
+                    int width = Math.max(columns - labelWidth - GAP, longest(lines(cell, 0)));
+                    var label = column < header.size() ? header.get(column) : "";
+                    write(text, List.of(label, cell), List.of(labelWidth, Math.max(1, width)));
+                }
+            }
+        }
         return text.toString();
     }
 
     private static void narrow(List<Integer> widths, List<Integer> minWidths, int columns) {
-        int excess = widths.stream().mapToInt(width -> width + GAP).sum() - GAP - columns;
-        for (; excess > 0; excess--) {
+        for (int excess = total(widths) - columns; excess > 0; excess--) {
             int widest = -1;
             for (int column = 0; column < widths.size(); column++) {
                 if (widths.get(column) > minWidths.get(column)

@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.cli.support;
+
+import java.util.ArrayList;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
+
+/**
+ * The width of the user's terminal, which the launcher passes as the system property {@code
+ * selvedge.columns}. Output to a pipe or a file has no width limit.
+ */
+public final class Terminal {
+    /** The width of output that does not go to a terminal. */
+    static final int UNLIMITED = Integer.MAX_VALUE;
+
+    /** The smallest plausible width. Some pseudo-terminals report a width of zero. */
+    private static final int MIN_COLUMNS = 20;
+
+    private static boolean wide;
+
+    private Terminal() {}
+
+    /** The patterns for wrapping, which are compiled only if a line is too long. */
+    private static final class Words {
+        private static final String PROGRAM = "(?:selvedge|kubectl|helm|systemctl) ";
+
+        /** A word with the spaces before it. A suggested command is a single word. */
+        static final Pattern WORD =
+                Pattern.compile(
+                        " *(?:^ *%1$s.*|(?:on the host|\\S+): %1$s.*|'%1$s[^']*'(?:(?: printed)? on (?:the )?host)?\\S*|\\S+)"
+                                .formatted(PROGRAM));
+
+        static final Pattern MARKER = Pattern.compile(" *(?:[-!] )?");
+
+        private Words() {}
+    }
+
+    /** Returns the number of columns that output may use. */
+    public static int columns() {
+        int columns = Integer.getInteger("selvedge.columns", UNLIMITED);
+        return wide || columns < MIN_COLUMNS ? UNLIMITED : columns;
+    }
+
+    /** Returns whether the text is being formatted for {@code -o wide}. */
+    public static boolean isWide() {
+        return wide;
+    }
+
+    /** Formats text with all columns and without a width limit. Not thread-safe. */
+    public static String formatWide(Supplier<String> text) {
+        wide = true;
+        try {
+            return text.get();
+        } finally {
+            wide = false;
+        }
+    }
+
+    /**
+     * Wraps long lines at spaces, with a hanging indent. Words and suggested commands are never
+     * split, so that they can be copied.
+     */
+    public static String wrap(String text) {
+        return wrap(text, columns());
+    }
+
+    static String wrap(String text, int columns) {
+        if (text.length() <= columns) {
+            return text;
+        }
+        var lines = new ArrayList<String>();
+        for (var line : text.split("\n", -1)) {
+            lines.add(line.length() <= columns ? line : wrapLine(line, columns));
+        }
+        return String.join("\n", lines);
+    }
+
+    private static String wrapLine(String line, int columns) {
+        var marker = Words.MARKER.matcher(line);
+        int indent = Math.max(2, marker.lookingAt() ? marker.end() : 0);
+        var text = new StringBuilder();
+        int lineStart = 0;
+        for (var words = Words.WORD.matcher(line); words.find(); ) {
+            int length = text.length() - lineStart;
+            if (length > indent && length + words.group().length() > columns) {
+                lineStart = text.append('\n').length();
+                text.append(" ".repeat(indent)).append(words.group().stripLeading());
+            } else {
+                text.append(words.group());
+            }
+        }
+        return text.toString();
+    }
+}
