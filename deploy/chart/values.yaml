@@ -1,6 +1,9 @@
 # Values have the same names as in FabEdge's chart where possible. For FabEdge's other values, see
 # docs/reference/helm-values.md.
 
+# Set by profiles/production.yaml, to reject values that would weaken that profile.
+profile: ""
+
 cluster:
   # Required. The name of the fabric, as passed to 'selvedge enroll authority --fabric'.
   # Communities refer to nodes as NAME.NODE.
@@ -17,6 +20,10 @@ cluster:
   # Required. The Node that terminates the edges' tunnels and runs the authority. It must have the
   # label node-role.kubernetes.io/connector. To move to another Node, restore a backup there.
   connectorNode: ""
+  # A cloud Node that runs the authority and the operator instead of the connector. It must have the
+  # label node-role.kubernetes.io/selvedge-authority, and the connectors' label must have the value
+  # 'agent'. An upgrade cannot set or clear it. See docs/how-to/install-for-production.md.
+  authorityNode: ""
   # Required. The IP addresses or host names at which edges reach the connector, on UDP ports 500
   # and 4500 and TCP port 7949.
   connectorPublicAddresses: []
@@ -53,7 +60,7 @@ cluster:
   # that this cluster uses itself are always excluded.
   remoteCIDRs: []
   # The API server as HOST:PORT. Set it if no kube-proxy serves the 'kubernetes' Service on the
-  # connector's host.
+  # host that runs the authority.
   apiServer: ""
 
 # The settings of the DNS server on each node. Changes apply without a restart.
@@ -88,7 +95,8 @@ agent:
   # ENABLE_PROXY, DNS_CLUSTER_DOMAIN, DNS_FALLBACK, DISABLED_CHECKS, CNI_BRIDGE_NAME and
   # DUMMY_INTERFACE_NAME. DNS and the Service proxy are enabled unless set to "false".
   args: {}
-  # Overrides the image, as { repository, tag }.
+  # Overrides the image selvedge-edge, as { repository, tag, digest }. A digest, such as
+  # sha256:0123..., takes precedence over any tag.
   image: {}
   resources: { requests: { cpu: 50m, memory: 160Mi } }
 
@@ -100,10 +108,12 @@ connector:
   logLevel: 3
   # The interval between full checks of the host's network state.
   syncPeriod: 30s
+  # Overrides the image selvedge-cloud, like agent.image.
   image: {}
   resources: { requests: { cpu: 250m, memory: 512Mi } }
 
 strongswan:
+  # Overrides the image selvedge-strongswan, like agent.image.
   image: {}
 
 operator:
@@ -132,6 +142,11 @@ globalServices:
 admission: true
 
 monitoring:
+  # Creates a PodMonitor for the Prometheus Operator, and lets pods in the cloud read the metrics of
+  # every node through the pod network. See docs/how-to/monitor.md.
+  podMonitor: false
+  # The labels by which Prometheus selects the PodMonitor and the rules, such as { release: kps }.
+  labels: {}
   # Creates a PrometheusRule with alerts, for the Prometheus Operator.
   rules: false
   # Creates a Grafana dashboard, as a ConfigMap with the label grafana_dashboard.

@@ -2,7 +2,8 @@
 # Copyright the Selvedge authors
 
 # A kubelet can annotate its own Node, and edges may be physically accessible to attackers. This
-# policy prevents kubelets from changing the fabedge.io annotations.
+# policy prevents kubelets from changing the fabedge.io annotations, and the address that Prometheus
+# scrapes.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata: { name: selvedge-kubelets }
@@ -13,13 +14,14 @@ spec:
   matchConditions:
   - { name: kubelet, expression: "'system:nodes' in request.userInfo.groups" }
   variables:
+  - { name: protected, expression: "'fabedge[.]io/|^selvedge[.]io/metrics-address$'" }
   - { name: now, expression: "object.metadata.?annotations.orValue({})" }
   - { name: before, expression: "oldObject == null ? {} : oldObject.metadata.?annotations.orValue({})" }
   validations:
   - expression: >-
-      variables.now.all(k, !k.contains('fabedge.io/') || (k in variables.before && variables.before[k] == variables.now[k]))
-      && variables.before.all(k, !k.contains('fabedge.io/') || k in variables.now)
-    message: kubelets must not change fabedge.io annotations; set them with kubectl
+      variables.now.all(k, !k.matches(variables.protected) || (k in variables.before && variables.before[k] == variables.now[k]))
+      && variables.before.all(k, !k.matches(variables.protected) || k in variables.now)
+    message: kubelets must not change fabedge.io annotations; set them with kubectl. The same applies to selvedge.io/metrics-address
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

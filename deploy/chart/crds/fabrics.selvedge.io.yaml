@@ -209,7 +209,7 @@ spec:
                     type: string
                     maxLength: 512
                     pattern: '^\S+$'
-                    description: The strongSwan image. Defaults to selvedge-strongswan in the same registry as the selvedge-edge image.
+                    description: The strongSwan image. Defaults to selvedge-strongswan in the same registry as the selvedge-edge image. Required if that image has a digest.
                   imagePullSecrets: { type: array, maxItems: 8, items: { type: string, maxLength: 253 } }
                   arguments:
                     type: object
@@ -225,6 +225,10 @@ spec:
                           requests: &quantities { type: object, additionalProperties: { x-kubernetes-int-or-string: true } }
                           limits: *quantities
                       cloudAgent: *resources
+                      connector: *resources
+                  metrics:
+                    type: boolean
+                    description: Whether the agents serve their metrics to pods in the cloud, at the address in the Node annotation selvedge.io/metrics-address.
                   edges:
                     type: string
                     enum: [DaemonSet, Pods]

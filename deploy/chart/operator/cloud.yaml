@@ -28,14 +28,19 @@ spec:
         nodeAffinity:
           requiredDuringSchedulingIgnoredDuringExecution:
             nodeSelectorTerms:
-            - matchExpressions: [{ key: node-role.kubernetes.io/connector, operator: Exists }]
-            - matchExpressions: [{ key: node-role.kubernetes.io/selvedge-authority, operator: Exists }]
+            - matchExpressions:
+              - { key: node-role.kubernetes.io/connector, operator: Exists }
+              - { key: node-role.kubernetes.io/connector, operator: NotIn, values: [agent] }
+            - matchExpressions:
+              - { key: node-role.kubernetes.io/selvedge-authority, operator: Exists }
+              - { key: node-role.kubernetes.io/connector, operator: NotIn, values: [agent] }
       initContainers:
       - name: strongswan
         image: selvedge-strongswan
         imagePullPolicy: IfNotPresent
         securityContext: # root, which owns the host's CNI plugin directory
-          { runAsUser: 0, runAsGroup: 0, readOnlyRootFilesystem: true, allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
+          { runAsUser: 0, runAsGroup: 0, readOnlyRootFilesystem: true, allowPrivilegeEscalation: false, capabilities: { drop: [ALL] },
+            seccompProfile: { type: RuntimeDefault } }
         terminationMessagePolicy: FallbackToLogsOnError
         volumeMounts:
         - { name: strongswan, mountPath: /strongswan }
@@ -65,7 +70,7 @@ spec:
         - { name: leases, mountPath: /var/lib/cni/networks }
         - { name: namespaces, mountPath: /run/netns, mountPropagation: Bidirectional }
         - { name: cgroups, mountPath: /host/cgroup }
-        - { name: strongswan, mountPath: /usr/lib/ipsec }
+        - { name: strongswan, mountPath: /usr/lib/ipsec, readOnly: true }
         - { name: tmp, mountPath: /tmp }
       volumes: # only hostPath, because each start of KubeEdge's EdgeCore empties all other volumes
       - { name: strongswan, hostPath: { path: /var/lib/selvedge-pod/strongswan, type: DirectoryOrCreate } }

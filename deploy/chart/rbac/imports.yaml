@@ -8,9 +8,6 @@ kind: ClusterRole
 metadata: { name: selvedge-imports }
 rules:
 - apiGroups: [""]
-  resources: [namespaces]
-  verbs: [list, watch]
-- apiGroups: [""]
   resources: [services]
   verbs: [create, update, delete]
 - apiGroups: [discovery.k8s.io]

@@ -2,11 +2,20 @@
 {{- define "selvedge.image" -}}
 {{- $root := index . 0 }}{{ $own := index . 2 }}
 {{- printf "%s:%s" ($own.repository | default (printf "%s/%s" $root.Values.image.registry (index . 1))) (toString ($own.tag | default $root.Values.image.tag | default $root.Chart.AppVersion)) }}
+{{- with $own.digest }}@{{ . }}{{ end }}
 {{- end }}
 
 {{- define "selvedge.edgeImage" }}{{ include "selvedge.image" (list . "selvedge-edge" .Values.agent.image) }}{{ end }}
 {{- define "selvedge.cloudImage" }}{{ include "selvedge.image" (list . "selvedge-cloud" .Values.connector.image) }}{{ end }}
 {{- define "selvedge.strongswanImage" }}{{ include "selvedge.image" (list . "selvedge-strongswan" .Values.strongswan.image) }}{{ end }}
+
+{{/* Returns the name of the Node that runs the authority and the operator. */}}
+{{- define "selvedge.authorityNode" }}{{ .Values.cluster.authorityNode | default .Values.cluster.connectorNode }}{{ end }}
+
+{{/* Returns the security context of a container that needs no privilege, as YAML. */}}
+{{- define "selvedge.restricted" -}}
+{ runAsNonRoot: true, readOnlyRootFilesystem: true, allowPrivilegeEscalation: false, capabilities: { drop: [ALL] }, seccompProfile: { type: RuntimeDefault } }
+{{- end }}
 
 {{/* Returns the DaemonSet from which all pods are derived, as YAML. */}}
 {{- define "selvedge.daemonSet" -}}
@@ -18,7 +27,7 @@
 {{- toYaml $set }}
 {{- end }}
 
-{{/* Returns the environment variables that direct a pod on the connector to cluster.apiServer, as a YAML list. */}}
+{{/* Returns the environment variables that direct a pod on the authority's node to cluster.apiServer, as a YAML list. */}}
 {{- define "selvedge.apiServerEnv" -}}
 [{{ with .Values.cluster.apiServer -}}
 { name: KUBERNETES_SERVICE_HOST, value: {{ regexReplaceAll ":[0-9]+$" . "" | trimAll "[]" | quote }} }, { name: KUBERNETES_SERVICE_PORT, value: {{ regexFind "[0-9]+$" . | quote }} }

@@ -12,6 +12,25 @@
   "serviceClusterIPRange" "set it to the Service CIDRs, such as [10.96.0.0/12]" }}
 {{- if not (get $cluster $name) }}{{ $errors = append $errors (printf "cluster.%s is missing: %s" $name $hint) }}{{ end }}
 {{- end }}
+{{- with $cluster.authorityNode }}{{ range prepend ($cluster.moreConnectors | default list) (dict "node" $cluster.connectorNode) }}{{ if eq .node $cluster.authorityNode }}
+{{- $errors = append $errors (printf "cluster.authorityNode is the connector %s: choose a cloud Node that is not reachable from the Internet" .node) }}
+{{- end }}{{ end }}{{ end }}
+{{- if eq (.Values.profile | default "") "production" }}
+{{- if not $cluster.authorityNode }}
+{{- $errors = append $errors "cluster.authorityNode is missing: the production profile runs the authority on a cloud Node that is not a connector" }}
+{{- end }}
+{{- if not (int .Values.operator.certValidityPeriod) }}
+{{- $errors = append $errors "operator.certValidityPeriod is 0, but certificates must expire in the production profile: set it to a number of days, such as 90" }}
+{{- end }}
+{{- if not .Values.admission }}
+{{- $errors = append $errors "admission is false, but the production profile needs the admission policies: set it to true" }}
+{{- end }}
+{{- end }}
+{{- $digests := list .Values.agent.image .Values.connector.image .Values.strongswan.image }}
+{{- $pinned := 0 }}{{ range $digests }}{{ if (. | default dict).digest }}{{ $pinned = add1 $pinned }}{{ end }}{{ end }}
+{{- if and (eq (.Values.profile | default "") "production") (has (int $pinned) (list 1 2)) }}
+{{- $errors = append $errors "only some images have a digest: set agent.image.digest, connector.image.digest and strongswan.image.digest" }}
+{{- end }}
 {{- if and (eq $cluster.cniType "calico") (not $cluster.edgePodCIDR) (not $cluster.edgePodCIDR6) }}
 {{- $errors = append $errors "cluster.edgePodCIDR is missing: with Calico, edges need a pod CIDR that does not overlap any IPPool" }}
 {{- end }}

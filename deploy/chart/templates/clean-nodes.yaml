@@ -28,7 +28,7 @@ spec:
   activeDeadlineSeconds: 180
   template:
     spec:
-      nodeName: {{ quote .Values.cluster.connectorNode }}
+      nodeName: {{ include "selvedge.authorityNode" . | quote }}
       hostNetwork: true
       restartPolicy: OnFailure
       serviceAccountName: clean-nodes
@@ -40,4 +40,4 @@ spec:
         imagePullPolicy: IfNotPresent
         command: [selvedge, clean-nodes]
         env: {{ include "selvedge.apiServerEnv" . }}
-        securityContext: { readOnlyRootFilesystem: true, allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
+        securityContext: {{ include "selvedge.restricted" $ }}

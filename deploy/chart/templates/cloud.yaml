@@ -7,12 +7,23 @@
 
 {{- /* Selects the Node by name: a FabEdge connector has the same label and uses the same ports. */}}
 {{- $roles := $pod.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution }}
-{{- $named := dict "matchFields" (list (dict "key" "metadata.name" "operator" "In" "values" (list .Values.cluster.connectorNode))) }}
+{{- $named := dict "matchFields" (list (dict "key" "metadata.name" "operator" "In" "values" (list (include "selvedge.authorityNode" .)))) }}
 {{- $_ = set $roles "nodeSelectorTerms" (prepend (rest $roles.nodeSelectorTerms) $named) }}
 
-{{- $env := append $node.env (dict "name" "SELVEDGE_SETTINGS" "value" (printf
+{{- $settings := printf
   "selvedge.log=%s selvedge.node.reconcile.interval=%s selvedge.node.authority.certificate-lifetime=%dd"
-  (ternary "DEBUG" "INFO" (ge (int .Values.connector.logLevel) 4)) .Values.connector.syncPeriod (int .Values.operator.certValidityPeriod))) }}
+  (ternary "DEBUG" "INFO" (ge (int .Values.connector.logLevel) 4)) .Values.connector.syncPeriod (int .Values.operator.certValidityPeriod) }}
+{{- if .Values.monitoring.podMonitor }}{{ $settings = print $settings " selvedge.node.metrics.cloud-pods=on" }}{{ end }}
+{{- $env := $node.env }}
+{{- if .Values.cluster.authorityNode }}
+{{- /* This pod's token has the operator's permissions, so no label may bring it to a connector. */}}
+{{- range $roles.nodeSelectorTerms }}
+{{- $_ = set . "matchExpressions" (append (.matchExpressions | default list) (dict "key" "node-role.kubernetes.io/connector" "operator" "DoesNotExist")) }}
+{{- end }}
+{{- $env = append $env (dict "name" "SELVEDGE_HOST_IP" "valueFrom" (dict "fieldRef" (dict "fieldPath" "status.hostIP"))) }}
+{{- $settings = print $settings " selvedge.node.authority.tokens.private-address=$(SELVEDGE_HOST_IP)" }}
+{{- end }}
+{{- $env = append $env (dict "name" "SELVEDGE_SETTINGS" "value" $settings) }}
 {{- $env = concat $env (include "selvedge.apiServerEnv" . | fromYamlArray) }}
 {{- $_ = set $node "env" $env }}
 
@@ -21,7 +32,7 @@
 {{- $_ = set $set.metadata "annotations" (dict "selvedge.io/agents" (include "selvedge.edgeImage" .)) }}
 {{ toYaml $set }}
 ---
-# Prevents a drain or the descheduler from evicting the only connector.
+# Prevents a drain or the descheduler from evicting the only authority.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata: { name: cloud, namespace: selvedge }

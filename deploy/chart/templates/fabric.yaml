@@ -9,8 +9,11 @@ apiVersion: selvedge.io/v1alpha1
 kind: Fabric
 metadata:
   name: {{ quote $cluster.name }}
-  {{- if eq ($cluster.role | default "host") "member" }}
-  annotations: { selvedge.io/cluster-token-secret: cluster-token }
+  {{- $annotations := dict }}
+  {{- if eq ($cluster.role | default "host") "member" }}{{ $_ := set $annotations "selvedge.io/cluster-token-secret" "cluster-token" }}{{ end }}
+  {{- with $cluster.authorityNode }}{{ $_ := set $annotations "selvedge.io/authority-node" . }}{{ end }}
+  {{- with $annotations }}
+  annotations: {{- toYaml . | nindent 4 }}
   {{- end }}
 spec:
   clusterCIDRs: {{ toJson $cidrs }}
@@ -43,7 +46,12 @@ spec:
     image: {{ include "selvedge.edgeImage" . | quote }}
     strongswanImage: {{ include "selvedge.strongswanImage" . | quote }}
     edges: {{ .Values.agent.placement }}
-    resources: {{ dict "edge" .Values.agent.resources "cloudAgent" .Values.cloudAgent.resources | toJson }}
+    {{- $resources := dict "edge" .Values.agent.resources "cloudAgent" .Values.cloudAgent.resources }}
+    {{- if $cluster.authorityNode }}{{ $_ := set $resources "connector" .Values.connector.resources }}{{ end }}
+    resources: {{ toJson $resources }}
+    {{- if .Values.monitoring.podMonitor }}
+    metrics: true
+    {{- end }}
     {{- with .Values.image.pullSecrets }}
     imagePullSecrets: {{ toJson . }}
     {{- end }}

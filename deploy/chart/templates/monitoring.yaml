@@ -1,7 +1,7 @@
 {{- if .Values.monitoring.rules }}
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
-metadata: { name: selvedge, namespace: selvedge }
+metadata: { name: selvedge, namespace: selvedge, labels: {{ .Values.monitoring.labels | default dict | toJson }} }
 spec: {{- .Files.Get "monitoring/alerts.yaml" | fromYaml | toYaml | nindent 2 }}
 {{- end }}
 {{- if .Values.monitoring.dashboard }}
@@ -10,4 +10,25 @@ apiVersion: v1
 kind: ConfigMap
 metadata: { name: dashboard, namespace: selvedge, labels: { grafana_dashboard: "1" } }
 data: {{- (.Files.Glob "monitoring/dashboard.json").AsConfig | nindent 2 }}
+{{- end }}
+{{- if .Values.monitoring.podMonitor }}
+---
+# A pod's own IP address is that of its host, which can be public or behind NAT. Prometheus therefore
+# scrapes the address in the pod network that the operator records on each Node.
+apiVersion: monitoring.coreos.com/v1
+kind: PodMonitor
+metadata: { name: selvedge, namespace: selvedge, labels: {{ .Values.monitoring.labels | default dict | toJson }} }
+spec:
+  selector: { matchLabels: { app.kubernetes.io/name: selvedge } }
+  attachMetadata: { node: true }
+  podMetricsEndpoints:
+  - port: ike # selects one target for each pod; the address is replaced below
+    path: /metrics
+    followRedirects: false # the response of an edge is not trusted
+    relabelings:
+    - { action: keep, sourceLabels: [__meta_kubernetes_node_annotation_selvedge_io_metrics_address], regex: .+ }
+    - { action: replace, sourceLabels: [__meta_kubernetes_node_annotation_selvedge_io_metrics_address], targetLabel: __address__, replacement: "${1}:7950" }
+    - { action: replace, sourceLabels: [__meta_kubernetes_pod_node_name], targetLabel: instance }
+    - { action: replace, targetLabel: job, replacement: selvedge }
+    - { action: labeldrop, regex: pod } # a node's series continue when its pod is replaced
 {{- end }}

@@ -1,5 +1,6 @@
-# Tests the images before an upgrade. No other node runs the connector's image, and a connector
-# that fails to start cannot roll itself back.
+# Tests the images before an upgrade. No other node runs the authority's image, and an operator
+# that fails to start cannot roll itself back. Also stops an upgrade that would move the authority to
+# or from a connector.
 apiVersion: v1
 kind: Pod
 metadata:
@@ -7,7 +8,7 @@ metadata:
   namespace: selvedge
   annotations: { helm.sh/hook: pre-upgrade, helm.sh/hook-delete-policy: "before-hook-creation,hook-succeeded" }
 spec:
-  nodeName: {{ quote .Values.cluster.connectorNode }}
+  nodeName: {{ include "selvedge.authorityNode" . | quote }}
   hostNetwork: true
   restartPolicy: Never
   activeDeadlineSeconds: 280
@@ -22,5 +23,21 @@ spec:
     image: {{ first $try | quote }}
     imagePullPolicy: IfNotPresent
     command: [sh, -c, {{ last $try | quote }}]
-    securityContext: { readOnlyRootFilesystem: true, allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
+    securityContext: {{ include "selvedge.restricted" $ }}
   {{- end }}
+  - name: layout
+    image: {{ include "selvedge.cloudImage" . | quote }}
+    imagePullPolicy: IfNotPresent
+    command: [sh, -c, '[ "${INSTALLED-}" = "$DESIRED" ] || { echo "an upgrade cannot set or clear cluster.authorityNode; see docs/how-to/install-for-production.md" >&2; exit 1; }']
+    env:
+    - { name: DESIRED, value: {{ if .Values.cluster.authorityNode }}separate{{ else }}""{{ end }} }
+    - { name: INSTALLED, valueFrom: { configMapKeyRef: { name: layout, key: authority, optional: true } } }
+    terminationMessagePolicy: FallbackToLogsOnError
+    securityContext: {{ include "selvedge.restricted" . }}
+{{- if .Values.cluster.authorityNode }}
+---
+apiVersion: v1
+kind: ConfigMap
+metadata: { name: layout, namespace: selvedge }
+data: { authority: separate }
+{{- end }}

@@ -11,7 +11,8 @@ The host port prevents the pod from starting on a node where the agent still run
 {{- $leave := merge (dict "name" "leave" "image" $image "command" (list "/usr/lib/selvedge/bin/leave")) (omit $node "ports" "readinessProbe" "env" "resources") }}
 {{- $done := dict "name" "done" "image" $image "imagePullPolicy" "IfNotPresent" "ports" $node.ports
   "command" (list "bash" "-c" "trap exit TERM; sleep infinity & wait")
-  "securityContext" (dict "readOnlyRootFilesystem" true "allowPrivilegeEscalation" false "capabilities" (dict "drop" (list "ALL"))) }}
+  "securityContext" (include "selvedge.restricted" . | fromYaml) }}
+{{- range $leave.volumeMounts }}{{ $_ := unset . "readOnly" }}{{ end }}
 {{- $installed := dict "configMapKeyRef" (dict "name" "installed" "key" "release" "optional" true) }}
 {{- $_ := set $leave "env" (list (dict "name" "SELVEDGE_INSTALLED" "valueFrom" $installed) (dict "name" "SELVEDGE_PURGE" "value" (ternary "yes" "" .Values.uninstall.authority))) }}
 {{- $_ = unset $pod "affinity" }}
@@ -55,4 +56,5 @@ spec:
     metadata: { labels: {{ toJson $labels }} }
     spec:
       nodeSelector: { selvedge.io/nowhere: "" }
-      containers: [{ name: none, image: {{ quote $image }} }]
+      automountServiceAccountToken: false
+      containers: [{ name: none, image: {{ quote $image }}, securityContext: {{ include "selvedge.restricted" . }} }]

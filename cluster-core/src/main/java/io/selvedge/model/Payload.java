@@ -284,6 +284,14 @@ public sealed interface Payload
             return isEdge() && roles.contains(Role.RELAY);
         }
 
+        /**
+         * Returns the address at which remote pods reach the node's host: the gateway of its first
+         * pod CIDR. Returns null if the node has no pod CIDR.
+         */
+        public @Nullable IpAddress podGateway() {
+            return podCidrs.isEmpty() ? null : podCidrs.first().gateway();
+        }
+
         public boolean isConnector() {
             return roles.contains(Role.CONNECTOR);
         }

@@ -7,6 +7,7 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.Inet4Address;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.net.SocketException;
@@ -25,12 +26,13 @@ import java.time.Duration;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves one-line requests on a Unix socket that only its owner can open, or on a loopback TCP
+ * Serves one-line requests on a Unix socket that only its owner can open, or on a TCP
  * port. The server reads one line, writes the response and closes the connection. For an HTTP
  * request, it uses only the request line.
  *
@@ -51,11 +53,17 @@ public final class LineServer implements AutoCloseable {
     private final ServerSocketChannel server;
     private final @Nullable Path path;
     private final Duration timeout;
+    private final Predicate<InetAddress> clients;
     private final Handler handler;
     private final Semaphore permits = new Semaphore(CLIENTS_MAX);
 
     private LineServer(
-            ServerSocketChannel server, @Nullable Path path, Duration timeout, Handler handler) {
+            ServerSocketChannel server,
+            @Nullable Path path,
+            Duration timeout,
+            Predicate<InetAddress> clients,
+            Handler handler) {
+        this.clients = clients;
         this.server = server;
         this.path = path;
         this.timeout = timeout;
@@ -108,18 +116,32 @@ public final class LineServer implements AutoCloseable {
 
     /** Starts a server on a TCP port of 127.0.0.1, which all users of the host can access. */
     public static LineServer open(int port, Handler handler) throws IOException {
-        var channel = ServerSocketChannel.open(StandardProtocolFamily.INET);
+        return open(Inet4Address.ofLiteral("127.0.0.1"), port, _ -> true, handler);
+    }
+
+    /**
+     * Starts a server on a TCP port of one local address. Clients that the predicate rejects are
+     * disconnected immediately.
+     */
+    public static LineServer open(
+            InetAddress address, int port, Predicate<InetAddress> clients, Handler handler)
+            throws IOException {
+        var channel =
+                ServerSocketChannel.open(
+                        address instanceof Inet4Address
+                                ? StandardProtocolFamily.INET
+                                : StandardProtocolFamily.INET6);
         try {
-            channel.bind(new InetSocketAddress(Inet4Address.ofLiteral("127.0.0.1"), port));
+            channel.bind(new InetSocketAddress(address, port));
         } catch (IOException failure) {
             channel.close();
             throw new IOException(
-                    ("cannot listen on 127.0.0.1:%d (%s); choose a free port, or"
+                    ("cannot listen on %s:%d (%s); choose a free port, or"
                                     + " stop the process that uses it (see 'ss -ltnp')")
-                            .formatted(port, failure.getMessage()),
+                            .formatted(address.getHostAddress(), port, failure.getMessage()),
                     failure);
         }
-        return serve(channel, null, CLIENT_TIMEOUT, handler);
+        return new LineServer(channel, null, CLIENT_TIMEOUT, clients, handler).start();
     }
 
     /**
@@ -127,10 +149,13 @@ public final class LineServer implements AutoCloseable {
      */
     static LineServer serve(
             ServerSocketChannel channel, @Nullable Path path, Duration timeout, Handler handler) {
-        var server = new LineServer(channel, path, timeout, handler);
+        return new LineServer(channel, path, timeout, _ -> true, handler).start();
+    }
+
+    private LineServer start() {
         var name = path == null ? "port" : path.getFileName();
-        Thread.ofPlatform().daemon().name("lines " + name).start(server::serve);
-        return server;
+        Thread.ofPlatform().daemon().name("lines " + name).start(this::serve);
+        return this;
     }
 
     /**
@@ -180,6 +205,10 @@ public final class LineServer implements AutoCloseable {
     }
 
     private void handle(TimeoutConnection client) throws IOException {
+        if (client.channel().getRemoteAddress() instanceof InetSocketAddress from
+                && !clients.test(from.getAddress())) {
+            return;
+        }
         var bytes = client.withTimeout(() -> line(client.channel()));
         if (bytes.length > LINE_MAX) {
             reject(

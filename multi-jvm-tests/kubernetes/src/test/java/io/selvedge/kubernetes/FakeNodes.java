@@ -157,7 +157,8 @@ final class FakeNodes implements Operator.Host {
                         .filter(edge -> !joined.contains(edge))
                         .collect(Collectors.toMap(edge -> edge, edge -> "for " + edge)),
                 "id",
-                List.of("stolen"));
+                List.of("stolen"),
+                null);
     }
 
     @Override

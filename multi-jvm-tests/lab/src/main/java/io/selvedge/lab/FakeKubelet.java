@@ -44,9 +44,11 @@ final class FakeKubelet {
             String audience,
             String invitation,
             List<String> arguments,
-            String ready) {
+            String ready,
+            List<String> settings,
+            String endpointKey) {
         static final String JSONPATH =
-                "{.metadata.name}|{.metadata.deletionTimestamp}|{.spec..audience}|{.spec..secretKeyRef.name}|{.spec.containers[0].args[*]}|{.status.conditions[?(@.type=='Ready')].status}{'\\n'}";
+                "{.metadata.name}|{.metadata.deletionTimestamp}|{.spec..audience}|{.spec..secretKeyRef.name}|{.spec.containers[0].args[*]}|{.status.conditions[?(@.type=='Ready')].status}|{.spec..env[?(@.name=='SELVEDGE_SETTINGS')].value}|{.spec..configMapKeyRef.key}{'\\n'}";
 
         static Pod of(String line) {
             var field = line.split("\\|", -1);
@@ -56,7 +58,9 @@ final class FakeKubelet {
                     field[2],
                     field[3],
                     List.of(field[4].split(" ", -1)),
-                    field[5]);
+                    field[5],
+                    Stream.of(field[6].split(" ", -1)).filter(each -> !each.isEmpty()).toList(),
+                    field[7]);
         }
     }
 
@@ -207,9 +211,12 @@ final class FakeKubelet {
             }
             Files.write(
                     paths.options(node),
-                    pod.arguments().stream()
-                            .filter(each -> each.startsWith(node + ":"))
-                            .map(each -> "-D" + each.substring(node.length() + 1))
+                    Stream.concat(
+                                    pod.settings().stream(),
+                                    pod.arguments().stream()
+                                            .filter(each -> each.startsWith(node + ":"))
+                                            .map(each -> each.substring(node.length() + 1)))
+                            .map(each -> "-D" + each)
                             .toList());
             lab.process(node).start();
             runningPod = pod.name();
@@ -256,7 +263,8 @@ final class FakeKubelet {
                                             pod.name(),
                                             "--template={{.metadata.uid}}")));
             join.add("--token-file=" + token);
-            joinInput = runKubectl("get", "configmap", "entrance", "--template={{.data.entrance}}");
+            var template = "--template={{.data.%s}}".formatted(pod.endpointKey());
+            joinInput = runKubectl("get", "configmap", "entrance", template);
         } else {
             joinInput =
                     runKubectl(

@@ -74,7 +74,7 @@ record CloudNodeOperatorAdapter(
         var audience = TokenSettings.audience(own.subject().cluster());
         var hosts = InvitationIssuer.hosts(own.grant().name(), Objects.requireNonNull(intent()));
         if (tokens == null || hosts.isEmpty()) {
-            return new JoinConfig(own.root().hex(), "", audience, Map.of(), "", List.of());
+            return new JoinConfig(own.root().hex(), "", audience, Map.of(), "", List.of(), null);
         }
         int port = tokens.port();
         var issuer =
@@ -91,7 +91,22 @@ record CloudNodeOperatorAdapter(
                 audience,
                 invitations,
                 tokens.authority().id(),
-                tokens.authority().deniedNodes());
+                tokens.authority().deniedNodes(),
+                privateEndpoint(issuer, tokens));
+    }
+
+    private static JoinConfig.@Nullable PrivateEndpoint privateEndpoint(
+            InvitationIssuer issuer, TokenSettings tokens) throws IOException {
+        var address = tokens.privateAddress();
+        if (address == null) {
+            return null;
+        }
+        var direct =
+                new InvitationIssuer(
+                        issuer.enrollment(),
+                        List.of(InvitationIssuer.host(address) + ":" + tokens.port()),
+                        issuer.serverKey());
+        return new JoinConfig.PrivateEndpoint(address.toString(), direct.endpoint().text());
     }
 
     @Override

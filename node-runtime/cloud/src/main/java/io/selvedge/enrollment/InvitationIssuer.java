@@ -9,6 +9,7 @@ import io.selvedge.model.Bytes;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.Intent;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.Role;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
@@ -32,6 +33,7 @@ import javax.crypto.spec.SecretKeySpec;
 public record InvitationIssuer(
         NodeEnrollment enrollment, List<String> joinAddresses, IkeKey serverKey) {
     private static final int SECRET_BYTES = 16;
+    private static final int MAX_RELAY_ADDRESSES = 8;
 
     /**
      * The maximum validity of an invitation. It is limited because anyone who obtains a valid
@@ -165,8 +167,23 @@ public record InvitationIssuer(
                 authority.caFingerprint());
     }
 
-    /** Returns the public addresses of a node according to the manifests. */
+    /**
+     * Returns the public addresses at which hosts reach the join port of an authority node. If no
+     * connector runs the authority, these are the connectors' addresses, because the connectors
+     * forward the port.
+     */
     public static List<String> hosts(String node, Intent intent) {
+        var connectors = intent.fabric().connectors();
+        if (!connectors.isEmpty()
+                && connectors.keySet().stream()
+                        .map(intent.nodes()::get)
+                        .allMatch(each -> each != null && each.roles().contains(Role.AGENT))) {
+            return connectors.values().stream()
+                    .flatMap(List::stream)
+                    .limit(MAX_RELAY_ADDRESSES)
+                    .map(InvitationIssuer::host)
+                    .toList();
+        }
         var declared = intent.nodes().get(node);
         return intent
                 .fabric()

@@ -69,11 +69,31 @@ public final class JoinRegistrar {
      */
     JoinResponse admit(JoinRequest request, BoundServiceAccountToken token) throws IOException {
         var keys = keys(request);
+        rejectReplacementOfConnector(request);
         var previousKey = consumeToken(request, token);
         if (previousKey != null) {
             enrollment.awaitRevoked(request.node(), previousKey);
         }
         return grant(request, keys);
+    }
+
+    /**
+     * Rejects a token that would replace the keys of a connector. Edges learn a connector's new key
+     * only through a tunnel, so the replacement would disconnect those that have no other
+     * connector.
+     */
+    private void rejectReplacementOfConnector(JoinRequest request) throws IOException {
+        var registrations = new RegistrationStore(enrollment.authority().registrations());
+        var current = registrations.of(request.node()).validKeys();
+        if (current != null
+                && !current.recordKey().equals(request.recordKey())
+                && enrollment.effectiveIntent().fabric().connectors().containsKey(request.node())) {
+            throw new JoinRejectedException(
+                    ("connector %s has already joined with other keys; restore /etc/selvedge on"
+                                    + " its host, or run 'selvedge revoke %1$s' and 'selvedge"
+                                    + " invite --tokens %1$s'")
+                            .formatted(request.node()));
+        }
     }
 
     /**

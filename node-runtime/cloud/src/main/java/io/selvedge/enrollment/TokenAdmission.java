@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.enrollment;
 
+import io.selvedge.intent.IntentAssembler;
 import io.selvedge.intent.manifest.NodeManifestParser;
 import io.selvedge.join.JoinRejectedException;
 import io.selvedge.join.JoinRequest;
@@ -9,13 +10,14 @@ import io.selvedge.model.Intent;
 import io.selvedge.model.Role;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Decides whether a host may join with a Kubernetes service account token. The token must be bound
  * to the Node that the host joins as. That Node must still exist with the same UID, be part of the
- * desired state, and be an edge or a cloud agent.
+ * desired state, and not run the authority.
  *
  * @param intentSupplier supplies the desired state in effect, or null if there is none yet
  */
@@ -57,6 +59,13 @@ public record TokenAdmission(
                             .formatted(token.node()));
         }
 
+        if (node.roles().containsAll(List.of(Role.CLOUD, Role.CONNECTOR))) {
+            throw new JoinRejectedException(
+                    ("%s is a connector that runs the authority, and cloud nodes can join only by"
+                                    + " invitation; run 'selvedge invite %1$s', or label it %s=agent"
+                                    + " if it must not run the authority")
+                            .formatted(node.name(), IntentAssembler.CONNECTOR_LABEL));
+        }
         if (node.roles().contains(Role.CLOUD)) {
             throw new JoinRejectedException(
                     ("%s is not an edge, and cloud nodes can join only by"

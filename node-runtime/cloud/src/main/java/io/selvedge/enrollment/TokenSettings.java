@@ -4,6 +4,7 @@ package io.selvedge.enrollment;
 
 import io.selvedge.authority.files.AuthorityDirectories;
 import io.selvedge.kube.client.KubeApiConnectionConfig;
+import io.selvedge.model.IpAddress;
 import io.selvedge.node.settings.NodeSettings;
 import org.jspecify.annotations.Nullable;
 
@@ -12,12 +13,14 @@ import org.jspecify.annotations.Nullable;
  * {@code reference.conf}.
  *
  * @param serviceAccount the service account whose tokens are accepted, as {@code namespace:name}
+ * @param privateAddress the address at which connectors join; null unless the operator runs them
  */
 public record TokenSettings(
         AuthorityDirectory authority,
         KubeApiConnectionConfig access,
         int port,
-        String serviceAccount) {
+        String serviceAccount,
+        @Nullable IpAddress privateAddress) {
     /**
      * Reads the settings. Returns null if token enrollment is disabled.
      *
@@ -42,11 +45,13 @@ public record TokenSettings(
                                     + " use the format \"namespace:name\"")
                             .formatted(account));
         }
+        var privateAddress = NodeSettings.ipAddress(config, "authority.tokens.private-address");
         return new TokenSettings(
                 AuthorityDirectory.of(directories),
                 directories.cluster().access(),
                 NodeSettings.port(config, "authority.tokens.port"),
-                account);
+                account,
+                privateAddress == null ? null : IpAddress.of(privateAddress.getAddress()));
     }
 
     /**

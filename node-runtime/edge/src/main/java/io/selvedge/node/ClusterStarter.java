@@ -18,6 +18,7 @@ import io.selvedge.model.Role;
 import io.selvedge.model.Subject;
 import io.selvedge.node.cluster.AgentReachability;
 import io.selvedge.node.cluster.ClusterJoinGate;
+import io.selvedge.node.cluster.QueryReplies;
 import io.selvedge.node.core.NodeInput;
 import io.selvedge.node.diagnostics.ChangeLog;
 import io.selvedge.node.diagnostics.DiagnosticsService;
@@ -79,6 +80,7 @@ final class ClusterStarter implements AutoCloseable {
     private final BooleanSupplier overloaded;
     private final ClusterJoinGate joinGate;
     private final ChangeLog changes = new ChangeLog(System::nanoTime);
+    private final QueryReplies replies = new QueryReplies();
     private final DiagnosticsService diagnostics;
     private final NodeCertificateManager certificate;
     private volatile @Nullable AkkaClusterManager clusterManager;
@@ -329,6 +331,15 @@ final class ClusterStarter implements AutoCloseable {
     private Map<String, Instant> lastSeen() {
         var now = Instant.now();
         var lastSeen = statusRegistry.tunnels().lastProbeSuccess(now, MonotonicClock.nowMillis());
+        var view = latest;
+        if (view != null && !identity.grant().isConnector()) {
+            for (var grant : view.grants().values()) {
+                var replied = replies.lastSeen(grant.payload().fabricAddress(), now);
+                if (replied != null) {
+                    lastSeen.putIfAbsent(grant.payload().name(), replied);
+                }
+            }
+        }
         lastSeen.put(identity.grant().name(), now);
         return lastSeen;
     }
@@ -352,7 +363,7 @@ final class ClusterStarter implements AutoCloseable {
                     AkkaClusterManager.start(
                             ClusterSettings.of(identity.grant(), settings.clusterPort(), stores),
                             ClusterTimings.defaults(),
-                            new AgentReachability(statusRegistry),
+                            new AgentReachability(statusRegistry, replies),
                             component);
             clusterManager = started;
             statusRegistry.registerQueue(
@@ -378,7 +389,14 @@ final class ClusterStarter implements AutoCloseable {
                 ? CompletableFuture.failedStage(
                         new IllegalStateException(
                                 "the local node has not started its Akka cluster member yet"))
-                : running.query(node, query, timeout);
+                : running.query(node, query, timeout)
+                        .whenComplete((_, failure) -> recordReply(node, failure == null));
+    }
+
+    private void recordReply(IpAddress node, boolean replied) {
+        if (identity.grant().hasAuthority() && !identity.grant().isConnector()) {
+            replies.record(node, replied, Instant.now());
+        }
     }
 
     private Optional<String> absenceReason(String name) {

@@ -43,6 +43,7 @@ import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.uplinks.UplinkController;
 import io.selvedge.plan.IncrementalPlanner;
 import io.selvedge.socket.LineServer;
+import io.selvedge.socket.TcpRelay;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -56,6 +57,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A running node: the node agent's actors, the drivers and the status socket.
@@ -86,6 +88,7 @@ public final class Node implements LivenessCheck, AutoCloseable {
     private final FileWatch files;
     private final StatusRegistry statusRegistry;
     private final DnsController dns;
+    private final @Nullable TcpRelay joinRelay;
 
     private Node(
             DirectoryLock lock,
@@ -96,7 +99,9 @@ public final class Node implements LivenessCheck, AutoCloseable {
             KernelMonitor kernel,
             FileWatch files,
             StatusRegistry statusRegistry,
-            DnsController dns) {
+            DnsController dns,
+            @Nullable TcpRelay joinRelay) {
+        this.joinRelay = joinRelay;
         this.dns = dns;
         this.lock = lock;
         this.agent = agent;
@@ -236,12 +241,39 @@ public final class Node implements LivenessCheck, AutoCloseable {
                         () -> hung(statusRegistry),
                         () -> nodeStatus.metrics(probes, settings.enrollment()));
         http.listen(settings.metricsPort());
+        if (settings.all().getBoolean("metrics.cloud-pods")) {
+            http.listenForCloudPods(settings.metricsPort());
+        }
         var status =
                 LineServer.open(
                         settings.socket(),
                         LineServer.Handler.of(line -> answer(line, nodeStatus, http, cluster)));
         var files = watchFiles(settings, agent);
-        return new Node(lock, agent, status, http, cluster, kernel, files, statusRegistry, dns);
+        var joinRelay = relayJoins(settings, statusRegistry);
+        return new Node(
+                lock, agent, status, http, cluster, kernel, files, statusRegistry, dns, joinRelay);
+    }
+
+    /** Starts forwarding the join port to the authority, if the settings require it. */
+    private static @Nullable TcpRelay relayJoins(
+            NodeSettings settings, StatusRegistry statusRegistry) {
+        var authority = settings.joinRelay();
+        if (authority == null) {
+            return null;
+        }
+        try {
+            return TcpRelay.open(authority.getPort(), authority);
+        } catch (IOException failed) {
+            statusRegistry
+                    .faults()
+                    .raise(
+                            "join-relay",
+                            ("nodes cannot join through this connector, because it cannot listen"
+                                            + " on TCP port %d (%s); stop the process that uses"
+                                            + " the port, and restart the node agent")
+                                    .formatted(authority.getPort(), failed.getMessage()));
+            return null;
+        }
     }
 
     /**
@@ -349,6 +381,9 @@ public final class Node implements LivenessCheck, AutoCloseable {
     public void close() throws IOException {
         status.close();
         http.close();
+        if (joinRelay != null) {
+            joinRelay.close();
+        }
         kernel.close();
         files.close();
         dns.close();

@@ -129,6 +129,10 @@ public record AgentPod(
         return new KubeWriteRequest.Delete(ManagedResourceKind.POD, name, uid);
     }
 
+    boolean isConnectorOrCloudPod() {
+        return isCloudPod() || component.equals(PodTemplates.CONNECTOR);
+    }
+
     boolean isCloudPod() {
         return component.equals(PodTemplates.CLOUD);
     }

@@ -106,21 +106,23 @@ public final class AgentRollingUpdate {
 
     /**
      * Selects the next pod to replace. The operator's own pod is never the first to try a new
-     * image, because no operator would be left to roll back a broken image.
+     * image, because no operator would be left to roll back a broken image. Neither is a
+     * connector, on which all edges depend.
      */
     private Step next(List<AgentPod> outdated) {
         outdated.sort(
                 Comparator.comparing(this::hasDesiredTemplate)
                         .thenComparing(AgentPod::isCloudPod)
+                        .thenComparing(AgentPod::isConnectorOrCloudPod)
                         .thenComparing(AgentPod::node));
         boolean isImageTested =
-                pods.stream().allMatch(AgentPod::isCloudPod)
+                pods.stream().allMatch(AgentPod::isConnectorOrCloudPod)
                         || pods.stream()
                                 .anyMatch(pod ->
                                         pod.phase() == Phase.RUNNING && hasDesiredTemplate(pod));
         var next =
                 outdated.stream()
-                        .filter(pod -> isImageTested || !pod.isCloudPod())
+                        .filter(pod -> isImageTested || !pod.isConnectorOrCloudPod())
                         .filter(this::canRestart)
                         .findFirst();
         if (next.isPresent()) {

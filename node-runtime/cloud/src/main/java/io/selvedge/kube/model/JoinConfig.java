@@ -4,6 +4,7 @@ package io.selvedge.kube.model;
 
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The information that agents need to join the fabric.
@@ -15,6 +16,8 @@ import java.util.Map;
  * @param invitations the invitations for nodes that have neither a token nor keys, by node name
  * @param authorityId identifies the state of the authority; empty if the authority has no ID
  * @param revoked the names of the nodes that were revoked and may not join automatically
+ * @param forConnectors the endpoint at which connectors join; null if the operator runs no
+ *     connectors
  */
 public record JoinConfig(
         String root,
@@ -22,7 +25,16 @@ public record JoinConfig(
         String audience,
         Map<String, String> invitations,
         String authorityId,
-        List<String> revoked) {
+        List<String> revoked,
+        @Nullable PrivateEndpoint forConnectors) {
+
+    /**
+     * The join port of an authority node that only the connectors can reach.
+     *
+     * @param address the IP address to which connectors forward the join port
+     * @param joinEndpoint the join endpoint at that address
+     */
+    public record PrivateEndpoint(String address, String joinEndpoint) {}
     /**
      * The name of the ConfigMap that lists the revoked nodes. It has no owner, so it outlives an
      * uninstall, and a new authority reads it.

@@ -50,6 +50,11 @@ public record OperatorInputs(
             return spec.path("edges").asText().equals("Pods");
         }
 
+        /** Returns whether the pods serve their metrics to pods in the cloud. */
+        public boolean servesMetrics() {
+            return spec.path("metrics").asBoolean();
+        }
+
         /** Returns the agent arguments that apply to all edges. */
         SortedMap<String, String> arguments() {
             var arguments = new TreeMap<String, String>();
@@ -70,6 +75,8 @@ public record OperatorInputs(
      * @param allocatedCidrs the pod CIDRs that were allocated to the node from a pool and are not
      *     yet recorded on the Node
      * @param problem the message of {@link AgentPlacement#problem}; empty if there is no problem
+     * @param newMetricsAddress the value to write to the annotation {@link #METRICS_ADDRESS}; null
+     *     if the annotation is up to date
      */
     public record NodeFacts(
             String name,
@@ -78,7 +85,11 @@ public record OperatorInputs(
             boolean kubeletReachable,
             SortedMap<String, String> arguments,
             List<Cidr> allocatedCidrs,
-            String problem) {}
+            String problem,
+            @Nullable String newMetricsAddress) {
+        /** The Node annotation from which the chart's PodMonitor reads the address to scrape. */
+        public static final String METRICS_ADDRESS = "selvedge.io/metrics-address";
+    }
 
     Cni cni() {
         return cniOf(fabric);

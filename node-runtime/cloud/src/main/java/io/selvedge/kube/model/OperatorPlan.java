@@ -40,6 +40,14 @@ public record OperatorPlan(List<KubeWriteRequest> writes, boolean requeue) {
             Function<String, AgentRollingUpdate.NodeHealth> health) {
         var writes = new ArrayList<KubeWriteRequest>();
         for (var node : facts.nodes().values()) {
+            if (node.newMetricsAddress() != null) {
+                writes.add(
+                        new KubeWriteRequest.AnnotateNode(
+                                node.name(),
+                                node.uid(),
+                                OperatorInputs.NodeFacts.METRICS_ADDRESS,
+                                node.newMetricsAddress()));
+            }
             if (!node.allocatedCidrs().isEmpty()) {
                 writes.add(
                         new KubeWriteRequest.AnnotateNode(

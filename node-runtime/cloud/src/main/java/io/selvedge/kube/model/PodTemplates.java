@@ -13,6 +13,7 @@ import java.io.UncheckedIOException;
 import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import org.snakeyaml.engine.v2.api.Load;
 import org.snakeyaml.engine.v2.api.LoadSettings;
 
@@ -24,6 +25,7 @@ final class PodTemplates {
 
     static final String CLOUD = "cloud";
     static final String CLOUD_AGENT = "cloud-agent";
+    static final String CONNECTOR = "connector";
     static final String EDGE = "edge";
 
     static final String COMPONENT = "app.kubernetes.io/component";
@@ -34,17 +36,21 @@ final class PodTemplates {
     /** The name of the ConfigMap that stores the join endpoint, and also the key within it. */
     static final String JOIN_ENDPOINT = "entrance";
 
+    /** The key of the join endpoint for connectors, in the ConfigMap {@value #JOIN_ENDPOINT}. */
+    static final String PRIVATE_ENDPOINT = "private";
+
     static final String INVITATION = "invitation";
 
     private static final String CONTAINER = "/spec/containers/0";
+    private static final String SETTINGS = "SELVEDGE_SETTINGS";
     private static final int NODE_NAME_MAX = 40;
     private static final ObjectNode BASE_DAEMON_SET = loadBase();
 
     private PodTemplates() {}
 
     /**
-     * Returns the pod template for edges or cloud agents that join with a projected service account
-     * token.
+     * Returns the pod template for edges, cloud agents or connectors that join with a projected
+     * service account token.
      */
     static ObjectNode withToken(String component, Workloads workloads, JoinConfig joinConfig) {
         var pod = withRootKey(joinConfig, agent(component, workloads));
@@ -58,6 +64,14 @@ final class PodTemplates {
             roles.addObject()
                     .put("key", NodeManifestParser.MIGRATION)
                     .put("operator", "DoesNotExist");
+        } else if (component.equals(CONNECTOR)) {
+            roles.addObject()
+                    .put("key", IntentAssembler.CONNECTOR_LABEL)
+                    .put("operator", "In")
+                    .putArray("values")
+                    .add(NodeManifestParser.AS_AGENT);
+            var authority = Objects.requireNonNull(joinConfig.forConnectors());
+            addSetting(pod, "selvedge.node.join-relay=" + authority.address());
         } else {
             roles.addObject().put("key", NodeManifestParser.CLOUD_AGENT).put("operator", "Exists");
             List.of(
@@ -67,7 +81,8 @@ final class PodTemplates {
                     .forEach(role ->
                             roles.addObject().put("key", role).put("operator", "DoesNotExist"));
         }
-        addEnvFrom(pod, "configMapKeyRef", JOIN_ENDPOINT, JOIN_ENDPOINT);
+        addEnvFrom(pod, "configMapKeyRef", JOIN_ENDPOINT, JOIN_ENDPOINT)
+                .put("key", component.equals(CONNECTOR) ? PRIVATE_ENDPOINT : JOIN_ENDPOINT);
         pod.withArray(CONTAINER + "/volumeMounts")
                 .addObject()
                 .put("name", "token")
@@ -155,8 +170,22 @@ final class PodTemplates {
         return pod;
     }
 
-    private static void addEnvFrom(ObjectNode pod, String source, String name, String key) {
-        pod.withArray(CONTAINER + "/env")
+    /** Appends a node setting, as {@code NAME=VALUE}, to the pod's {@code SELVEDGE_SETTINGS}. */
+    private static void addSetting(ObjectNode pod, String setting) {
+        var env = pod.withArray(CONTAINER + "/env");
+        for (var variable : env) {
+            if (variable.path("name").asText().equals(SETTINGS)) {
+                ((ObjectNode) variable)
+                        .put("value", variable.path("value").asText() + " " + setting);
+                return;
+            }
+        }
+        env.addObject().put("name", SETTINGS).put("value", setting);
+    }
+
+    /** Adds a variable that is read from a Secret or ConfigMap, and returns the reference. */
+    private static ObjectNode addEnvFrom(ObjectNode pod, String source, String name, String key) {
+        return pod.withArray(CONTAINER + "/env")
                 .addObject()
                 .put("name", "SELVEDGE_" + key.toUpperCase(Locale.ROOT))
                 .withObject("/valueFrom/" + source)
@@ -199,17 +228,16 @@ final class PodTemplates {
                 workloads
                         .spec()
                         .path("resources")
-                        .path(component.equals(EDGE) ? "edge" : "cloudAgent");
+                        .path(component.equals(CLOUD_AGENT) ? "cloudAgent" : component);
         if (!resources.isEmpty()) {
             container.set(ObjectDiff.RESOURCES, resources);
         }
-        var settings = AgentAnnotationTranslator.settings(workloads.arguments());
-        if (component.equals(EDGE) && !settings.isEmpty()) {
-            container
-                    .withArray("env")
-                    .addObject()
-                    .put("name", "SELVEDGE_SETTINGS")
-                    .put("value", String.join(" ", settings));
+        if (component.equals(EDGE)) {
+            AgentAnnotationTranslator.settings(workloads.arguments())
+                    .forEach(setting -> addSetting(pod, setting));
+        }
+        if (workloads.servesMetrics()) {
+            addSetting(pod, "selvedge.node.metrics.cloud-pods=on");
         }
         return pod;
     }

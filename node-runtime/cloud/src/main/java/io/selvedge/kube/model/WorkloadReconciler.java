@@ -67,6 +67,9 @@ final class WorkloadReconciler {
         if (facts.cni() != Cni.SELVEDGE) {
             addTemplate(PodTemplates.CLOUD_AGENT);
         }
+        if (joinConfig.forConnectors() != null) {
+            addTemplate(PodTemplates.CONNECTOR);
+        }
         if (!workloads.usesBarePods()) {
             addTemplate(PodTemplates.EDGE);
         }
@@ -206,6 +209,12 @@ final class WorkloadReconciler {
             maps.getLast()
                     .putObject("data")
                     .put(PodTemplates.JOIN_ENDPOINT, joinConfig.joinEndpoint());
+            var forConnectors = joinConfig.forConnectors();
+            if (forConnectors != null) {
+                maps.getLast()
+                        .withObject("/data")
+                        .put(PodTemplates.PRIVATE_ENDPOINT, forConnectors.joinEndpoint());
+            }
         }
         var authoritySecret = live.get(ManagedResourceKind.SECRET, AUTHORITY_SECRET);
         if (!authoritySecret.isMissingNode() && !isOwnAuthority(authoritySecret)) {

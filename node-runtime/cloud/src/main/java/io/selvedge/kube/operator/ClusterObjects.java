@@ -49,6 +49,7 @@ public final class ClusterObjects implements ObjectListener {
             boolean kubeletReachable,
             boolean migrationPending,
             boolean hasSubnets,
+            String metricsAddress,
             AgentPlacement placement,
             SortedMap<String, String> arguments) {}
 
@@ -177,6 +178,7 @@ public final class ClusterObjects implements ObjectListener {
                         grant != null && edge && desired.podCidrs().isEmpty() && !seen.hasSubnets()
                                 ? cidrsInPools(grant, intent)
                                 : List.<Cidr>of();
+                var metrics = metricsAddress(fabric.workloads(), grant);
                 facts.put(
                         name,
                         new NodeFacts(
@@ -186,7 +188,8 @@ public final class ClusterObjects implements ObjectListener {
                                 seen.kubeletReachable(),
                                 seen.arguments(),
                                 allocatedCidrs,
-                                problems.getOrDefault(name, "")));
+                                problems.getOrDefault(name, ""),
+                                metrics.equals(seen.metricsAddress()) ? null : metrics));
             }
         });
         // A member has no Cluster objects, and a Cluster on the host may be empty.
@@ -198,6 +201,19 @@ public final class ClusterObjects implements ObjectListener {
                         .toList());
         admitted.forEach((name, cidrs) -> remote.put(name, List.copyOf(cidrs)));
         return new OperatorInputs(intent.fabric(), fabric.uid(), fabric.workloads(), remote, facts);
+    }
+
+    /**
+     * Returns the host part of the URL at which cloud pods read a node's metrics, or an empty
+     * string if they cannot read them.
+     */
+    private static String metricsAddress(
+            OperatorInputs.@Nullable Workloads workloads, @Nullable NodeGrant grant) {
+        var gateway = grant == null || grant.access().denied() ? null : grant.podGateway();
+        if (workloads == null || !workloads.servesMetrics() || gateway == null) {
+            return "";
+        }
+        return gateway.isV6() ? "[" + gateway + "]" : gateway.toString();
     }
 
     /**
@@ -264,6 +280,7 @@ public final class ClusterObjects implements ObjectListener {
                 kubeletReachable,
                 labels.containsKey(NodeManifestParser.MIGRATION),
                 annotations.containsKey(NodeManifestParser.SUBNETS),
+                annotations.getOrDefault(NodeFacts.METRICS_ADDRESS, ""),
                 AgentPlacement.of(labels.keySet(), String.valueOf(kubeletVersion)),
                 arguments);
     }

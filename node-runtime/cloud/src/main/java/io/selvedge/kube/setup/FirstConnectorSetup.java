@@ -2,6 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.setup;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.authority.UsedHostPrefixes;
@@ -11,7 +13,9 @@ import io.selvedge.disk.SecretDirectory;
 import io.selvedge.enrollment.AuthorityDirectory;
 import io.selvedge.enrollment.NodeEnrollment;
 import io.selvedge.enrollment.OfflineGrantAwaiter;
+import io.selvedge.intent.IntentAssembler;
 import io.selvedge.intent.IntentKind;
+import io.selvedge.intent.manifest.NodeManifestParser;
 import io.selvedge.kube.client.KubeApiClient;
 import io.selvedge.kube.model.JoinConfig;
 import io.selvedge.node.install.HostInstaller;
@@ -27,7 +31,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sets up this host as the first connector, the cloud node that reads the intent from Kubernetes.
+ * Sets up this host as the cloud node that runs the authority and reads the intent from Kubernetes.
+ * That node is the first connector, unless the Fabric has the annotation {@value #AUTHORITY_NODE}.
  *
  * <p>The authority's keys are delivered in a Secret, which is deleted once they are on the local
  * disk, so that Kubernetes retains no key of the fabric. An interrupted setup can be resumed by
@@ -38,6 +43,7 @@ import org.jspecify.annotations.Nullable;
  * @param state the parent directory for the authority's directory and the node's data
  */
 public record FirstConnectorSetup(KubeApiClient cluster, String node, Path config, Path state) {
+    private static final String AUTHORITY_NODE = "selvedge.io/authority-node";
     private static final String SECRETS = "/api/v1/namespaces/selvedge/secrets";
     private static final String REVOKED_NODES =
             "/api/v1/namespaces/selvedge/configmaps?fieldSelector=metadata.name%3D"
@@ -62,9 +68,23 @@ public record FirstConnectorSetup(KubeApiClient cluster, String node, Path confi
         if (fabrics.isEmpty()) {
             return "the Fabric resource, which the Helm chart creates";
         }
-        if (!fabrics.getFirst().at("/spec/connectors/0/node").asText().equals(node)) {
-            return "'selvedge join' to be run in this pod: only the Fabric's first"
-                    + " connector enrolls automatically";
+        var connectors = new ArrayList<String>();
+        fabrics.getFirst()
+                .at("/spec/connectors")
+                .forEach(each -> connectors.add(each.path("node").asText()));
+        var first =
+                fabrics.getFirst()
+                        .at("/metadata/annotations")
+                        .path(AUTHORITY_NODE)
+                        .asText(connectors.getFirst());
+        if (!first.equals(node)) {
+            return "'selvedge join' to be run in this pod: only %s enrolls automatically"
+                    .formatted(first);
+        }
+        boolean separate = !connectors.contains(node);
+        var missingLabel = separate ? missingLabel(connectors) : null;
+        if (missingLabel != null) {
+            return missingLabel;
         }
         if (fabrics.getFirst().has("status")) {
             // The Fabric has a status, so it has run before. Do not initialize it again: a new
@@ -81,7 +101,9 @@ public record FirstConnectorSetup(KubeApiClient cluster, String node, Path confi
         }
         var enrollment = config.resolveSibling("enrolment");
         if (Files.notExists(enrollment)) {
-            enroll(new AuthorityDirectory(directory), fabrics, enrollment);
+            var nodes = new ArrayList<>(separate ? connectors : List.of());
+            nodes.add(node);
+            enroll(new AuthorityDirectory(directory), fabrics, nodes, enrollment);
         }
         // Nodes that an earlier authority revoked must not join this authority automatically.
         for (var revoked : cluster.list(REVOKED_NODES)) {
@@ -100,6 +122,49 @@ public record FirstConnectorSetup(KubeApiClient cluster, String node, Path confi
                 """
                         .formatted(node, state.resolve("node"), enrollment, directory));
         return null;
+    }
+
+    /**
+     * Returns a description of a label that is needed to separate the authority from the
+     * connectors, or null if all labels are right. A connector with another label value would be
+     * granted the role of an authority node.
+     */
+    private @Nullable String missingLabel(List<String> connectors) throws IOException {
+        var own = labels(node);
+        if (!own.has(NodeManifestParser.AUTHORITY)
+                || own.has(IntentAssembler.CONNECTOR_LABEL)
+                || own.has(NodeManifestParser.EDGE)) {
+            return "the labels of the authority's Node: run 'kubectl label node %s %s= %s- %s-'"
+                    .formatted(
+                            node,
+                            NodeManifestParser.AUTHORITY,
+                            IntentAssembler.CONNECTOR_LABEL,
+                            NodeManifestParser.EDGE);
+        }
+        for (var connector : connectors) {
+            if (!labels(connector)
+                    .path(IntentAssembler.CONNECTOR_LABEL)
+                    .asText()
+                    .equals(NodeManifestParser.AS_AGENT)) {
+                return "the label of a connector: run 'kubectl label --overwrite node %s %s=%s'"
+                        .formatted(
+                                connector,
+                                IntentAssembler.CONNECTOR_LABEL,
+                                NodeManifestParser.AS_AGENT);
+            }
+        }
+        return null;
+    }
+
+    private JsonNode labels(String name) throws IOException {
+        var found = findNode(name);
+        return found.isEmpty()
+                ? MissingNode.getInstance()
+                : found.getFirst().at("/metadata/labels");
+    }
+
+    private List<ObjectNode> findNode(String name) throws IOException {
+        return cluster.list(IntentKind.NODE, "?fieldSelector=metadata.name%3D" + name);
     }
 
     /**
@@ -143,10 +208,16 @@ public record FirstConnectorSetup(KubeApiClient cluster, String node, Path confi
      * Enrolls this node, using only the objects that affect its own addresses. The authority reads
      * the remaining objects once it is running.
      */
-    private void enroll(AuthorityDirectory authority, List<ObjectNode> fabrics, Path enrollment)
+    private void enroll(
+            AuthorityDirectory authority,
+            List<ObjectNode> fabrics,
+            List<String> nodes,
+            Path enrollment)
             throws IOException {
         var objects = new ArrayList<>(fabrics);
-        objects.addAll(cluster.list(IntentKind.NODE, "?fieldSelector=metadata.name%3D" + node));
+        for (var name : nodes) {
+            objects.addAll(findNode(name));
+        }
         for (var kind : IntentKind.topologyKinds()) {
             if (!Set.of(IntentKind.FABRIC, IntentKind.NODE, IntentKind.COMMUNITY).contains(kind)) {
                 objects.addAll(cluster.list(kind, ""));

@@ -12,6 +12,7 @@ import io.selvedge.intent.manifest.NodeManifestParser;
 import io.selvedge.kube.client.KubeApiClient;
 import io.selvedge.kube.client.KubeApiConnectionConfig;
 import io.selvedge.kube.model.ManagedResourceKind;
+import io.selvedge.kube.model.OperatorInputs.NodeFacts;
 import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.util.TreeMap;
@@ -66,6 +67,9 @@ public record NodeCleanup(KubeApiClient cluster) {
                             .has("f:" + NodeManifestParser.SUBNETS)) {
                 patch.withObject("/metadata/annotations").putNull(NodeManifestParser.SUBNETS);
             }
+        }
+        if (node.at("/metadata/annotations").has(NodeFacts.METRICS_ADDRESS)) {
+            patch.withObject("/metadata/annotations").putNull(NodeFacts.METRICS_ADDRESS);
         }
         return patch;
     }

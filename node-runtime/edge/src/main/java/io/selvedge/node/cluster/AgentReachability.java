@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
  * Reports which nodes the node agent can currently reach, based on the snapshots in the status
  * registry.
  */
-public record AgentReachability(StatusRegistry statusRegistry) implements ReachableNodes {
+public record AgentReachability(StatusRegistry statusRegistry, QueryReplies replies)
+        implements ReachableNodes {
     @Override
     public boolean cloud() {
         return statusRegistry.replication().cloudReachable();
@@ -30,7 +31,10 @@ public record AgentReachability(StatusRegistry statusRegistry) implements Reacha
         var tunnels = statusRegistry.tunnels().health();
         return state.view().grants().values().stream()
                 .map(grant -> grant.payload())
-                .filter(grant -> !grant.hasAuthority() && isResponsive(tunnels.get(grant.name())))
+                .filter(grant -> !grant.hasAuthority())
+                .filter(grant ->
+                        isResponsive(tunnels.get(grant.name()))
+                                || replies.isResponsive(grant.fabricAddress()))
                 .map(NodeGrant::fabricAddress)
                 .toList();
     }

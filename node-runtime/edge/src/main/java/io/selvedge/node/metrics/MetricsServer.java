@@ -38,6 +38,7 @@ public final class MetricsServer implements AutoCloseable {
     private final Supplier<NodeMetrics> source;
     private @Nullable NodeMetrics metrics;
     private @Nullable LineServer server;
+    private @Nullable Thread cloudPods;
 
     /**
      * Creates a server that does not listen on a port yet.
@@ -67,6 +68,17 @@ public final class MetricsServer implements AutoCloseable {
             server = LineServer.open(port, LineServer.Handler.of(this::answer));
         } catch (IOException taken) {
             LOG.error("failed to listen on selvedge.node.metrics.port: {}", taken.getMessage());
+        }
+    }
+
+    /** Also serves the port to pods in the cloud. Does nothing if the port is 0. */
+    public synchronized void listenForCloudPods(int port) {
+        if (port != 0) {
+            var handler = LineServer.Handler.of(this::answer);
+            cloudPods =
+                    Thread.ofVirtual()
+                            .name("metrics-address")
+                            .start(new CloudPodListener(statusRegistry, port, handler));
         }
     }
 
@@ -132,6 +144,9 @@ public final class MetricsServer implements AutoCloseable {
 
     @Override
     public synchronized void close() {
+        if (cloudPods != null) {
+            cloudPods.interrupt();
+        }
         if (server != null) {
             server.close();
         }

@@ -576,13 +576,28 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
     }
 
     private boolean isCloudReachable(Instant now) {
-        return authorityNodes().stream()
+        return cloudContacts().stream()
                 .anyMatch(each -> replica.wasSeenWithin(REACHABLE_WINDOW, each, now));
     }
 
-    private List<Subject> authorityNodes() {
-        return replica.view().grants().entrySet().stream()
-                .filter(grant -> grant.getValue().payload().hasAuthority())
+    /**
+     * Returns the nodes whose gossip shows that the cloud is reachable: those that run the
+     * authority. If no connector runs it, only connectors exchange gossip with those nodes, so the
+     * other nodes rely on the connectors.
+     */
+    private List<Subject> cloudContacts() {
+        var grants = replica.view().grants();
+        var own = grants.get(self);
+        boolean relayed =
+                (own == null || !own.payload().isConnectorOrAuthority())
+                        && grants.values().stream()
+                                .map(grant -> grant.payload())
+                                .noneMatch(grant -> grant.isConnector() && grant.hasAuthority());
+        return grants.entrySet().stream()
+                .filter(grant ->
+                        relayed
+                                ? grant.getValue().payload().isConnectorOrAuthority()
+                                : grant.getValue().payload().hasAuthority())
                 .map(grant -> grant.getKey())
                 .toList();
     }

@@ -7,17 +7,18 @@ import io.selvedge.model.Payload;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.trust.View;
+import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Selects the connector to which a node sends its reports, and stays with a reachable connector as
- * long as it responds. Only connectors that run the authority accept reports, and such a connector
- * reports to itself. Not thread-safe.
+ * Selects the gateway to which a node sends its reports, and stays with that gateway as long as it
+ * responds. A gateway is a node that runs the authority, and it reports to itself. If no connector
+ * runs the authority, a reachable connector relays the reports to a gateway. Not thread-safe.
  */
 final class GatewaySelector {
-    /** The number of consecutive timeouts after which the next connector is tried. */
+    /** The number of consecutive timeouts after which the next gateway is tried. */
     private static final int MAX_TIMEOUTS = 3;
 
     private final Subject self;
@@ -33,7 +34,7 @@ final class GatewaySelector {
         reachable = peers;
     }
 
-    /** Returns the fabric address of the selected connector, or null if none is reachable. */
+    /** Returns the fabric address of the selected gateway, or null if none is reachable. */
     @Nullable IpAddress choose(View view, int timeouts) {
         var own = view.grant(self);
         if (own != null && acceptsReports(own.payload())) {
@@ -49,15 +50,32 @@ final class GatewaySelector {
                         .filter(grant -> grant != null && acceptsReports(grant.payload()))
                         .map(grant -> grant.payload().fabricAddress())
                         .toList();
+        if (addresses.isEmpty()) {
+            addresses = relayedGateways(view);
+        }
         return addresses.isEmpty() ? null : addresses.get(Math.floorMod(index, addresses.size()));
     }
 
+    /** Returns the gateways that are not connectors, provided that a connector is reachable. */
+    private List<IpAddress> relayedGateways(View view) {
+        if (reachable.stream()
+                .map(view::grant)
+                .noneMatch(grant -> grant != null && grant.payload().isConnector())) {
+            return List.of();
+        }
+        return view.grants().values().stream()
+                .map(View.Trusted::payload)
+                .filter(grant -> acceptsReports(grant) && !grant.isConnector())
+                .map(Payload.NodeGrant::fabricAddress)
+                .toList();
+    }
+
     static boolean acceptsReports(Payload.NodeGrant node) {
-        return node.isConnector() && node.hasAuthority();
+        return node.hasAuthority();
     }
 
     /**
-     * Returns whether the view contains a connector that accepts reports and has the given fabric
+     * Returns whether the view contains a node that accepts reports and has the given fabric
      * address and record key.
      */
     static boolean isGateway(View view, IpAddress address, RecordPublicKey key) {

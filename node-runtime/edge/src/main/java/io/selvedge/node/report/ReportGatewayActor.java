@@ -27,7 +27,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The actor that receives node reports on a connector. It passes each message to the {@link
+ * The actor that receives node reports on a cloud node. It passes each message to the {@link
  * ReportSink} and acknowledges the message once the sink has stored it. The actor can lose its
  * state without harm.
  */

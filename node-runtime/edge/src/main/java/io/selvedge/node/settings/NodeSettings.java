@@ -10,6 +10,8 @@ import io.selvedge.model.Role;
 import io.selvedge.plan.HostNetworkSettings;
 import java.io.File;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -177,6 +179,36 @@ public record NodeSettings(
                     "disabled-checks", "the names of the checks are " + String.join(", ", known));
         }
         return names;
+    }
+
+    /**
+     * Returns the join port of the authority to which this connector forwards join requests, or
+     * null if it forwards none.
+     *
+     * @throws IllegalArgumentException if the setting is not an IP address
+     */
+    public @Nullable InetSocketAddress joinRelay() {
+        var authority = ipAddress(all, "join-relay");
+        return authority == null
+                ? null
+                : new InetSocketAddress(authority, port(all, "authority.tokens.port"));
+    }
+
+    /**
+     * Returns a setting that is an IP address, or null if the setting is empty.
+     *
+     * @throws IllegalArgumentException if the value is invalid; the message names the setting
+     */
+    public static @Nullable InetAddress ipAddress(Config config, String path) {
+        var text = config.getString(path);
+        try {
+            return text.isEmpty() ? null : InetAddress.ofLiteral(text);
+        } catch (IllegalArgumentException invalid) {
+            throw new IllegalArgumentException(
+                    "invalid selvedge.node.%s '%s': use an IP address without a port"
+                            .formatted(path, text),
+                    invalid);
+        }
     }
 
     public UplinkSettings uplinks() {
