@@ -1,0 +1,194 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+/** @file The building blocks of the views. */
+import { html, useEffect, useRef, useState } from '../lib/preact.js';
+import { connection, useRequest } from '../lib/api.js';
+import { linkTo, linkWith, route, update } from '../lib/router.js';
+import { Age } from '../lib/time.js';
+import { Icon, capitalize, formatCount } from './status.js';
+
+const TYPING_DELAY_MILLIS = 200;
+
+/** Shows the heading of a view, and sets the title of the browser tab. */
+export function Heading({ title, parent, children }) {
+  useEffect(() => void (document.title = `${title} · Selvedge`), [title]);
+  return html`<div class="heading">
+    ${parent && html`<a class="parent" href=${parent.href}>${parent.label}</a>`}
+    <h1>${title}</h1>
+    ${children}
+  </div>`;
+}
+
+export function Card({ title, note, children }) {
+  return html`<section class="card">
+    ${title && html`<header><h2>${title}</h2>${note && html`<span class="muted">${note}</span>`}</header>`}
+    ${children}
+  </section>`;
+}
+
+export function Empty({ title, tone, children }) {
+  return html`<div class="empty">
+    ${tone && html`<span class=${tone}><${Icon} name=${tone} /></span>`}
+    <strong>${title}</strong>
+    ${children && html`<p>${children}</p>`}
+  </div>`;
+}
+
+export function Notice({ tone = 'warning', children }) {
+  return html`<div class="notice ${tone}"><${Icon} name=${tone} /><div>${children}</div></div>`;
+}
+
+/** Shows the loading or error state of a request, and calls the child function with its data. */
+export function Loaded({ request, waiting = 'Loading…', children }) {
+  const { data, error, loading, reload } = request;
+  // The banner of the page already explains why old data is not updated.
+  const explained = connection.use() === 'disconnected' && data;
+  return html`
+    ${error && !explained && html`<div role="alert"><${Notice} tone=${error.status === 404 ? 'unknown' : 'warning'}>
+      <${Prose} text=${error.message} /> <button class="link" onClick=${reload}>Try again</button>
+    <//></div>`}
+    ${!data && !error && html`<div class="empty loading" role="status">${waiting}</div>`}
+    ${data && html`<div class="stack" aria-busy=${loading}>${children(data)}</div>`}`;
+}
+
+/** Shows a message, with the parts between backticks as code. */
+export function Prose({ text }) {
+  // A message may start with a name, which must remain as it is.
+  return String(text ?? '').split('`').map((part, index) => (index % 2 ? html`<code>${part}</code>` : part));
+}
+
+/** Shows a command with a button that copies it. */
+export function Command({ text }) {
+  const [result, setResult] = useState(null);
+  const code = useRef();
+  // A line break would run the command as soon as it is pasted.
+  const line = text.replace(/[\p{Cc}\p{Cf}]/gu, ' ');
+  async function copy() {
+    try {
+      await navigator.clipboard.writeText(line);
+      setResult('Copied');
+    } catch {
+      getSelection().selectAllChildren(code.current);
+      setResult('Selected');
+    }
+    setTimeout(() => setResult(null), 2000);
+  }
+  return html`<div class="command">
+    <code ref=${code}>${line}</code>
+    <button onClick=${copy} title="Copy the command" aria-live="polite">${result ?? 'Copy'}</button>
+  </div>`;
+}
+
+/** Shows a fix, and the commands that it mentions. */
+export function Remedy({ text, command }) {
+  const mentioned = String(text ?? '').split('`').filter((part, index) => index % 2 && part.includes(' '));
+  const commands = [...new Set([...mentioned, command].filter(Boolean))];
+  if (!text && !command) return null;
+  return html`<div class="remedy">
+    ${text && html`<p><b>Fix</b> <${Prose} text=${text} /></p>`}
+    ${commands.map((line) => html`<${Command} key=${line} text=${line} />`)}
+  </div>`;
+}
+
+/**
+ * Shows a table.
+ *
+ * @param {{label: string, rows: object[], rowKey: Function, columns: Record<string, Function>, empty?: string}} props
+ *     `columns` maps each heading to a function that returns the cell of a row
+ */
+export function Table({ label, rows, rowKey, columns, empty = 'None' }) {
+  if (!rows.length) return html`<${Empty} title=${empty} />`;
+  return html`<div class="scroll"><table aria-label=${label}>
+    <thead><tr>${Object.keys(columns).map((name) => html`<th scope="col">${name}</th>`)}</tr></thead>
+    <tbody>${rows.map((row, index) => html`<tr key=${rowKey?.(row) ?? index}>
+      ${Object.values(columns).map((cell) => html`<td>${cell(row)}</td>`)}
+    </tr>`)}</tbody>
+  </table></div>`;
+}
+
+/** Shows labeled values, and omits those without a value. */
+export function Facts({ facts }) {
+  return html`<dl class="facts">${Object.entries(facts).filter(([, value]) => value).map(([name, value]) =>
+    html`<div key=${name}><dt>${name}</dt><dd>${value}</dd></div>`)}</dl>`;
+}
+
+/** Returns the offset of a paged list from a parameter of the URL. */
+export const offsetOf = (param) => Math.max(0, Number.parseInt(route.get().params[param], 10) || 0);
+
+/** Shows links to the adjacent pages of a list, whose offset is the URL parameter `param`. */
+export function Pager({ total, size, param = 'offset' }) {
+  const offset = offsetOf(param);
+  if (total <= size && !offset) return null;
+  const end = Math.min(total, offset + size);
+  return html`<div class="pager">
+    <span class="muted">${formatCount(Math.min(offset + 1, total))}–${formatCount(end)} of ${formatCount(total)}</span>
+    ${offset > 0 && html`<a class="button" href=${linkWith({ [param]: Math.max(0, offset - size) })}>Previous</a>`}
+    ${end < total && html`<a class="button" href=${linkWith({ [param]: end })}>Next</a>`}
+  </div>`;
+}
+
+const FIRST_PAGES = { offset: null, siteOffset: null, tunnelOffset: null };
+
+/** Returns text that the user edits, which is reset whenever `value` changes. */
+function useDraft(value = '') {
+  const [draft, setDraft] = useState({ value, text: value });
+  if (draft.value !== value) setDraft({ value, text: value });
+  return [draft.value === value ? draft.text : value, (text) => setDraft({ value, text })];
+}
+
+/** Shows a search field for the URL parameter `q`. */
+export function Search({ label }) {
+  const { q } = route.use().params;
+  const [text, setText] = useDraft(q);
+  useEffect(() => {
+    if (text === (q ?? '')) return undefined;
+    const timer = setTimeout(() => update({ q: text, ...FIRST_PAGES }, { replace: Boolean(q) }), TYPING_DELAY_MILLIS);
+    return () => clearTimeout(timer);
+  }, [text, q]);
+  return html`<input type="search" name="q" aria-label=${label} placeholder=${label} spellcheck=${false}
+    autocomplete="off" value=${text} onInput=${(event) => setText(event.target.value)} />`;
+}
+
+/** Shows a filter for the URL parameter `state`. */
+export function StateFilter({ label, states }) {
+  return html`<select aria-label=${label} value=${route.use().params.state ?? ''}
+    onChange=${(event) => update({ state: event.target.value, ...FIRST_PAGES })}>
+    <option value="">All states</option>
+    ${states.map((state) => html`<option value=${state}>${capitalize(state)}</option>`)}
+  </select>`;
+}
+
+/** Shows a required field of a {@link QueryForm}. With `suggestNodes`, it suggests node names. */
+export function Field({ name, label, placeholder, suggestNodes = false }) {
+  const [text, setText] = useDraft(route.use().params[name]);
+  const nodes = useRequest(suggestNodes ? 'nodes' : null, { q: text.trim(), limit: 20 }).data?.nodes ?? [];
+  return html`<label class="field">
+    <span>${label}</span>
+    <input name=${name} required placeholder=${placeholder} autocomplete="off" spellcheck=${false}
+      list="${name}-nodes" value=${text} onInput=${(event) => setText(event.target.value)} />
+    <datalist id="${name}-nodes">${nodes.map((node) => html`<option key=${node.name} value=${node.name} />`)}</datalist>
+  </label>`;
+}
+
+/** Shows a form that writes its fields to the URL. Submitting the same values repeats `request`. */
+export function QueryForm({ action, request, children }) {
+  function submit(event) {
+    event.preventDefault();
+    const before = route.get();
+    update(Object.fromEntries([...new FormData(event.target)].map(([name, value]) => [name, value.trim()])));
+    if (route.get() === before) request.reload();
+  }
+  return html`<form class="card query" onSubmit=${submit}>${children}<button class="primary">${action}</button></form>`;
+}
+
+/** Shows the age of an answer from the nodes, which is not updated automatically. */
+export function AnswerAge({ request }) {
+  return html`<span class="answer-age">
+    <${Age} time=${request.data.asOf} prefix="Answered" />
+    <button onClick=${request.reload}>${request.loading ? 'Asking…' : 'Ask again'}</button>
+  </span>`;
+}
+
+export const NodeLink = ({ name }) => html`<a href=${linkTo(['nodes', name])}>${name}</a>`;
+export const SiteLink = ({ name }) => html`<a href=${linkTo(['map'], { site: name })}>${name}</a>`;
+export const TunnelLink = ({ a, b, children }) => html`<a href=${linkTo(['tunnels', a, b])}>${children ?? `${a} – ${b}`}</a>`;
