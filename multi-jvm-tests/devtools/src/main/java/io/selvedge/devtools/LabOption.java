@@ -18,8 +18,8 @@ final class LabOption extends LabSelector {
             names = "--lab",
             paramLabel = "NAME",
             description =
-                    "Use the lab with this name (default: 'lab', if it is running and no node is"
-                            + " selected or installed).")
+                    "Use the lab with this name (default: SELVEDGE_LAB, or 'lab' if it is running;"
+                            + " the default applies only if no node is selected or installed).")
     private @Nullable String name;
 
     LabOption(@Nullable String name) {
@@ -62,10 +62,10 @@ final class LabOption extends LabSelector {
     }
 
     private boolean isSelected() {
-        return isGiven() || LabSession.isUp(LabSession.DEFAULT);
+        return isGiven() || !lab().equals(LabSession.DEFAULT) || LabSession.isUp(LabSession.DEFAULT);
     }
 
     private String lab() {
-        return Objects.requireNonNullElse(name, LabSession.DEFAULT);
+        return Objects.requireNonNullElse(name, LabSession.defaultName());
     }
 }

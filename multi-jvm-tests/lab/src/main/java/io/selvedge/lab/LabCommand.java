@@ -53,10 +53,10 @@ public final class LabCommand extends CommandGroup {
             names = "--lab",
             scope = ScopeType.INHERIT,
             paramLabel = "NAME",
-            defaultValue = LabSession.DEFAULT,
+            defaultValue = "${env:SELVEDGE_LAB:-" + LabSession.DEFAULT + "}",
             description =
                     "Name of the lab, or LAB-CLUSTER for one of its clusters. Several labs can"
-                            + " run at the same time (default: lab).")
+                            + " run at the same time (default: SELVEDGE_LAB, or lab).")
     private String name = LabSession.DEFAULT;
 
     @Command(

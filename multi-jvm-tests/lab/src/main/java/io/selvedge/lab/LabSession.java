@@ -181,6 +181,12 @@ public final class LabSession {
         return Files.exists(new LabPaths(lab).defaultFabric().fabric());
     }
 
+    /** Returns the name of the lab to use without {@code --lab}, which SELVEDGE_LAB can set. */
+    public static String defaultName() {
+        var name = System.getenv("SELVEDGE_LAB");
+        return name == null || name.isEmpty() ? DEFAULT : name;
+    }
+
     /** Returns the control socket of the authority node in the named lab. */
     public static Path authoritySocket(String lab) {
         var paths = new LabPaths(lab).defaultFabric();

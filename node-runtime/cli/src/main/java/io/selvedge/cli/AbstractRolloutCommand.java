@@ -2,19 +2,25 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
+import io.selvedge.apply.KindNames;
 import io.selvedge.apply.LocalAuthorityPaths;
 import io.selvedge.apply.ProposedChange;
 import io.selvedge.apply.Rollout;
 import io.selvedge.apply.RolloutObserver;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.CommandResultPrinter;
+import io.selvedge.cli.support.DryRunOption;
 import io.selvedge.cli.support.DurationArgument;
 import io.selvedge.cli.support.ExitCode;
+import io.selvedge.cli.support.NamespaceOption;
+import io.selvedge.cli.support.Terminal;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -30,6 +36,7 @@ import picocli.CommandLine.Spec;
 abstract sealed class AbstractRolloutCommand implements Callable<Integer> {
     @Spec private CommandSpec spec = CommandSpec.create();
     @Mixin private ManifestSourceOptions manifests = new ManifestSourceOptions();
+    @Mixin private DryRunOption dryRun = new DryRunOption();
 
     @Option(
             names = "--timeout",
@@ -49,6 +56,12 @@ abstract sealed class AbstractRolloutCommand implements Callable<Integer> {
         var line = spec.commandLine();
         var rollout = new Rollout(RolloutObserver.on(location.socket()), timeout, line.getErr());
         var proposal = proposal(location);
+        if (dryRun.isSet()) {
+            line.getOut().print(Terminal.wrap(DiffCommand.text(proposal.forecast())));
+            var details = Stream.concat(proposal.edits().stream(), proposal.notes().stream());
+            return dryRun.report(
+                    line.getOut(), "would accept the change", details.toArray(String[]::new));
+        }
         var outcome = rollout.apply(proposal);
         var next = new ArrayList<>(proposal.edits());
         next.addAll(proposal.notes());
@@ -76,7 +89,7 @@ abstract sealed class AbstractRolloutCommand implements Callable<Integer> {
             })
     static final class Apply extends AbstractRolloutCommand {
         @Option(
-                names = {"-f", "--file"},
+                names = {"-f", "--file", "--filename"},
                 required = true,
                 paramLabel = "PATH",
                 description =
@@ -99,21 +112,25 @@ abstract sealed class AbstractRolloutCommand implements Callable<Integer> {
                     "Delete manifests or objects, and wait until all affected nodes"
                             + " have applied the change.",
             footer = {
+                "  selvedge delete community line-1",
+                "  selvedge delete netpol db -n shop --dry-run",
                 "  selvedge delete communities.yaml",
                 "  selvedge delete -f line-3.yaml",
                 "  selvedge delete community/line-1 --timeout 2m"
             })
     static final class Delete extends AbstractRolloutCommand {
         @Parameters(
-                arity = "0..1",
-                paramLabel = "NAME",
+                arity = "0..*",
+                paramLabel = "KIND NAME",
                 description =
-                        "Name of a manifest file that the authority reads, or one object as"
-                                + " KIND/NAME.")
-        private @Nullable String name;
+                        "A kind followed by names, objects as KIND/NAME, or the name of a manifest"
+                                + " file that the authority reads.")
+        private List<String> words = List.of();
+
+        @Mixin private NamespaceOption namespace = new NamespaceOption();
 
         @Option(
-                names = {"-f", "--file"},
+                names = {"-f", "--file", "--filename"},
                 paramLabel = "PATH",
                 description =
                         "Delete the objects listed in this file, directory or -"
@@ -122,15 +139,33 @@ abstract sealed class AbstractRolloutCommand implements Callable<Integer> {
 
         @Override
         ProposedChange proposal(LocalAuthorityPaths location) throws IOException {
-            if ((name == null) == (path == null)) {
+            if (words.isEmpty() == (path == null)) {
                 throw new CommandException(
                         ExitCode.USAGE,
-                        "specify exactly one thing to delete: KIND/NAME, the name"
+                        "specify what to delete in one way: KIND NAME, the name"
                                 + " of a manifest file, or -f PATH");
             }
-            return path == null
-                    ? ProposedChange.of(location, null, name)
-                    : ProposedChange.without(location, path);
+            if (path != null) {
+                if (namespace.name() != null) {
+                    throw new CommandException(
+                            ExitCode.USAGE,
+                            "-n cannot be combined with -f: set metadata.namespace in the file");
+                }
+                return ProposedChange.without(location, path);
+            }
+            var first = words.getFirst();
+            if (words.size() == 1 && KindNames.canonical(first.split("/", 2)[0]) == null) {
+                return ProposedChange.of(location, null, first);
+            }
+            var selectors = ObjectSelector.parse(words, namespace.name());
+            if (selectors.stream().anyMatch(each -> each.kind().equals(KindNames.TUNNEL))) {
+                throw new CommandException(
+                        ExitCode.USAGE,
+                        "a tunnel cannot be deleted: remove one of its nodes from the Communities"
+                                + " that they share");
+            }
+            return ProposedChange.withoutObjects(
+                    location, selectors.stream().map(ObjectSelector::target).toList());
         }
     }
 }

@@ -68,7 +68,8 @@ final class DiffCommand implements Callable<Integer> {
         return ExitCode.DONE.code();
     }
 
-    private static String text(DryRunResult forecast) {
+    /** Lists the changes, followed by their summary. */
+    static String text(DryRunResult forecast) {
         var table = new TextTable("", "KIND", "", "", "REASON");
         for (var node : forecast.nodes()) {
             var details = new ArrayList<String>();
@@ -124,7 +125,7 @@ final class DiffCommand implements Callable<Integer> {
         }
         if (changes.size() > MAX_PRINTED_CHANGES) {
             text.append(
-                    "%d more groups of connections change; use -o json to list them\n"
+                    "%d more traffic flows change; use -o json to list them\n"
                             .formatted(changes.size() - MAX_PRINTED_CHANGES));
         }
         return text.toString();

@@ -2,16 +2,26 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
+import io.selvedge.apply.KindNames;
 import io.selvedge.apply.ObjectStatus;
-import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
+import io.selvedge.cli.support.NamespaceOption;
 import io.selvedge.cli.support.OutputOption;
+import io.selvedge.cli.support.Terminal;
 import io.selvedge.cli.support.TextTable;
+import io.selvedge.cli.support.WatchOption;
+import io.selvedge.cli.support.YamlText;
+import java.io.IOException;
+import java.io.PrintWriter;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -20,97 +30,193 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** Implements {@code selvedge get}, which lists the objects in the authority's manifests. */
+/** Implements {@code selvedge get}, which lists objects with their current state. */
 @Command(
         name = "get",
         description = {
-            "List the objects in the manifests, with their source file and" + " validation status.",
+            "List nodes, tunnels, Communities, Services, pods and other objects. Without a kind,"
+                    + " lists all objects of the desired state.",
             "The status is accepted, partly-accepted (a part of the object is ignored),"
                     + " last-good (the object is invalid and its last"
                     + " valid version stays in effect) or rejected."
         },
-        footer = {"  selvedge get", "  selvedge get node edge1 -o yaml"})
+        footer = {
+            "  selvedge get nodes -o wide",
+            "  selvedge get tunnels edge1 -w",
+            "  selvedge get pods,svc -n shop",
+            "  selvedge get community/line-1 -o yaml"
+        })
 final class GetCommand implements Callable<Integer> {
     private enum Format {
         text,
+        wide,
         json,
-        yaml
+        yaml,
+        name
     }
 
     @Spec private CommandSpec spec = CommandSpec.create();
     @Mixin private ManifestSourceOptions manifests = new ManifestSourceOptions();
 
     @Parameters(
-            index = "0",
-            arity = "0..1",
-            paramLabel = "KIND",
+            arity = "0..*",
+            paramLabel = "KIND [NAME]",
             description =
-                    "Kind of object to list: node, community, fabric, service,"
-                            + " endpointslice, cluster, networkpolicy,"
-                            + " clusternetworkpolicy, namespace or pod.")
-    private @Nullable String kind;
+                    "Kinds, optionally followed by names, or objects as KIND/NAME. Kinds: nodes"
+                            + " (no), tunnels (tun), communities (comm), services (svc), pods (po),"
+                            + " networkpolicies (netpol), clusters, fabric (fab), and all other"
+                            + " kinds of manifests. A tunnel's name is NODE:NODE.")
+    private List<String> words = List.of();
 
-    @Parameters(
-            index = "1",
-            arity = "0..1",
-            paramLabel = "NAME",
-            description = "Show only the object with this name.")
-    private @Nullable String name;
+    @Mixin private NamespaceOption namespace = new NamespaceOption();
+
+    @Option(
+            names = {"-A", "--all-namespaces"},
+            description = "List the objects of all namespaces, which is the default without -n.")
+    private boolean allNamespaces;
 
     @Option(
             names = {"-o", "--output"},
             paramLabel = "FORMAT",
             description =
-                    "Output format: text, json, or yaml to print the manifests in"
-                            + " effect (default: ${DEFAULT-VALUE}).")
+                    "Output format: text, wide (all columns), name, json, or yaml to print the"
+                            + " manifests in effect (default: ${DEFAULT-VALUE}).")
     private Format format = Format.text;
 
+    @Mixin private WatchOption watch = new WatchOption();
+
+    /** The objects of the previous run of a watch, by reference; null before the first run. */
+    private @Nullable Map<String, ListedObject> previous;
+
+    private final Set<String> warned = new HashSet<>();
+
     @Override
-    public Integer call() {
-        var all = new ArrayList<>(ObjectStatus.of(manifests.location()));
-        var requestedKind = kind;
-        if (requestedKind != null) {
-            all.removeIf(object -> !object.matches(requestedKind, name));
-            if (all.isEmpty()) {
-                throw new CommandException(
-                        ExitCode.NOT_FOUND,
-                        ("no %s%s found in the manifests; to list all objects, run:"
-                                        + " selvedge get")
-                                .formatted(requestedKind, name == null ? "" : " named " + name));
-            }
+    public Integer call() throws IOException {
+        var selectors =
+                ObjectSelector.parse(
+                        words.equals(List.of("all")) ? List.of() : words, selectedNamespace());
+        return watch.repeat(spec, out -> print(out, selectors));
+    }
+
+    private @Nullable String selectedNamespace() {
+        return allNamespaces ? null : namespace.name();
+    }
+
+    private ExitCode print(PrintWriter out, List<ObjectSelector> selectors) {
+        var lister = new ObjectLister(manifests.location());
+        var objects = selectors.isEmpty() ? inNamespace(lister.declared()) : lister.select(selectors);
+        var before = previous;
+        var current = new LinkedHashMap<String, ListedObject>();
+        objects.forEach(each -> current.put(each.reference(), each));
+        previous = current;
+        var changed =
+                objects.stream()
+                        .filter(each ->
+                                before == null || differs(before.get(each.reference()), each))
+                        .toList();
+        if (before == null || !changed.isEmpty()) {
+            out.print(format(changed, selectors.isEmpty()));
         }
-        var out = spec.commandLine().getOut();
-        out.print(
-                switch (format) {
-                    case text -> table(all);
-                    case json -> OutputOption.json(Map.of("objects", document(all)));
-                    case yaml -> ObjectStatus.manifests(all);
-                });
+        boolean isTable = format == Format.text || format == Format.wide;
+        var notices = new ArrayList<String>();
+        if (before != null) {
+            before.keySet().stream()
+                    .filter(each -> !current.containsKey(each))
+                    .forEach(each -> notices.add(each + " was deleted"));
+        } else if (objects.isEmpty() && isTable) {
+            notices.add(nothingFound(selectors));
+        }
+        lister.warnings().stream()
+                .filter(warned::add)
+                .forEach(each -> notices.add("warning: " + each));
         out.flush();
-        return ExitCode.DONE.code();
+        var err = spec.commandLine().getErr();
+        notices.forEach(each -> err.println(Terminal.wrap(each)));
+        err.flush();
+        return ExitCode.DONE;
     }
 
-    private static String table(List<ObjectStatus> objects) {
-        var table = new TextTable("KIND", "NAME", "SOURCE", "STATUS");
-        for (var object : objects) {
-            var source = object.line() == 0 ? object.file() : object.file() + ":" + object.line();
-            table.row(object.kind(), object.name(), source, object.acceptance().toString());
-        }
-        return table.toString();
+    private List<ListedObject> inNamespace(List<ListedObject> objects) {
+        var selected = selectedNamespace();
+        return objects.stream()
+                .filter(each -> selected == null || each.name().startsWith(selected + "/"))
+                .toList();
     }
 
-    private static List<Map<String, @Nullable Object>> document(List<ObjectStatus> objects) {
-        var document = new ArrayList<Map<String, @Nullable Object>>();
-        for (var object : objects) {
-            var fields = new LinkedHashMap<String, @Nullable Object>();
-            fields.put("kind", object.kind());
-            fields.put("name", object.name());
-            fields.put("file", object.file());
-            fields.put("line", object.line() == 0 ? null : object.line());
-            fields.put("status", object.acceptance().toString());
-            fields.put("manifest", object.manifest());
-            document.add(fields);
+    private String nothingFound(List<ObjectSelector> selectors) {
+        var selected = selectors.isEmpty() ? selectedNamespace() : selectors.getFirst().namespace();
+        return "no %s found%s"
+                .formatted(
+                        selectors.size() == 1
+                                ? KindNames.plural(selectors.getFirst().kind())
+                                : "objects",
+                        selected == null ? "" : " in the namespace " + selected);
+    }
+
+    private static boolean differs(@Nullable ListedObject before, ListedObject now) {
+        return before == null
+                || !before.manifest().equals(now.manifest())
+                || !stableCells(before).equals(stableCells(now));
+    }
+
+    private static Map<String, String> stableCells(ListedObject object) {
+        var cells = object.cells();
+        cells.keySet().removeAll(Set.of("LAST SEEN", "SOURCE"));
+        return cells;
+    }
+
+    private String format(List<ListedObject> objects, boolean overview) {
+        Supplier<String> tables = () -> overview ? overview(objects) : tables(objects);
+        return switch (format) {
+            case text -> tables.get();
+            case wide -> Terminal.formatWide(tables);
+            case name ->
+                    objects.stream()
+                            .map(each -> each.reference() + "\n")
+                            .collect(Collectors.joining());
+            case json ->
+                    OutputOption.json(
+                            Map.of("objects", objects.stream().map(ListedObject::fields).toList()));
+            case yaml -> objects.stream().map(GetCommand::yaml).collect(Collectors.joining());
+        };
+    }
+
+    /** Returns the manifest of a declared object, and otherwise the object's current state. */
+    private static String yaml(ListedObject object) {
+        var declared = object.declared();
+        if (declared != null) {
+            return ObjectStatus.manifests(List.of(declared));
         }
-        return document;
+        var document = new LinkedHashMap<String, Object>();
+        document.put("kind", object.kind());
+        document.put("metadata", Map.of("name", object.name()));
+        document.put("status", object.live().fields());
+        return "---\n" + YamlText.of(document);
+    }
+
+    private static String overview(List<ListedObject> objects) {
+        var table = new TextTable("KIND", "NAME", "SOURCE", "STATUS").optional("SOURCE");
+        objects.forEach(each -> table.row(each.kind(), each.name(), each.source(), each.status()));
+        return table.toCompactString();
+    }
+
+    /** Formats one table for each kind. With several kinds, each name includes its kind. */
+    static String tables(List<ListedObject> objects) {
+        var tables = new LinkedHashMap<String, TextTable>();
+        boolean severalKinds = objects.stream().map(ListedObject::kind).distinct().count() > 1;
+        for (var object : objects) {
+            var cells = object.cells();
+            cells.put("NAME", severalKinds ? object.reference() : object.name());
+            tables.computeIfAbsent(
+                            object.kind(),
+                            _ ->
+                                    new TextTable(cells.keySet().toArray(String[]::new))
+                                            .wideOnly("FABRIC ADDRESS", "ZONE", "LAST SEEN", "LABELS")
+                                            .optional("SOURCE", "SINCE", "COMMUNITIES"))
+                    .row(List.copyOf(cells.values()));
+        }
+        return tables.values().stream()
+                .map(TextTable::toCompactString)
+                .collect(Collectors.joining("\n"));
     }
 }

@@ -30,6 +30,7 @@ public final class Selvedge {
                     "completion",
                     "convergence",
                     "delete",
+                    "describe",
                     "diff",
                     "doctor",
                     "enroll",
@@ -110,6 +111,7 @@ public final class Selvedge {
             case "completion" -> new CompletionCommand();
             case "convergence" -> new ConvergenceCommand(new AuthorityClient());
             case "delete" -> new AbstractRolloutCommand.Delete();
+            case "describe" -> new DescribeCommand();
             case "diff" -> new DiffCommand();
             case "doctor" -> new DoctorCommand(new AuthorityClient());
             case "enroll" -> new EnrollCommand();

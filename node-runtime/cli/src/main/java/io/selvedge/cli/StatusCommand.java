@@ -46,7 +46,7 @@ final class StatusCommand extends PointInTimeQueryCommand {
      * other nodes, in milliseconds. The limit is shorter than the client timeout. If one node is
      * unresponsive, the client therefore still receives the results of the other nodes.
      */
-    private static final Map<String, String> CHECK_DEADLINE = Map.of("within", "2500");
+    static final String CHECK_DEADLINE_MILLIS = "2500";
 
     private static final JsonFieldReader EMPTY = new JsonFieldReader(Map.of());
     private static final String UNHEALTHY_WARNING =
@@ -135,7 +135,7 @@ final class StatusCommand extends PointInTimeQueryCommand {
         try {
             return quick
                     ? NoWaitOption.quickQuery(api, "checks", none)
-                    : new JsonFieldReader(api.query("checks", new LinkedHashMap<>(CHECK_DEADLINE)));
+                    : new JsonFieldReader(api.query("checks", new LinkedHashMap<>(Map.of("within", CHECK_DEADLINE_MILLIS))));
         } catch (IOException | CommandException unreachable) {
             return EMPTY;
         }
@@ -185,7 +185,7 @@ final class StatusCommand extends PointInTimeQueryCommand {
                     tunnel.text("state"),
                     tunnel.time("since"),
                     tunnel.time("until"),
-                    tunnel.text("backbone").equals("true") ? "control backbone" : detail(tunnel),
+                    detail(tunnel),
                     tunnel.text("cause"));
         }
         var communities = new TextTable("COMMUNITY", "MEMBERS", "SINCE");
@@ -280,7 +280,11 @@ final class StatusCommand extends PointInTimeQueryCommand {
                 : check.text("health");
     }
 
-    private static String detail(JsonFieldReader tunnel) {
+    /** Returns the purpose of a tunnel without pod traffic, or the details from its two nodes. */
+    static String detail(JsonFieldReader tunnel) {
+        if (tunnel.flag("backbone")) {
+            return "control backbone";
+        }
         return tunnel.objects("ends").stream()
                 .map(end -> end.text("detail"))
                 .filter(detail -> !detail.isEmpty())

@@ -5,15 +5,14 @@ package io.selvedge.apply;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.intent.DeclaredObject;
-import io.selvedge.intent.IntentKind;
 import io.selvedge.intent.directory.DirectorySnapshot;
 import io.selvedge.intent.directory.ManifestChange;
 import java.nio.file.Path;
-import java.util.Locale;
+import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,24 +22,10 @@ import org.jspecify.annotations.Nullable;
 final class ManifestRemovalPlanner {
     private ManifestRemovalPlanner() {}
 
-    /**
-     * Returns the canonical name of a kind that the user typed in singular or plural form, or null
-     * if the kind is unknown.
-     */
-    static @Nullable String kind(String input) {
-        var singular =
-                input.toLowerCase(Locale.ROOT).replaceFirst("ies$", "y").replaceFirst("s$", "");
-        return Stream.of(IntentKind.values())
-                .map(IntentKind::kindName)
-                .filter(kind -> kind.toLowerCase(Locale.ROOT).equals(singular))
-                .findFirst()
-                .orElse(null);
-    }
-
     /** Returns the key of the object that is given as {@code KIND/NAME}, or null for other text. */
     static @Nullable String key(String target) {
         int slash = target.indexOf('/');
-        var kind = slash < 0 ? null : kind(target.substring(0, slash));
+        var kind = slash < 0 ? null : KindNames.canonical(target.substring(0, slash));
         return kind == null ? null : DeclaredObject.key(kind, target.substring(slash + 1));
     }
 
@@ -100,6 +85,13 @@ final class ManifestRemovalPlanner {
             }
         }
         return change;
+    }
+
+    /** Returns the change that deletes the objects that are given as {@code KIND/NAME}. */
+    static ManifestChange ofTargets(List<String> targets, DirectorySnapshot directory) {
+        var keys = new TreeSet<String>();
+        targets.forEach(target -> keys.add(Objects.requireNonNull(key(target), target)));
+        return ofObjects(keys, whole(directory));
     }
 
     private static DirectorySnapshot.Complete whole(DirectorySnapshot directory) {

@@ -10,6 +10,7 @@ import io.selvedge.intent.ManifestError;
 import io.selvedge.intent.SourceLocation;
 import io.selvedge.intent.manifest.ManifestWriter;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
@@ -46,8 +47,17 @@ public record ObjectStatus(
         }
     }
 
-    /** Returns the status of all objects, sorted by kind and name. */
+    /**
+     * Returns the status of all objects, sorted by kind and name. If the source is Kubernetes,
+     * these are the versions that the authority has last accepted, and they have no file.
+     */
     public static List<ObjectStatus> of(LocalAuthorityPaths location) {
+        if (location.directories().cluster() != null) {
+            return location.effectiveIntent().accepted().stream()
+                    .sorted(Comparator.comparing(DeclaredObject::key))
+                    .map(ObjectStatus::fromKubernetes)
+                    .toList();
+        }
         var manifests = location.manifests();
         if (!(manifests.declared() instanceof DeclaredObjects.Snapshot whole)) {
             return List.of();
@@ -120,6 +130,13 @@ public record ObjectStatus(
                 : this;
     }
 
+    private static ObjectStatus fromKubernetes(DeclaredObject stored) {
+        var last = fromLastGood(stored, "");
+        return last.acceptance() == Acceptance.REJECTED
+                ? last
+                : new ObjectStatus(last.kind(), last.name(), "", 0, Acceptance.ACCEPTED, stored);
+    }
+
     private static ObjectStatus fromLastGood(DeclaredObject last, String file) {
         return new ObjectStatus(
                 kind(last.title()),
@@ -148,15 +165,6 @@ public record ObjectStatus(
 
     private ObjectStatus at(int otherLine) {
         return new ObjectStatus(kind, name, file, otherLine, acceptance, effective);
-    }
-
-    /**
-     * Returns whether this object has the given kind and, unless {@code name} is null, the given
-     * name.
-     */
-    public boolean matches(String kind, @Nullable String name) {
-        return this.kind.equals(ManifestRemovalPlanner.kind(kind))
-                && (name == null || this.name.equals(name));
     }
 
     /** Returns the version in effect as manifest fields, or null if no version is in effect. */

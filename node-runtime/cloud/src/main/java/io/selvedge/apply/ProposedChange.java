@@ -104,6 +104,13 @@ public record ProposedChange(
         return of(location, before, ManifestRemovalPlanner.ofAll(named, before));
     }
 
+    /** Proposes to delete the objects that are given as {@code KIND/NAME}. */
+    public static ProposedChange withoutObjects(
+            LocalAuthorityPaths location, List<String> targets) {
+        var before = location.manifests().snapshot();
+        return of(location, before, ManifestRemovalPlanner.ofTargets(targets, before));
+    }
+
     public static ProposedChange of(LocalAuthorityPaths location, ManifestChange change) {
         return of(location, location.manifests().snapshot(), change);
     }

@@ -3,7 +3,6 @@
 package io.selvedge.dryrun;
 
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
@@ -11,7 +10,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.function.Function;
+import java.util.stream.Stream;
 
 /**
  * The predicted effect of a manifest change. Nodes are identified by name.
@@ -116,37 +115,35 @@ public record DryRunResult(
         return affectedNodes;
     }
 
-    /** Returns a one-line summary, such as {@code nodes +1, tunnels +2 -1}. */
+    /** Returns a one-line summary, such as {@code 1 node added, 2 tunnels removed}. */
     public String summary() {
         var summary = new ArrayList<String>();
-        add(summary, "nodes", nodes, NodeChange::action);
-        add(summary, "tunnels", tunnels, TunnelChange::action);
-        add(summary, "filter pairs", pairs, PairChange::action);
+        var verbs = List.of("added", "removed", "changed");
+        add(summary, "node", verbs, nodes.stream().map(NodeChange::action).toList());
+        add(summary, "tunnel", verbs, tunnels.stream().map(TunnelChange::action).toList());
+        add(summary, "firewall rule", verbs, pairs.stream().map(PairChange::action).toList());
         add(
                 summary,
-                "groups of connections",
-                policies.changes(),
-                PolicyDiff.ConnectionChange::action);
+                "traffic flow",
+                Stream.of("newly allowed", "newly blocked", "changed")
+                        .map(verb -> verb + " by network policies")
+                        .toList(),
+                policies.changes().stream().map(PolicyDiff.ConnectionChange::action).toList());
         return summary.isEmpty()
-                ? "no changes to nodes, tunnels, allowed connections or filter pairs (firewall"
-                        + " rules that allow traffic between two CIDRs)"
+                ? "no changes to nodes, tunnels, firewall rules or allowed connections"
                 : String.join(", ", summary);
     }
 
-    private static <C> void add(
-            List<String> summary,
-            String label,
-            Collection<C> changes,
-            Function<C, Action> actionOf) {
-        var sum = new StringBuilder(label);
+    /** Counts the changes of each action. The verbs are in the order of {@link Action}. */
+    private static void add(
+            List<String> summary, String noun, List<String> verbs, List<Action> changes) {
+        var verb = verbs.iterator();
         for (var action : Action.values()) {
-            long count = changes.stream().filter(each -> actionOf.apply(each) == action).count();
+            int count = Collections.frequency(changes, action);
+            var text = "%d %s%s %s".formatted(count, noun, count == 1 ? "" : "s", verb.next());
             if (count > 0) {
-                sum.append(' ').append(action.sign()).append(count);
+                summary.add(text);
             }
-        }
-        if (!changes.isEmpty()) {
-            summary.add(sum.toString());
         }
     }
 }

@@ -26,7 +26,7 @@ public final class HelpGroups implements IHelpSectionRenderer {
     private static final List<Group> PRODUCT =
             List.of(
                     new Group("Setup", "enroll invite join cluster node migrate clean-nodes"),
-                    new Group("Configuration", "get validate diff plan apply delete"),
+                    new Group("Configuration", "get describe validate diff plan apply delete"),
                     new Group("Status", "status nodes topology cluster-info convergence history"),
                     new Group(
                             "Troubleshooting",

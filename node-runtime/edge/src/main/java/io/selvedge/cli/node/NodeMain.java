@@ -14,6 +14,7 @@ import java.net.StandardProtocolFamily;
 import java.nio.channels.SocketChannel;
 import java.nio.charset.Charset;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -134,13 +135,16 @@ public final class NodeMain extends CommandGroup {
 
     /**
      * Builds the command line from the node commands and the given additional commands. If the
-     * first argument names a command, only that command is instantiated, because instantiating all
-     * of them takes longer than most commands take to run.
+     * first argument names a command, only that command is instantiated, and none for an unknown
+     * name, because instantiating all of them takes longer than most commands take to run.
      */
     public static CommandLine commandLine(LazySubcommands extraCommands, String... args) {
         var names = new LinkedHashSet<>(NODE_COMMANDS);
         names.addAll(extraCommands.names());
-        if (args.length > 0 && names.contains(args[0])) {
+        var suggestible = new ArrayList<>(names);
+        suggestible.remove("cds-train");
+        suggestible.add("help");
+        if (args.length > 0 && !args[0].equals("help") && args[0].matches("[a-zA-Z].*")) {
             names.retainAll(Set.of(args[0]));
         } else {
             names.add("help");
@@ -150,7 +154,7 @@ public final class NodeMain extends CommandGroup {
             boolean builtIn = !extraCommands.names().contains(name);
             root.addSubcommand(builtIn ? createCommand(name) : extraCommands.factory().apply(name));
         }
-        return StandardHelp.of(root, name -> commandLine(extraCommands, name));
+        return StandardHelp.of(root, suggestible, name -> commandLine(extraCommands, name));
     }
 
     private static Object createCommand(String name) {

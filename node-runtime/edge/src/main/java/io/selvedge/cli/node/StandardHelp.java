@@ -3,8 +3,11 @@
 package io.selvedge.cli.node;
 
 import io.selvedge.cli.support.CommandFailure;
+import io.selvedge.cli.support.CommandGroup;
 import io.selvedge.cli.support.ExitCode;
+import io.selvedge.cli.support.Terminal;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.function.Function;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
@@ -19,15 +22,18 @@ import picocli.CommandLine.UnmatchedArgumentException;
  */
 final class StandardHelp {
     private static final int WIDTH = 100;
+    private static final int MIN_WIDTH = 60;
 
     private StandardHelp() {}
 
     /**
      * Configures a root command and all its subcommands, and returns the root command.
      *
+     * @param names the names of all subcommands of the root, including those not created
      * @param commands returns an equivalent root command that has the named subcommand
      */
-    static CommandLine of(CommandLine root, Function<String, CommandLine> commands) {
+    static CommandLine of(
+            CommandLine root, List<String> names, Function<String, CommandLine> commands) {
         addHelpOptions(root.getCommandSpec());
         HelpGroups.install(root);
         var codes = new LinkedHashMap<String, String>();
@@ -45,10 +51,10 @@ final class StandardHelp {
                             TargetOptionAppender.install(call, commands);
                             return new CommandLine.RunLast().execute(call);
                         })
-                .setParameterExceptionHandler((error, _) -> printUsageError(error))
+                .setParameterExceptionHandler((error, _) -> printUsageError(error, names))
                 .setExecutionExceptionHandler((failed, line, _) ->
                         failed instanceof ParameterException error
-                                ? printUsageError(error)
+                                ? printUsageError(error, names)
                                 : CommandFailure.print(failed, line.getErr()));
     }
 
@@ -67,7 +73,7 @@ final class StandardHelp {
                                 .build())
                 .versionProvider(() -> new String[] {VersionCommand.line().strip()});
         command.usageMessage()
-                .width(WIDTH)
+                .width(Math.clamp(Terminal.columns(), MIN_WIDTH, WIDTH))
                 .description(splitSummary(String.join(" ", command.usageMessage().description())))
                 .descriptionHeading("%n")
                 .parameterListHeading("%n")
@@ -85,7 +91,7 @@ final class StandardHelp {
         return description.split("(?<=\\.) ", 2);
     }
 
-    private static String suggestion(ParameterException error) {
+    private static String suggestion(ParameterException error, List<String> names) {
         if (!(error instanceof UnmatchedArgumentException unmatched)) {
             return "";
         }
@@ -98,26 +104,44 @@ final class StandardHelp {
         var command = error.getCommandLine();
         if (command.getParent() == null
                 && unmatched.getUnmatched().stream()
-                        .noneMatch(command.getSubcommands()::containsKey)
+                        .noneMatch(names::contains)
                 && unmatched.getUnmatched().stream()
                         .limit(1)
                         .anyMatch(HelpGroups::isProductCommand)) {
             return "; this command is available only on cloud nodes, so run it there, or run"
                     + " 'kubectl selvedge' without --node";
         }
-        return unmatched.getSuggestions().isEmpty()
+        var commands = command.getParent() == null ? names : command.getSubcommands().keySet();
+        return unmatched.getUnmatched().isEmpty()
                 ? ""
-                : "; did you mean %s?".formatted(unmatched.getSuggestions().getFirst());
+                : CommandSuggestion.of(command, unmatched.getUnmatched().getFirst(), commands);
     }
 
-    private static int printUsageError(ParameterException error) {
+    /** Returns the parser's message, in plainer words for an unexpected argument. */
+    private static String message(ParameterException error) {
+        if (error instanceof UnmatchedArgumentException unmatched
+                && !unmatched.isUnknownOption()
+                && !unmatched.getUnmatched().isEmpty()) {
+            var command = error.getCommandLine();
+            return (command.getCommand() instanceof CommandGroup
+                            ? "unknown command '%s'"
+                            : "unexpected argument '%s'")
+                    .formatted(unmatched.getUnmatched().getFirst());
+        }
+        return CommandFailure.firstLine(error);
+    }
+
+    private static int printUsageError(ParameterException error, List<String> names) {
         var line = error.getCommandLine();
+        var problem = message(error) + suggestion(error, names);
         line.getErr()
-                .printf(
-                        "selvedge: %s%s; see '%s --help'%n",
-                        CommandFailure.firstLine(error),
-                        suggestion(error),
-                        line.getCommandSpec().qualifiedName());
+                .println(
+                        Terminal.wrap(
+                                "selvedge: %s%s '%s --help'"
+                                        .formatted(
+                                                problem,
+                                                problem.endsWith("?") ? " See" : "; see",
+                                                line.getCommandSpec().qualifiedName())));
         line.getErr().flush();
         return ExitCode.USAGE.code();
     }

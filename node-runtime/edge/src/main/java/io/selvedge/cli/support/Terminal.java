@@ -17,7 +17,7 @@ public final class Terminal {
     /** The smallest plausible width. Some pseudo-terminals report a width of zero. */
     private static final int MIN_COLUMNS = 20;
 
-    private static boolean wide;
+    private static final ScopedValue<Boolean> WIDE = ScopedValue.newInstance();
 
     private Terminal() {}
 
@@ -39,22 +39,17 @@ public final class Terminal {
     /** Returns the number of columns that output may use. */
     public static int columns() {
         int columns = Integer.getInteger("selvedge.columns", UNLIMITED);
-        return wide || columns < MIN_COLUMNS ? UNLIMITED : columns;
+        return columns < MIN_COLUMNS || isWide() ? UNLIMITED : columns;
     }
 
     /** Returns whether the text is being formatted for {@code -o wide}. */
     public static boolean isWide() {
-        return wide;
+        return WIDE.isBound();
     }
 
-    /** Formats text with all columns and without a width limit. Not thread-safe. */
+    /** Formats text with all columns and without a width limit. */
     public static String formatWide(Supplier<String> text) {
-        wide = true;
-        try {
-            return text.get();
-        } finally {
-            wide = false;
-        }
+        return ScopedValue.where(WIDE, true).call(text::get);
     }
 
     /**

@@ -34,6 +34,9 @@ public sealed interface DiagnosticsRequest {
     /** Lists the remote clusters, without querying other nodes. */
     record Clusters() implements DiagnosticsRequest {}
 
+    /** Lists the pods that this node knows, without querying other nodes. */
+    record Pods() implements DiagnosticsRequest {}
+
     /**
      * Reports which nodes have applied a change.
      *
@@ -79,6 +82,7 @@ public sealed interface DiagnosticsRequest {
                     new Service(words.get(1), arguments == 1 ? null : last);
             case "resolve/2" -> new Resolve(words.get(1), last, null);
             case "resolve/3" -> new Resolve(words.get(1), words.get(2), last);
+            case "pods/0" -> new Pods();
             case "queries/1" -> new Queries(parseQueryNumber(last));
             case "ping/3" -> new Ping(words.get(1), words.get(2), parseCount(last));
             default -> null;

@@ -138,6 +138,7 @@ public final class DiagnosticsService {
     public String answer(DiagnosticsRequest request) {
         try {
             var state = state();
+            var pods = new PodDirectory(statusRegistry, state);
             var body =
                     switch (request) {
                         case Explain(var from, var to, var within) ->
@@ -146,13 +147,14 @@ public final class DiagnosticsService {
                         case Clusters() ->
                                 Map.of("clusters", RemoteClusterReport.ofFabric(statusRegistry));
                         case Convergence(var change) -> convergence(state, change);
+                        case DiagnosticsRequest.Pods() -> pods.fields();
                         case Service(var name, var from) -> queryRouter.service(state, name, from);
                         case Resolve(var name, var type, var from) ->
                                 queryRouter.resolve(state, name, type, from);
                         case Queries(var from) ->
                                 new DnsDiagnostics(statusRegistry, state.view()).queries(from);
                         case Ping(var from, var to, var count) ->
-                                pings.ping(state, from, to, count);
+                                pings.ping(state, pods.nodeOf(from), pods.addressOf(to), count);
                     };
             return answer(200, body);
         } catch (QueryException problem) {

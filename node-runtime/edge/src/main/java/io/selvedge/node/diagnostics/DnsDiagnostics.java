@@ -207,6 +207,18 @@ record DnsDiagnostics(StatusRegistry statusRegistry, View view) {
 
     private List<String> notes(DnsLookupResult resolution) {
         var notes = new ArrayList<String>();
+        var labels = resolution.question().name().labels();
+        if (resolution.origin() != DnsResponseSource.ZONE
+                && resolution.sections().answers().isEmpty()
+                && (labels.size() == 1 || labels.size() == 2)) {
+            notes.add(
+                    ("this node knows no Service %s in the namespace %s, so the name was treated"
+                                    + " as an external name; to list the Services, run: selvedge"
+                                    + " get services")
+                            .formatted(
+                                    labels.getFirst(),
+                                    labels.size() == 1 ? "default" : labels.getLast()));
+        }
         resolution
                 .upstreams()
                 .forEach((upstream, state) ->

@@ -37,6 +37,12 @@ record NodeNameResolver(Function<String, Optional<String>> absenceReason) {
         if (node != null) {
             return node;
         }
+        if (text.contains("/")) {
+            throw new QueryException(
+                    NOT_FOUND,
+                    "pod '%s' not found: run 'selvedge get pods' on a cloud node to list the pods"
+                            .formatted(text));
+        }
         var names =
                 state.view().grants().values().stream()
                         .map(grant -> grant.payload().name())
@@ -53,7 +59,8 @@ record NodeNameResolver(Function<String, Optional<String>> absenceReason) {
                                                 .formatted(
                                                         text,
                                                         similar.isEmpty()
-                                                                ? ": run 'selvedge nodes' to list the nodes"
+                                                                ? ": run 'selvedge nodes' to list the nodes,"
+                                                                        + " or 'selvedge get pods' for pods"
                                                                 : hint))
                         : ("node '%s' not found: it does not exist, or it shares no"
                                         + " Community with this node; run the command on a cloud"

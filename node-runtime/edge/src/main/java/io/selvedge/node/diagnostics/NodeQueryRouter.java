@@ -3,7 +3,6 @@
 package io.selvedge.node.diagnostics;
 
 import io.selvedge.dns.message.DomainName;
-import io.selvedge.explain.ConnectivityExplainer;
 import io.selvedge.node.diagnostics.DiagnosticsService.QueryException;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.status.StatusRegistry.ViewAndPlan;
@@ -73,16 +72,8 @@ record NodeQueryRouter(
             Supplier<Map<String, @Nullable Object>> local,
             Function<UntrustedReply, Map<String, @Nullable Object>> parser) {
         var self = state.plan().self();
-        var podNode =
-                from == null || ConnectivityExplainer.find(state.view(), from) != null
-                        ? null
-                        : ServiceDiagnostics.nodeOf(statusRegistry.serviceState().services(), from);
-        var node =
-                from == null
-                        ? self
-                        : podNode != null && state.view().grant(podNode) != null
-                                ? podNode
-                                : nodeResolver.node(state, from);
+        var pods = new PodDirectory(statusRegistry, state);
+        var node = from == null ? self : nodeResolver.node(state, pods.nodeOf(from));
         var name = DiagnosticsService.name(state, node);
         if (!node.equals(self) && !DiagnosticsService.isCloud(state, self)) {
             throw new QueryException(

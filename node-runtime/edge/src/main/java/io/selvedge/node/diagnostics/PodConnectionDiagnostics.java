@@ -90,7 +90,16 @@ record PodConnectionDiagnostics(
     /** Returns the explanation in the format of {@code explain.schema.json}. */
     Map<String, @Nullable Object> explain(
             ViewAndPlan state, String from, String to, QueryDeadline deadline) {
-        var target = parse(to);
+        var pods = new PodDirectory(statusRegistry, state);
+        var given = parse(to);
+        var target =
+                new ConnectionTarget(pods.complete(given.server()), given.port(), given.protocol());
+        return explain(state, pods.complete(from), target, deadline);
+    }
+
+    private Map<String, @Nullable Object> explain(
+            ViewAndPlan state, String from, ConnectionTarget target, QueryDeadline deadline) {
+        var to = target.toString();
         if (!parse(from).port().isEmpty()) {
             throw new QueryException(
                     400, "the client %s has a port: give only the server's port".formatted(from));
@@ -119,13 +128,8 @@ record PodConnectionDiagnostics(
             return explainService(state, local, locator.cloud(), client, service, deadline);
         }
         var server = locator.locate(target.server());
-        if (allPorts && named) {
-            throw new QueryException(
-                    400,
-                    "the server's port is missing: add --port, as in --port 80 or --port 53/udp");
-        }
         boolean sameFamily = !addresses(client, server).isEmpty();
-        if (allPorts && (!sameFamily || (client.pod() == null && server.pod() == null))) {
+        if (allPorts && !named && (!sameFamily || (client.pod() == null && server.pod() == null))) {
             return pairs.explain(state, from, to, deadline);
         }
         if (!sameFamily) {

@@ -8,7 +8,6 @@ import io.selvedge.model.DerivedServiceNames;
 import io.selvedge.model.DidYouMean;
 import io.selvedge.model.PeerLatencies;
 import io.selvedge.model.ServiceSpec;
-import io.selvedge.model.Subject;
 import io.selvedge.node.services.ServiceController;
 import io.selvedge.node.status.DnsServerState;
 import io.selvedge.node.status.MonotonicClock;
@@ -25,7 +24,6 @@ import io.selvedge.plan.service.ServiceFrontendPlanner;
 import io.selvedge.plan.service.ServicePlanner;
 import io.selvedge.replication.service.GlobalService;
 import io.selvedge.replication.service.ImportedServices;
-import io.selvedge.replication.service.TrustedServices;
 import io.selvedge.replication.trust.View;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -35,7 +33,6 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
@@ -112,27 +109,6 @@ final class ServiceDiagnostics {
                                 similar.isEmpty()
                                         ? ": run 'selvedge status' to check the node"
                                         : "; " + DidYouMean.question(similar)));
-    }
-
-    /**
-     * Returns the node of a pod that backs a service, given the pod's name or {@code
-     * namespace/name}. Returns null if there is no such pod.
-     */
-    static @Nullable Subject nodeOf(TrustedServices services, String pod) {
-        return services.names()
-                .map(services::get)
-                .filter(Objects::nonNull)
-                .map(TrustedServices.TrustedService::spec)
-                .flatMap(spec ->
-                        spec.pods().stream()
-                                .filter(each ->
-                                        pod.equals(each.name())
-                                                || pod.equals(
-                                                        spec.namespace() + "/" + each.name())))
-                .map(ServiceSpec.Pod::node)
-                .filter(Objects::nonNull)
-                .findFirst()
-                .orElse(null);
     }
 
     static Map<String, @Nullable Object> local(

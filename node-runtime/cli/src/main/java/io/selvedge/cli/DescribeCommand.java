@@ -1,0 +1,266 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.cli;
+
+import io.selvedge.apply.KindNames;
+import io.selvedge.apply.ObjectStatus;
+import io.selvedge.cli.support.CommandException;
+import io.selvedge.cli.support.ExitCode;
+import io.selvedge.cli.support.JsonFieldReader;
+import io.selvedge.cli.support.NamespaceOption;
+import io.selvedge.cli.support.OutputOption;
+import io.selvedge.cli.support.Terminal;
+import io.selvedge.cli.support.TextTable;
+import io.selvedge.cli.support.WaitNotice;
+import io.selvedge.cli.support.YamlText;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** Implements {@code selvedge describe}, which shows everything that is known about an object. */
+@Command(
+        name = "describe",
+        description = "Show the state, tunnels, problems and recent events of an object.",
+        footer = {
+            "  selvedge describe node edge1",
+            "  selvedge describe tunnel edge1:edge2",
+            "  selvedge describe svc till -n shop"
+        })
+final class DescribeCommand implements Callable<Integer> {
+    private static final int MAX_EVENTS = 10;
+    private static final int MAX_PRINTED_TUNNELS = 30;
+
+    /** The most objects to describe at once, because each needs a query of the history. */
+    private static final int MAX_OBJECTS = 100;
+
+    /** The kinds whose problems are found by the health checks of nodes. */
+    private static final Set<String> CHECKED_KINDS =
+            Set.of("Node", KindNames.TUNNEL, "Community", "Pod", "Fabric");
+
+    @Spec private CommandSpec spec = CommandSpec.create();
+    @Mixin private ManifestSourceOptions manifests = new ManifestSourceOptions();
+
+    @Parameters(
+            arity = "1..*",
+            paramLabel = "KIND [NAME]",
+            description = "Objects to describe, given as for 'selvedge get'.")
+    private List<String> words = List.of();
+
+    @Mixin private NamespaceOption namespace = new NamespaceOption();
+
+    @Option(
+            names = {"-A", "--all-namespaces"},
+            description = "Search all namespaces, which is the default without -n.")
+    private boolean allNamespaces;
+
+    @Mixin private OutputOption output = new OutputOption();
+
+    private record Description(
+            ListedObject object,
+            List<ListedObject> tunnels,
+            List<String> problems,
+            List<JsonFieldReader> events) {}
+
+    @Override
+    public Integer call() {
+        var selectors = ObjectSelector.parse(words, allNamespaces ? null : namespace.name());
+        var lister = new ObjectLister(manifests.location());
+        var descriptions = describeAll(lister, selectors);
+        output.print(
+                spec.commandLine().getOut(),
+                () ->
+                        descriptions.stream()
+                                .map(DescribeCommand::text)
+                                .collect(Collectors.joining("\n\n")),
+                () ->
+                        Map.of(
+                                "objects",
+                                descriptions.stream().map(DescribeCommand::fields).toList()));
+        var err = spec.commandLine().getErr();
+        if (descriptions.isEmpty()) {
+            err.println("no %s found".formatted(KindNames.plural(selectors.getFirst().kind())));
+        }
+        lister.warnings().forEach(each -> err.println(Terminal.wrap("warning: " + each)));
+        err.flush();
+        return ExitCode.DONE.code();
+    }
+
+    private static List<Description> describeAll(
+            ObjectLister lister, List<ObjectSelector> selectors) {
+        try (var _ = WaitNotice.start("waiting for the nodes to respond")) {
+            var objects = lister.select(selectors);
+            if (objects.size() > MAX_OBJECTS) {
+                throw new CommandException(
+                        ExitCode.USAGE,
+                        "%d objects match, but at most %d can be described: specify a name"
+                                .formatted(objects.size(), MAX_OBJECTS));
+            }
+            var tunnels = lister.tunnels();
+            return objects.stream().map(each -> describe(lister, each, tunnels)).toList();
+        }
+    }
+
+    private static Description describe(
+            ObjectLister lister, ListedObject object, List<ListedObject> allTunnels) {
+        var nodes = nodes(object);
+        Predicate<ListedObject> isRelevant =
+                tunnel -> {
+                    var ends = nodes(tunnel);
+                    return switch (object.kind()) {
+                        case "Node", "Pod" -> ends.stream().anyMatch(nodes::contains);
+                        case "Community" -> nodes.containsAll(ends);
+                        default -> false;
+                    };
+                };
+        return new Description(
+                object,
+                allTunnels.stream().filter(isRelevant).toList(),
+                problems(lister, object, nodes),
+                events(lister, object));
+    }
+
+    /** Returns the names of the nodes on which an object depends. */
+    private static List<String> nodes(ListedObject object) {
+        return switch (object.kind()) {
+            case "Node" -> List.of(object.name());
+            case KindNames.TUNNEL -> List.of(object.name().split(":", -1));
+            case "Pod" -> List.of(object.cells().getOrDefault("NODE", ""));
+            case "Community" -> object.live().texts("members");
+            default -> List.of();
+        };
+    }
+
+    private static List<String> problems(
+            ObjectLister lister, ListedObject object, List<String> nodes) {
+        var problems = new LinkedHashSet<String>();
+        boolean isFabric = object.kind().equals("Fabric");
+        problems.add(object.live().text("problem"));
+        var declared = object.declared();
+        boolean hasError =
+                declared != null && declared.acceptance() != ObjectStatus.Acceptance.ACCEPTED;
+        var file = hasError && declared != null ? declared.file() + ":" : null;
+        var mention = Pattern.compile("(?<![\\w-])" + Pattern.quote(object.name()) + "(?![\\w-])");
+        for (var problem : lister.queryOrWarn(ObjectLister.STATUS_QUERY).texts("problems")) {
+            if (isFabric
+                    || mention.matcher(problem).find()
+                    || (file != null && problem.startsWith(file))) {
+                problems.add(problem);
+            }
+        }
+        if (CHECKED_KINDS.contains(object.kind())) {
+            var checks = lister.queryOrWarn("checks " + StatusCommand.CHECK_DEADLINE_MILLIS);
+            for (var check : checks.objects("nodes")) {
+                var node = check.text("node");
+                if (isFabric || nodes.contains(node)) {
+                    problems.add(check.text("problem"));
+                    Stream.of(
+                                    check.texts("errors"),
+                                    check.text("reason").equals("tunnels")
+                                            ? List.of(check.text("cause"))
+                                            : List.<String>of(),
+                                    check.texts("warnings"))
+                            .flatMap(List::stream)
+                            .forEach(each -> problems.add(node + ": " + each));
+                }
+            }
+            checks.texts("pending").stream()
+                    .filter(node -> isFabric || nodes.contains(node))
+                    .forEach(node -> problems.add(node + " did not respond"));
+        }
+        problems.add(object.live().text("cause"));
+        problems.add(ListedObject.child(object.live(), "health").text("cause"));
+        problems.remove("");
+        if (hasError && problems.isEmpty()) {
+            problems.add("the manifest has an error; for details, run: selvedge doctor");
+        }
+        return List.copyOf(problems);
+    }
+
+    private static List<JsonFieldReader> events(ObjectLister lister, ListedObject object) {
+        var kind =
+                switch (object.kind()) {
+                    case "Node", KindNames.TUNNEL, "Service", "Community" ->
+                            object.kind().toLowerCase(Locale.ROOT);
+                    case "Fabric" -> "cluster";
+                    case "Cluster" -> "membership";
+                    default -> object.kind().endsWith("Policy") ? "policy" : null;
+                };
+        if (kind == null) {
+            return List.of();
+        }
+        var name = URLEncoder.encode(object.name().replace(':', '|'), StandardCharsets.UTF_8);
+        var events =
+                lister
+                        .queryOrWarn(
+                                "GET /v1/history?name=%s&kind=%s&notes=false&limit=%d"
+                                        .formatted(name, kind, 4 * MAX_EVENTS))
+                        .objects("entries")
+                        .stream()
+                        .filter(entry -> !HistoryCommand.isInternal(entry))
+                        .toList();
+        return events.subList(Math.max(0, events.size() - MAX_EVENTS), events.size());
+    }
+
+    private static String text(Description description) {
+        var object = description.object();
+        var state = new TextTable("Kind:", object.kind());
+        object.cells()
+                .forEach((header, value) -> {
+                    if (!value.isEmpty() && !Set.of("PROBLEM", "CAUSE").contains(header)) {
+                        var label = header.charAt(0) + header.substring(1).toLowerCase(Locale.ROOT);
+                        state.row(label.replace("cidr", "CIDR").replace("Cidr", "CIDR") + ":", value);
+                    }
+                });
+        var text = new StringBuilder(state.toString());
+        var spec = ListedObject.child(object.manifest(), "spec").fields();
+        if (!spec.isEmpty() && !Set.of("Node", "Community", "Pod").contains(object.kind())) {
+            text.append("\nSpec:\n").append(YamlText.of(spec).indent(2));
+        }
+        var tunnels = description.tunnels();
+        if (!tunnels.isEmpty()) {
+            var printed =
+                    tunnels.stream()
+                            .sorted(
+                                    Comparator.comparing(
+                                            each -> each.live().text("state").equals("established")))
+                            .limit(MAX_PRINTED_TUNNELS)
+                            .toList();
+            text.append("\nTunnels:\n").append(GetCommand.tables(printed));
+            if (printed.size() < tunnels.size()) {
+                text.append(
+                        "%d more tunnels are not shown; to list all, run: selvedge get tunnels\n"
+                                .formatted(tunnels.size() - printed.size()));
+            }
+        }
+        text.append(description.problems().isEmpty() ? "\nProblems: none found\n" : "\nProblems:\n");
+        description.problems().forEach(each -> text.append("! ").append(each).append('\n'));
+        var events = HistoryCommand.table(description.events()).toCompactString();
+        return text + (events.isEmpty() ? "\nEvents: none\n" : "\nEvents:\n" + events);
+    }
+
+    private static Map<String, @Nullable Object> fields(Description description) {
+        var fields = description.object().fields();
+        fields.put(
+                "tunnels", description.tunnels().stream().map(each -> each.live().fields()).toList());
+        fields.put("problems", description.problems());
+        fields.put("events", description.events().stream().map(JsonFieldReader::fields).toList());
+        return fields;
+    }
+}

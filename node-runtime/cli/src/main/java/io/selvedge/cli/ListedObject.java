@@ -1,0 +1,144 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.cli;
+
+import io.selvedge.apply.KindNames;
+import io.selvedge.apply.ObjectStatus;
+import io.selvedge.cli.support.ClusterTable;
+import io.selvedge.cli.support.JsonFieldReader;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An object as {@code get} and {@code describe} show it.
+ *
+ * @param declared the object in the desired state, or null if it is not declared
+ * @param live the current state that the authority reports; has no fields if there is none
+ */
+record ListedObject(
+        String kind, String name, @Nullable ObjectStatus declared, JsonFieldReader live) {
+    static final JsonFieldReader NONE = new JsonFieldReader(Map.of());
+
+    /** Returns the name in the form {@code KIND/NAME}, which all commands accept. */
+    String reference() {
+        return kind.toLowerCase(Locale.ROOT) + "/" + name;
+    }
+
+    String status() {
+        return declared == null ? "" : declared.acceptance().toString();
+    }
+
+    String source() {
+        return declared == null
+                ? ""
+                : declared.file() + (declared.line() == 0 ? "" : ":" + declared.line());
+    }
+
+    /** Returns the cells of this object in the table of its kind, by column header. */
+    Map<String, String> cells() {
+        var cells = new LinkedHashMap<String, String>();
+        cells.put("NAME", name);
+        var manifest = manifest();
+        var spec = child(manifest, "spec");
+        switch (kind) {
+            case "Node" -> {
+                cells.put("HEALTH", child(live, "health").text("state"));
+                cells.put("ROLES", live.list("roles"));
+                cells.put("SITE", live.text("site"));
+                cells.put("POD CIDRS", live.list("podCidrs"));
+                cells.put("COMMUNITIES", live.list("communities"));
+                cells.put("FABRIC ADDRESS", live.text("fabricAddress"));
+                cells.put("ZONE", live.text("zone"));
+                cells.put("LAST SEEN", live.time("lastSeen"));
+                cells.put("PROBLEM", live.text("problem"));
+            }
+            case KindNames.TUNNEL -> {
+                cells.put("STATE", live.text("state"));
+                cells.put("SINCE", live.time("since"));
+                cells.put("DETAIL", StatusCommand.detail(live));
+                cells.put("CAUSE", live.text("cause"));
+            }
+            case "Community" -> cells.put("MEMBERS", spec.list("members"));
+            case "Service" -> {
+                cells.put("ADDRESSES", live.list("clusterIps"));
+                cells.put("PORTS", live.list("ports"));
+                cells.put("PODS", live.text("pods"));
+            }
+            case "Pod" -> {
+                var node = live.text("node");
+                cells.put("NODE", node.isEmpty() ? spec.text("nodeName") : node);
+                cells.put("ADDRESSES", live.list("addresses"));
+                cells.put("LABELS", labels(child(child(manifest, "metadata"), "labels")));
+            }
+            case "NetworkPolicy" -> {
+                var selector = child(spec, "podSelector");
+                var terms = new ArrayList<>(List.of(labels(child(selector, "matchLabels"))));
+                for (var term : selector.objects("matchExpressions")) {
+                    terms.add(
+                            "%s %s (%s)"
+                                    .formatted(
+                                            term.text("key"),
+                                            term.text("operator"),
+                                            term.list("values")));
+                }
+                terms.remove("");
+                cells.put("POD SELECTOR", terms.isEmpty() ? "all pods" : String.join(",", terms));
+                cells.put("TYPES", spec.list("policyTypes"));
+            }
+            case "Cluster" -> {
+                cells.put("STATE", ClusterTable.state(live));
+                cells.put("CIDRS", spec.list("cidrs"));
+                cells.put("SINCE", live.time("since"));
+                cells.put("PROBLEM", live.text("problem"));
+            }
+            case "Fabric" -> {
+                cells.put("CLUSTER CIDRS", spec.list("clusterCIDRs"));
+                cells.put("SERVICE CIDRS", spec.list("serviceCIDRs"));
+                cells.put(
+                        "CONNECTORS",
+                        spec.objects("connectors").stream()
+                                .map(connector -> connector.text("node"))
+                                .collect(Collectors.joining(",")));
+            }
+            default -> {}
+        }
+        cells.put("SOURCE", source());
+        cells.put("STATUS", status());
+        return cells;
+    }
+
+    /** Returns the manifest that is in effect, which has no fields if there is none. */
+    JsonFieldReader manifest() {
+        var manifest = declared == null ? null : declared.manifest();
+        return manifest == null ? NONE : new JsonFieldReader(manifest);
+    }
+
+    /** Returns the fields that {@code get.schema.json} describes. */
+    Map<String, @Nullable Object> fields() {
+        var fields = new LinkedHashMap<String, @Nullable Object>();
+        fields.put("kind", kind);
+        fields.put("name", name);
+        fields.put("file", declared == null ? "" : declared.file());
+        fields.put("line", declared == null || declared.line() == 0 ? null : declared.line());
+        fields.put("status", declared == null ? "undeclared" : status());
+        fields.put("manifest", declared == null ? null : declared.manifest());
+        fields.put("live", live.fields().isEmpty() ? null : live.fields());
+        return fields;
+    }
+
+    static JsonFieldReader child(JsonFieldReader parent, String field) {
+        return Objects.requireNonNullElse(parent.object(field), NONE);
+    }
+
+    private static String labels(JsonFieldReader labels) {
+        return labels.fields().entrySet().stream()
+                .map(label -> label.getKey() + "=" + label.getValue())
+                .collect(Collectors.joining(","));
+    }
+}

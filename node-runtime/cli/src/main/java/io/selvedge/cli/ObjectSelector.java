@@ -1,0 +1,132 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.cli;
+
+import io.selvedge.apply.KindNames;
+import io.selvedge.cli.support.CommandException;
+import io.selvedge.cli.support.ExitCode;
+import io.selvedge.model.DidYouMean;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The objects that an argument of {@code get}, {@code describe} or {@code delete} refers to.
+ *
+ * @param kind the name of the kind, as in a manifest
+ * @param namespace null for all namespaces, and for a kind without namespaces
+ * @param name null for all objects; for a tunnel, one node or two nodes as {@code A:B}
+ */
+public record ObjectSelector(String kind, @Nullable String namespace, @Nullable String name) {
+    /**
+     * Parses {@code KIND[,KIND...] [NAME...]} or {@code KIND/NAME...}. A name may start with a
+     * namespace and a slash.
+     *
+     * @param namespace the value of {@code --namespace}, or null
+     * @throws CommandException if the arguments are invalid
+     */
+    public static List<ObjectSelector> parse(List<String> words, @Nullable String namespace) {
+        var selectors = new ArrayList<ObjectSelector>();
+        if (words.isEmpty() || words.getFirst().contains("/")) {
+            for (var word : words) {
+                var parts = word.split("/", 2);
+                if (parts.length == 1) {
+                    throw usage("'%s' has no kind: write KIND/NAME, or KIND NAME".formatted(word));
+                }
+                selectors.add(of(kind(parts[0]), namespace, parts[1]));
+            }
+            return selectors;
+        }
+        for (var typed : words.getFirst().split(",", -1)) {
+            var kind = kind(typed);
+            if (words.size() == 1) {
+                selectors.add(
+                        new ObjectSelector(
+                                kind, KindNames.isNamespaced(kind) ? namespace : null, null));
+            }
+            words.stream().skip(1).forEach(name -> selectors.add(of(kind, namespace, name)));
+        }
+        return selectors;
+    }
+
+    private static ObjectSelector of(String kind, @Nullable String namespace, String name) {
+        var parts = name.split("/", 2);
+        if (!KindNames.isNamespaced(kind)) {
+            return new ObjectSelector(kind, null, name);
+        }
+        if (parts.length == 2 && namespace != null && !namespace.equals(parts[0])) {
+            throw usage(
+                    "%s is not in the namespace %s: give the namespace only once"
+                            .formatted(name, namespace));
+        }
+        return new ObjectSelector(
+                kind, parts.length == 2 ? parts[0] : namespace, parts[parts.length - 1]);
+    }
+
+    private static String kind(String typed) {
+        // Like kubectl, accept an API group, as in communities.fabedge.io.
+        var kind = KindNames.canonical(typed.split("\\.", 2)[0]);
+        if (kind != null) {
+            return kind;
+        }
+        var similar = DidYouMean.suggestions(typed.toLowerCase(Locale.ROOT), KindNames.all());
+        throw usage(
+                "unknown kind '%s'; %s"
+                        .formatted(
+                                typed,
+                                similar.isEmpty()
+                                        ? "use nodes, tunnels, communities, services, pods,"
+                                                + " networkpolicies, clusters or fabric"
+                                        : DidYouMean.question(similar.subList(0, 1))));
+    }
+
+    private static CommandException usage(String message) {
+        return new CommandException(ExitCode.USAGE, message);
+    }
+
+    /** Returns whether this selector includes the object with the given kind and full name. */
+    boolean matches(String otherKind, String fullName) {
+        if (!kind.equals(otherKind)) {
+            return false;
+        }
+        if (kind.equals(KindNames.TUNNEL) && name != null) {
+            return List.of(fullName.split(":", -1)).containsAll(List.of(name.split(":", -1)));
+        }
+        return (namespace == null || fullName.startsWith(namespace + "/"))
+                && (name == null || name.equals(fullName.substring(fullName.indexOf('/') + 1)));
+    }
+
+    /** Returns {@code KIND/NAME} or {@code KIND/NAMESPACE/NAME}, with the default namespace. */
+    String target() {
+        if (name == null) {
+            throw usage("specify the name of the %s".formatted(kind));
+        }
+        return KindNames.isNamespaced(kind)
+                ? "%s/%s/%s".formatted(kind, Objects.requireNonNullElse(namespace, "default"), name)
+                : kind + "/" + name;
+    }
+
+    /** Returns the error for a name that matches none of the given full names of this kind. */
+    CommandException notFound(List<String> known) {
+        var similar =
+                DidYouMean.suggestions(
+                        Objects.toString(name, ""),
+                        known.stream()
+                                .map(each -> each.substring(each.indexOf('/') + 1))
+                                .filter(each -> !each.equals(name))
+                                .distinct()
+                                .toList());
+        return new CommandException(
+                ExitCode.NOT_FOUND,
+                "%s '%s' not found%s; %s"
+                        .formatted(
+                                kind,
+                                name,
+                                namespace == null ? "" : " in the namespace " + namespace,
+                                similar.isEmpty()
+                                        ? "to list all, run: selvedge get " + KindNames.plural(kind)
+                                        : DidYouMean.question(similar)));
+    }
+}
