@@ -4,20 +4,24 @@ package io.selvedge.images;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
+import java.io.StringReader;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Properties;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 
 /**
- * Writes the software bill of materials (SBOM) of a container image in CycloneDX 1.6 format. The
- * SBOM lists the Debian packages and jars in the image's layers.
+ * Writes the software bill of materials (SBOM) of a released file in CycloneDX 1.6 format. The SBOM
+ * lists the Debian packages, jars, Java runtime or images that the file contains or deploys.
  */
 final class Sbom {
     private static final Pattern ARTIFACT =
@@ -59,7 +63,38 @@ final class Sbom {
                 });
     }
 
+    /** Writes the SBOM of a container image. */
     void write(Path file, String image, String version, List<Path> layers) throws IOException {
+        writeDocument(file, "container", image, version, componentsIn(layers));
+    }
+
+    /** Writes the SBOM of an unpacked archive or package, with its Java runtime if it has one. */
+    void writeApplication(Path file, String name, String version, Path root) throws IOException {
+        var components = new ArrayList<>(componentsIn(List.of(root)));
+        var runtime = root.resolve("usr/lib/selvedge/java/release");
+        if (Files.exists(runtime)) {
+            var release = new Properties();
+            release.load(new StringReader(Files.readString(runtime)));
+            var java = release.getProperty("JAVA_VERSION", "").replace("\"", "");
+            components.add(
+                    new Component(
+                            "platform", "openjdk", java, "pkg:generic/openjdk@" + urlEncode(java)));
+        }
+        writeDocument(file, "application", name, version, components);
+    }
+
+    /** Writes the SBOM of the chart, which lists its images. Each is given as NAME@DIGEST. */
+    static void writeChart(Path file, String version, List<String> images) throws IOException {
+        var components = new ArrayList<Component>();
+        for (var image : images) {
+            var parts = image.split("@", 2);
+            var purl = "pkg:oci/%s@%s".formatted(parts[0], urlEncode(parts[1]));
+            components.add(new Component("container", parts[0], version, purl));
+        }
+        writeDocument(file, "application", "selvedge-chart", version, components);
+    }
+
+    private Collection<Component> componentsIn(List<Path> layers) throws IOException {
         SortedMap<String, Component> components = new TreeMap<>();
         for (var layer : layers) {
             try (var files = Files.walk(layer)) {
@@ -73,6 +108,12 @@ final class Sbom {
                 }
             }
         }
+        return components.values();
+    }
+
+    private static void writeDocument(
+            Path file, String type, String name, String version, Collection<Component> components)
+            throws IOException {
         var json = new ObjectMapper();
         var bom =
                 json.createObjectNode()
@@ -80,10 +121,10 @@ final class Sbom {
                         .put("specVersion", "1.6")
                         .put("version", 1);
         bom.withObject("/metadata/component")
-                .put("type", "container")
-                .put("name", image)
+                .put("type", type)
+                .put("name", name)
                 .put("version", version);
-        bom.set("components", json.valueToTree(components.values()));
+        bom.set("components", json.valueToTree(components));
         Files.writeString(file, bom.toPrettyString() + "\n");
     }
 

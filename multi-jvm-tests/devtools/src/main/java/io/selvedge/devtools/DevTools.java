@@ -25,7 +25,7 @@ import picocli.CommandLine;
 public final class DevTools implements CliExtension {
     private static final String LAB_COMMANDS = "demo lab";
     private static final String DEVELOPMENT_COMMANDS =
-            "build test simulate bench fuzz mutations images package";
+            "build test simulate bench fuzz mutations images package release";
 
     private DevTools() {}
 
@@ -79,6 +79,7 @@ public final class DevTools implements CliExtension {
             case "lab" -> new LabCommand();
             case "mutations" -> new HelpOnlyCommand.RunMutations();
             case "package" -> new HelpOnlyCommand.BuildPackage();
+            case "release" -> new HelpOnlyCommand.BuildRelease();
             case "simulate" -> new SimulateCommand();
             case "test" -> new HelpOnlyCommand.RunTests();
             default -> throw LazySubcommands.unknown(name);

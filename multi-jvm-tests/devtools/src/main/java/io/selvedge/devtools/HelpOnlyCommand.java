@@ -121,6 +121,35 @@ abstract sealed class HelpOnlyCommand implements Runnable {
             footer = "  selvedge package")
     static final class BuildPackage extends HelpOnlyCommand {}
 
+    /** Declares the help and options for {@code selvedge release}. */
+    @Command(
+            name = "release",
+            description = {
+                "Build all files of a release in target/release.",
+                "These are the CLI archive, the images, the chart, the Debian package, their SBOMs"
+                        + " and SHA256SUMS. Nothing is uploaded."
+            },
+            footer = {"  selvedge release", "  selvedge release --arch amd64"})
+    @SuppressWarnings("UnusedVariable") // picocli reads the fields by reflection for help and shell
+    // completion
+    static final class BuildRelease extends HelpOnlyCommand {
+        @Option(
+                names = "--arch",
+                paramLabel = "ARCHITECTURE",
+                description = "Architecture of the images: amd64 or arm64 (default: both).")
+        private List<String> architectures = List.of();
+
+        @Option(names = "--update", description = "Check the Debian mirror for newer packages.")
+        private boolean update;
+
+        @Option(
+                names = "--no-archive",
+                description =
+                        "Omit the JVM class archives from the images. The images become"
+                                + " reproducible, but nodes start more slowly.")
+        private boolean noArchive;
+    }
+
     /** Declares the help and parameters for {@code selvedge fuzz}. */
     @Command(
             name = "fuzz",
