@@ -45,6 +45,7 @@ nav:
       - getting-started/install-on-kubernetes.md
       - getting-started/
   - How-to guides:
+      - how-to/install-the-cli.md
       - how-to/install-with-helm.md
       - how-to/connect-clusters.md
       - how-to/operate.md

@@ -98,8 +98,8 @@ select_tests
 seed=${seed:-1}
 [ -z "$full" ] || selection+=(-Dselvedge.test.full=true -Dlab.forks=2)
 packages+=(postgresql)
-if is_in slow "${groups[@]}"; then # for docs/build
-  packages+=(python3-venv)
+if is_in slow "${groups[@]}"; then # for docs/build and deploy/cli/build
+  packages+=(python3-venv unzip)
   command -v npm >/dev/null || packages+=(npm)
 fi
 if is_in lab "${groups[@]}" || is_in kubernetes "${groups[@]}"; then
