@@ -62,6 +62,9 @@
     <protobuf.version>4.36.2</protobuf.version>
     <bouncycastle.version>1.84</bouncycastle.version>
     <snakeyaml-engine.version>3.0.1</snakeyaml-engine.version>
+    <!-- ConsoleFiles names these two versions in resource paths. -->
+    <preact.version>10.26.9</preact.version>
+    <htm.version>3.1.1</htm.version>
     <asm.version>9.10.1</asm.version>
     <!-- Version 8 would add Jackson 3 to the Jackson 2 that Akka uses. -->
     <kubernetes-client.version>7.9.0</kubernetes-client.version>
@@ -356,6 +359,16 @@
         <groupId>org.snakeyaml</groupId>
         <artifactId>snakeyaml-engine</artifactId>
         <version>${snakeyaml-engine.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.webjars.npm</groupId>
+        <artifactId>preact</artifactId>
+        <version>${preact.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.mvnpm</groupId>
+        <artifactId>htm</artifactId>
+        <version>${htm.version}</version>
       </dependency>
       <dependency>
         <groupId>info.picocli</groupId>

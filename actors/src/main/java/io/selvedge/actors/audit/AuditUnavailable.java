@@ -4,7 +4,7 @@ package io.selvedge.actors.audit;
 
 /** Thrown when the audit database is unreachable or returns invalid data. */
 public final class AuditUnavailable extends RuntimeException {
-    AuditUnavailable(Exception cause) {
+    public AuditUnavailable(Exception cause) {
         super("failed to query the audit database: " + cause.getMessage(), cause);
     }
 }

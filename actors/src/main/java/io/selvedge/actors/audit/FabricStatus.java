@@ -66,7 +66,11 @@ public record FabricStatus(
      * @param until the end of the period, or null if the period has not ended
      */
     public record Health(
-            String state, @Nullable String cause, Instant since, @Nullable Instant until) {}
+            String state, @Nullable String cause, Instant since, @Nullable Instant until) {
+        /** The cause for a node whose failure only its peers have reported. */
+        public static final String UNREACHABLE =
+                "the node is unreachable and has reported no cause; it is off or disconnected";
+    }
 
     /**
      * The status of a tunnel between two named nodes. If the two ends report different states, the

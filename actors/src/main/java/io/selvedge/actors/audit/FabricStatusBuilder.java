@@ -46,8 +46,8 @@ final class FabricStatusBuilder {
     private final Map<String, AuditFact.NodeAllocation> allocations = new HashMap<>();
     private final Map<String, Instant> allocatedSince = new HashMap<>();
     private final Map<String, String> problems = new HashMap<>();
-    private final Map<String, DatedFact> declaredNodes = new TreeMap<>();
-    private final Map<String, List<End>> ends = new TreeMap<>();
+    private final Map<String, DatedFact> declaredNodes = new HashMap<>();
+    private final Map<String, List<End>> ends = new HashMap<>();
     private final Set<List<String>> undated = new HashSet<>();
     private final List<DatedFact> communities = new ArrayList<>();
     private final SortedMap<String, Service> services = new TreeMap<>();

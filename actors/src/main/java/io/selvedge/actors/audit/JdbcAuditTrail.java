@@ -68,15 +68,27 @@ public final class JdbcAuditTrail implements AuditTrail {
     public FabricStatus statusAt(Instant moment) {
         long millis = Math.clamp(moment.toEpochMilli(), 1, RelationalIntervalTree.LATEST);
         var builder = new FabricStatusBuilder();
+        forEachRow(database, factsAtSql(millis), row -> builder.add(datedFact(row)));
+        return builder.at(moment, this::nodeNames);
+    }
+
+    /** Receives one row of a query result. */
+    @FunctionalInterface
+    interface RowConsumer {
+        void accept(ResultSet row) throws SQLException;
+    }
+
+    /** Runs a query without loading its whole result into memory. */
+    static void forEachRow(DataSource database, String sql, RowConsumer consumer) {
         try (var connection = database.getConnection()) {
             // In auto-commit mode, the PostgreSQL driver loads all rows before it returns the first
             // row.
             connection.setAutoCommit(false);
-            try (var query = connection.prepareStatement(factsAtSql(millis))) {
+            try (var query = connection.prepareStatement(sql)) {
                 query.setFetchSize(1_000);
                 try (var rows = query.executeQuery()) {
                     while (rows.next()) {
-                        builder.add(datedFact(rows));
+                        consumer.accept(rows);
                     }
                 }
             } finally {
@@ -86,7 +98,6 @@ public final class JdbcAuditTrail implements AuditTrail {
         } catch (SQLException failed) {
             throw new AuditUnavailable(failed);
         }
-        return builder.at(moment, this::nodeNames);
     }
 
     @Override
@@ -139,13 +150,20 @@ public final class JdbcAuditTrail implements AuditTrail {
      * computes all the numbers itself.
      */
     private static String factsAtSql(long millis) {
-        var select = "SELECT kind, entity, begins, fact, ends FROM standing s ";
+        var columns = "kind, entity, begins, fact, ends";
+        return "SELECT %s FROM standing WHERE fork = %d AND begins <= %d UNION ALL %s"
+                .formatted(
+                        columns,
+                        RelationalIntervalTree.OPEN,
+                        millis,
+                        endedFactsSql(columns, millis));
+    }
+
+    /** Builds the SQL query for the facts that were valid at a time and have ended since. */
+    static String endedFactsSql(String columns, long millis) {
+        var select = "SELECT %s FROM standing s ".formatted(columns);
         var join = "JOIN (VALUES %s) AS n (node) ON s.fork = n.node ";
         var parts = new ArrayList<String>();
-        parts.add(
-                select
-                        + "WHERE fork = %d AND begins <= %d"
-                                .formatted(RelationalIntervalTree.OPEN, millis));
         var before = RelationalIntervalTree.before(millis);
         if (!before.isEmpty()) {
             parts.add(select + join.formatted(values(before)) + "WHERE ends > " + millis);

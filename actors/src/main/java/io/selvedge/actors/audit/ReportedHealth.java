@@ -98,7 +98,7 @@ final class ReportedHealth {
         var first = Collections.min(failures, Comparator.comparing(FabricStatus.End::since));
         return new FabricStatus.Health(
                 HealthChange.Level.UNKNOWN.toString(),
-                "the node is unreachable and has reported no cause; it is off or disconnected",
+                FabricStatus.Health.UNREACHABLE,
                 first.since(),
                 first.until());
     }

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * The path and query parameters of an API request. Invalid input causes an {@link
  * IllegalArgumentException} whose message is meant for the client.
  */
-record RequestUri(String path, Map<String, String> parameters) {
+public record RequestUri(String path, Map<String, String> parameters) {
     /**
      * The maximum length of a request URI. It fits two percent-encoded names of 253 characters plus
      * all other parameters.
@@ -25,7 +25,7 @@ record RequestUri(String path, Map<String, String> parameters) {
 
     private static final Instant LATEST = Instant.parse("9999-12-31T23:59:59Z");
 
-    static RequestUri parse(String text) {
+    public static RequestUri parse(String text) {
         if (text.length() > LENGTH_MAX) {
             throw new IllegalArgumentException(
                     "the request is longer than %d characters: shorten it".formatted(LENGTH_MAX));
@@ -54,7 +54,7 @@ record RequestUri(String path, Map<String, String> parameters) {
      * Throws if the request has a query parameter that is not among the given names. Returns this
      * URI otherwise.
      */
-    RequestUri allowOnly(String... names) {
+    public RequestUri allowOnly(String... names) {
         for (var name : parameters.keySet()) {
             if (!List.of(names).contains(name)) {
                 throw new IllegalArgumentException(
@@ -73,11 +73,11 @@ record RequestUri(String path, Map<String, String> parameters) {
      * Returns the value of an optional query parameter, or null if it is absent. Throws if the
      * value is empty or contains control characters.
      */
-    @Nullable String optional(String name) {
+    public @Nullable String optional(String name) {
         return parameters.containsKey(name) ? required(name) : null;
     }
 
-    String required(String name) {
+    public String required(String name) {
         var value = parameters.get(name);
         if (value == null || value.isEmpty()) {
             throw new IllegalArgumentException(path + " requires the parameter " + name);
@@ -89,7 +89,7 @@ record RequestUri(String path, Map<String, String> parameters) {
         return value;
     }
 
-    @Nullable Instant instant(String name) {
+    public @Nullable Instant instant(String name) {
         var value = parameters.get(name);
         try {
             var time = value == null ? null : Instant.parse(value);
@@ -107,7 +107,7 @@ record RequestUri(String path, Map<String, String> parameters) {
         }
     }
 
-    long number(String name, long defaultValue) {
+    public long number(String name, long defaultValue) {
         var value = parameters.get(name);
         try {
             return value == null ? defaultValue : Long.parseLong(value);

@@ -3,6 +3,8 @@
 package io.selvedge.authority;
 
 import io.selvedge.actors.audit.AuditProjections;
+import io.selvedge.actors.audit.FabricStatus;
+import io.selvedge.actors.audit.JdbcAuditReplay;
 import io.selvedge.actors.audit.JdbcAuditTrail;
 import io.selvedge.actors.authority.EntityFactory;
 import io.selvedge.actors.behavior.ShardedEntities;
@@ -17,6 +19,8 @@ import io.selvedge.authority.files.AuthorityDirectories;
 import io.selvedge.authority.files.RecordKeyFile;
 import io.selvedge.bootstrap.AkkaClusterBootstrap;
 import io.selvedge.bootstrap.CloudNodeDiscoverySources;
+import io.selvedge.console.ConsoleServer;
+import io.selvedge.console.ConsoleSources;
 import io.selvedge.imports.DerivedServiceAllocator;
 import io.selvedge.intent.kubernetes.ObjectListener;
 import io.selvedge.kube.status.ClusterSetStatus;
@@ -40,6 +44,7 @@ import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -68,6 +73,7 @@ public final class CloudAuthority implements NodeAuthority {
     private final ShardedEntities entities;
     private final ClusterComponent component;
     private final AuditApi audit;
+    private final ConsoleServer console;
     private final @Nullable IntentController controller;
     private final List<Thread> backgroundThreads = new CopyOnWriteArrayList<>();
 
@@ -76,11 +82,13 @@ public final class CloudAuthority implements NodeAuthority {
             ShardedEntities entities,
             ClusterComponent component,
             AuditApi audit,
+            ConsoleServer console,
             @Nullable IntentController controller) {
         this.journal = journal;
         this.entities = entities;
         this.component = component;
         this.audit = audit;
+        this.console = console;
         this.controller = controller;
     }
 
@@ -229,7 +237,19 @@ public final class CloudAuthority implements NodeAuthority {
                         component.and(
                                 new SingletonLeaderElection("kubernetes-status", status::leader));
             }
-            return new CloudAuthority(journal, entities, component, audit, controller);
+            var console =
+                    new ConsoleServer(
+                            new ConsoleSources(
+                                    parameters.cluster(),
+                                    parameters.node(),
+                                    new JdbcAuditReplay(journal.reads()),
+                                    () -> liveStatus(api.lastSeen().get(), progress.get()),
+                                    audit::line,
+                                    api.diagnostics(),
+                                    () -> grantedNodes(records.view().get()),
+                                    InstantSource.system()),
+                            ConsoleServer.DEFAULT_PORT);
+            return new CloudAuthority(journal, entities, component, audit, console, controller);
         } catch (JournalException failure) {
             throw new IOException(failure.getMessage(), failure);
         }
@@ -269,6 +289,29 @@ public final class CloudAuthority implements NodeAuthority {
                                 api.diagnostics(), api.lastSeen(), trail::healthVersion));
     }
 
+    /** Returns the nodes that have a grant, without the health that only the audit log has. */
+    private static List<FabricStatus.Node> grantedNodes(View view) {
+        var now = Instant.now();
+        return view.grants().values().stream()
+                .map(each -> each.payload())
+                .map(grant ->
+                        new FabricStatus.Node(
+                                grant.name(),
+                                grant.name(),
+                                now,
+                                grant.roles().stream().map(Object::toString).toList(),
+                                grant.site(),
+                                grant.zone(),
+                                grant.region(),
+                                List.of(),
+                                grant.fabricAddress().toString(),
+                                grant.podCidrs().stream().map(Object::toString).toList(),
+                                null,
+                                null))
+                .sorted(Comparator.comparing(FabricStatus.Node::name))
+                .toList();
+    }
+
     private static LiveFabricStatus liveStatus(
             Map<String, Instant> lastSeen, IntentController.Progress progress) {
         return new LiveFabricStatus(lastSeen, progress.problems(), progress.manifestHash());
@@ -293,7 +336,7 @@ public final class CloudAuthority implements NodeAuthority {
 
     @Override
     public String answer(String line) {
-        return audit.line(line);
+        return line.equals(ConsoleServer.LINK_REQUEST) ? console.newLink() : audit.line(line);
     }
 
     @Override
@@ -356,6 +399,7 @@ public final class CloudAuthority implements NodeAuthority {
 
     @Override
     public void close() {
+        console.close();
         backgroundThreads.forEach(Thread::interrupt);
         if (controller != null) {
             controller.close();

@@ -6,17 +6,16 @@ import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsParameters;
 import com.sun.net.httpserver.HttpsServer;
+import io.selvedge.api.JdkHttpServerLimits;
 import io.selvedge.disk.DirectoryLock;
 import io.selvedge.join.JoinClient;
 import io.selvedge.join.JoinRejectedException;
 import io.selvedge.join.JoinRequest;
 import io.selvedge.membership.TlsContexts;
-import io.selvedge.ratelimit.FloodLimits;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.time.InstantSource;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -35,12 +34,6 @@ public final class JoinListener implements AutoCloseable {
     private static final int NOT_FOUND = 404;
     private static final int TOO_MANY_REQUESTS = 429;
     private static final int UNAVAILABLE = 503;
-
-    /**
-     * The timeout for receiving a request. It is short, because a slow client occupies a
-     * connection.
-     */
-    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(20);
 
     private final DirectoryLock lock;
     private final HttpsServer server;
@@ -80,12 +73,7 @@ public final class JoinListener implements AutoCloseable {
             TokenAdmission tokens,
             InstantSource clock)
             throws IOException {
-        // The JDK reads these properties only once, when the process creates its first HTTP server.
-        System.setProperty(
-                "jdk.httpserver.maxConnections",
-                String.valueOf(FloodLimits.MAX_ENROLL_CONNECTIONS));
-        System.setProperty(
-                "sun.net.httpserver.maxReqTime", String.valueOf(REQUEST_TIMEOUT.toSeconds()));
+        JdkHttpServerLimits.apply();
         var lock = enrollment.authority().invitations().tryLock();
         if (lock == null) {
             return null;

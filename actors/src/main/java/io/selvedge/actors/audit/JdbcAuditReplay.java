@@ -1,0 +1,247 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.actors.audit;
+
+import io.selvedge.actors.audit.FabricStatusBuilder.DatedFact;
+import io.selvedge.actors.entity.EntityId;
+import io.selvedge.actors.entity.EntityKind;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Mirrors the audit facts that are currently valid in memory.
+ *
+ * <p>An update reads the facts that started recently, together with a checksum of all valid facts.
+ * A late report can start at any earlier time, so the update reads longer periods until the
+ * checksum matches. The status at a past time combines the mirror with the facts that have ended
+ * since then, which are always read from the database.
+ */
+public final class JdbcAuditReplay implements AuditReplay {
+    private static final long FIRST_WINDOW_MILLIS = 5_000;
+    private static final int WINDOW_GROWTH = 8;
+
+    /**
+     * The interval of complete reloads. The checksum misses a late report that replaces a fact with
+     * the same start time.
+     */
+    private static final Duration RELOAD_INTERVAL = Duration.ofMinutes(5);
+
+    private static final int MAX_PARSED_FACTS = 100_000;
+    private static final String COLUMNS = "kind, entity, part, begins, fact, ends";
+
+    private final DataSource database;
+    private final JdbcAuditTrail trail;
+
+    /** Caches parsed facts by their JSON, because a node reports equal facts for many tunnels. */
+    private final Map<String, AuditFact> parsed = new ConcurrentHashMap<>();
+
+    private volatile @Nullable Mirror mirror;
+
+    private record Part(String kind, String entity, String name) {}
+
+    /** An immutable copy of the valid facts, with the status that they describe. */
+    private record Mirror(Map<Part, DatedFact> facts, FabricStatus status, Instant loaded) {}
+
+    /** The facts that one query returned, in which null marks a removal, and the checksum. */
+    private record Changes(Map<Part, @Nullable DatedFact> facts, long count, long startSum) {
+        boolean matches(Map<Part, DatedFact> all) {
+            return all.size() == count
+                    && all.values().stream().mapToLong(Changes::checksum).sum() == startSum;
+        }
+
+        /** Returns the low bits of the start time, whose sum cannot overflow in the database. */
+        private static long checksum(DatedFact fact) {
+            return fact.since().toEpochMilli() % Integer.MAX_VALUE;
+        }
+    }
+
+    /**
+     * Creates a replay without reading the database.
+     *
+     * @param database a source of connections in auto-commit mode
+     */
+    public JdbcAuditReplay(DataSource database) {
+        this.database = database;
+        this.trail = new JdbcAuditTrail(database);
+    }
+
+    @Override
+    public FabricStatus current(Instant now) {
+        return update(now).status();
+    }
+
+    private synchronized Mirror update(Instant now) {
+        var known = mirror;
+        var next =
+                known == null
+                                || Duration.between(known.loaded(), now)
+                                                .abs()
+                                                .compareTo(RELOAD_INTERVAL)
+                                        > 0
+                        ? mirror(apply(Map.of(), changesSince(0)), now, now)
+                        : update(known, now);
+        mirror = next;
+        return next;
+    }
+
+    private Mirror update(Mirror known, Instant now) {
+        for (long window = FIRST_WINDOW_MILLIS;
+                window < now.toEpochMilli();
+                window *= WINDOW_GROWTH) {
+            var changes = changesSince(now.toEpochMilli() - window);
+            var facts = apply(known.facts(), changes);
+            if (changes.matches(facts)) {
+                return facts.equals(known.facts()) ? known : mirror(facts, now, known.loaded());
+            }
+        }
+        return mirror(apply(Map.of(), changesSince(0)), now, now);
+    }
+
+    private Mirror mirror(Map<Part, DatedFact> facts, Instant now, Instant loaded) {
+        var builder = new FabricStatusBuilder();
+        facts.values().forEach(builder::add);
+        return new Mirror(facts, builder.at(now, trail::nodeNames), loaded);
+    }
+
+    private static Map<Part, DatedFact> apply(Map<Part, DatedFact> known, Changes changes) {
+        if (changes.facts().entrySet().stream()
+                .allMatch(each -> Objects.equals(each.getValue(), known.get(each.getKey())))) {
+            return known;
+        }
+        var facts = new HashMap<>(known);
+        for (var change : changes.facts().entrySet()) {
+            var fact = change.getValue();
+            if (fact == null) {
+                facts.remove(change.getKey());
+            } else {
+                facts.put(change.getKey(), fact);
+            }
+        }
+        return facts;
+    }
+
+    /** Reads the changes and the checksum in one statement, so that they are consistent. */
+    private Changes changesSince(long millis) {
+        var select = "SELECT %s FROM standing WHERE begins >= %d AND ".formatted(COLUMNS, millis);
+        var sql =
+                String.join(
+                        " UNION ALL ",
+                        select + "fork = " + RelationalIntervalTree.OPEN,
+                        select
+                                + "fork = %d AND ends = %d"
+                                        .formatted(
+                                                RelationalIntervalTree.NO_FACT,
+                                                RelationalIntervalTree.NEVER),
+                        ("SELECT '', '', '', CAST(COALESCE(SUM(MOD(begins, %d)), 0) AS BIGINT), '',"
+                                        + " COUNT(*) FROM standing WHERE fork = %d")
+                                .formatted(Integer.MAX_VALUE, RelationalIntervalTree.OPEN));
+        var facts = new HashMap<Part, @Nullable DatedFact>();
+        var checksum = new long[2];
+        forEachRow(sql, row -> {
+            var part = part(row);
+            if (part.kind().isEmpty()) {
+                checksum[0] = row.getLong(6);
+                checksum[1] = row.getLong(4);
+            } else {
+                facts.put(part, row.getString(5) == null ? null : fact(part, row));
+            }
+        });
+        return new Changes(facts, checksum[0], checksum[1]);
+    }
+
+    @Override
+    public FabricStatus statusAt(Instant moment) {
+        var known = mirror;
+        var valid = (known == null ? update(moment) : known).facts();
+        long millis = Math.clamp(moment.toEpochMilli(), 1, RelationalIntervalTree.LATEST);
+        var builder = new FabricStatusBuilder();
+        // The mirror may still contain a fact that has ended since the last update.
+        var ended = new HashSet<Part>();
+        forEachRow(JdbcAuditTrail.endedFactsSql(COLUMNS, millis), row -> {
+            var part = part(row);
+            ended.add(part);
+            builder.add(fact(part, row));
+        });
+        valid.forEach((part, fact) -> {
+            if (!fact.since().isAfter(moment) && !ended.contains(part)) {
+                builder.add(fact);
+            }
+        });
+        return builder.at(moment, trail::nodeNames);
+    }
+
+    @Override
+    public List<Activity> activity(Instant from, long periodMillis, int periods) {
+        long start = from.toEpochMilli();
+        var failed =
+                Stream.of("lost", "refused", "DOWN", "DEGRADED")
+                        .map("fact LIKE '%%\"health\":\"%s\"%%'"::formatted)
+                        .collect(Collectors.joining(" OR "));
+        var sql =
+                ("SELECT slot, COUNT(*), SUM(failed) FROM (SELECT (begins - %d) / %d AS slot,"
+                                + " CASE WHEN %s THEN 1 ELSE 0 END AS failed FROM standing"
+                                + " WHERE begins >= %d AND begins < %d) AS changes GROUP BY slot")
+                        .formatted(
+                                start, periodMillis, failed, start, start + periodMillis * periods);
+        var counts = new ArrayList<>(Collections.nCopies(periods, new Activity(0, 0)));
+        forEachRow(
+                sql, row -> counts.set(row.getInt(1), new Activity(row.getInt(2), row.getInt(3))));
+        return counts;
+    }
+
+    @Override
+    public @Nullable Instant changeBefore(Instant moment) {
+        return time("SELECT MAX(begins) FROM standing WHERE begins < " + moment.toEpochMilli());
+    }
+
+    @Override
+    public @Nullable Instant changeAfter(Instant moment) {
+        return time("SELECT MIN(begins) FROM standing WHERE begins > " + moment.toEpochMilli());
+    }
+
+    @Override
+    public void release() {
+        mirror = null;
+        parsed.clear();
+    }
+
+    private @Nullable Instant time(String sql) {
+        var millis = new long[1];
+        forEachRow(sql, row -> millis[0] = row.getLong(1));
+        return millis[0] == 0 ? null : Instant.ofEpochMilli(millis[0]);
+    }
+
+    private static Part part(ResultSet row) throws SQLException {
+        return new Part(row.getString(1), row.getString(2), row.getString(3));
+    }
+
+    private DatedFact fact(Part part, ResultSet row) throws SQLException {
+        if (parsed.size() > MAX_PARSED_FACTS) {
+            parsed.clear();
+        }
+        long ends = row.getLong(6);
+        return new DatedFact(
+                new EntityId(EntityKind.valueOf(part.kind()), part.entity()),
+                Instant.ofEpochMilli(row.getLong(4)),
+                parsed.computeIfAbsent(row.getString(5), AuditJson::fact),
+                ends == RelationalIntervalTree.NEVER ? null : Instant.ofEpochMilli(ends));
+    }
+
+    private void forEachRow(String sql, JdbcAuditTrail.RowConsumer consumer) {
+        JdbcAuditTrail.forEachRow(database, sql, consumer);
+    }
+}

@@ -1,0 +1,437 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.console;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.selvedge.actors.audit.AuditUnavailable;
+import io.selvedge.api.RequestUri;
+import io.selvedge.console.ConsoleSnapshot.NodeRow;
+import io.selvedge.console.ConsoleSnapshot.NodeState;
+import io.selvedge.console.ConsoleSnapshot.TunnelRow;
+import io.selvedge.console.ConsoleSnapshot.TunnelState;
+import io.selvedge.model.EnumNames;
+import java.net.URLEncoder;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Answers the authenticated requests of the console's front end, as described in {@code
+ * docs/reference/console-api.md}. Thread-safe. Calls may block on the database and on other nodes.
+ */
+final class ConsoleApi implements AutoCloseable {
+    private static final int MAX_PROBLEMS = 200;
+    private static final int MAX_LINKS = 2_000;
+    private static final int MAX_MAP_NODES = 200;
+    private static final int MAX_MAP_TUNNELS = 1_000;
+    private static final int MAX_NODE_TUNNELS = 200;
+    private static final int DEFAULT_PAGE = 100;
+    private static final int MAX_PAGE = 500;
+    private static final int MAX_TUNNEL_PAGE = 2_000;
+    private static final int DEFAULT_BUCKETS = 120;
+    private static final int MAX_BUCKETS = 1_000;
+    private static final Duration MAX_CLOCK_SKEW = Duration.ofMinutes(1);
+
+    private final ConsoleSources sources;
+    private final LiveConsoleState live;
+
+    /** States at past times. They expire quickly, because late reports change the past. */
+    private final SharedResults<ConsoleState> past;
+
+    private final SharedResults<ObjectNode> histories;
+    private final SharedResults<ObjectNode> scans;
+    private final SharedResults<ObjectNode> nodeQueries;
+
+    ConsoleApi(ConsoleSources sources) {
+        var clock = sources.clock();
+        this.sources = sources;
+        this.past = new SharedResults<>(clock, Duration.ofSeconds(3), 2, 2);
+        this.histories = new SharedResults<>(clock, Duration.ofSeconds(1), 32, 2);
+        this.scans = new SharedResults<>(clock, Duration.ofSeconds(5), 32, 1);
+        this.nodeQueries = new SharedResults<>(clock, Duration.ofSeconds(3), 32, 4);
+        this.live =
+                new LiveConsoleState(
+                        sources,
+                        () ->
+                                Stream.of(past, histories, scans, nodeQueries)
+                                        .forEach(SharedResults::clear));
+    }
+
+    LiveConsoleState live() {
+        return live;
+    }
+
+    /**
+     * Answers a request whose path is the name of a view.
+     *
+     * @throws ConsoleException if the request cannot be answered
+     * @throws IllegalArgumentException if a parameter is invalid
+     */
+    ObjectNode get(RequestUri request) {
+        try {
+            var body =
+                    switch (request.path()) {
+                        case "overview" -> overview(state(request));
+                        case "nodes" -> nodes(request);
+                        case "tunnels" -> tunnels(request);
+                        case "node" -> node(request);
+                        case "tunnel" -> tunnel(request);
+                        case "history" -> history(request);
+                        case "services" -> services(request);
+                        case "why-not" -> whyNot(request);
+                        case "service" -> queryNodes("service", request, "name", "from");
+                        case "resolve" -> queryNodes("resolve", request, "name", "type", "from");
+                        case "timeline" -> timeline(request);
+                        case "step" -> step(request);
+                        default ->
+                                throw new ConsoleException(
+                                        ConsoleException.NOT_FOUND,
+                                        "the console has no view named " + request.path());
+                    };
+            // The body may be shared with other viewers, so it must not be modified.
+            return ConsoleJson.object().putPOJO("now", sources.clock().instant()).setAll(body);
+        } catch (AuditUnavailable failed) {
+            throw new ConsoleException(
+                    ConsoleException.UNAVAILABLE, String.valueOf(failed.getMessage()));
+        }
+    }
+
+    @Override
+    public void close() {
+        live.close();
+    }
+
+    /** Returns the state at the requested time, after rejecting all other unlisted parameters. */
+    private ConsoleState state(RequestUri request, String... parameters) {
+        var at = request.allowOnly(with(parameters, "at")).instant("at");
+        var present = live.get();
+        if (at == null) {
+            return present;
+        }
+        if (at.isAfter(sources.clock().instant().plus(MAX_CLOCK_SKEW))) {
+            throw new IllegalArgumentException(
+                    "%s is in the future: choose an earlier time".formatted(at));
+        }
+        return past.get(at, () -> {
+            var snapshot =
+                    new ConsoleSnapshot(sources.audit().statusAt(at), ConsoleSnapshot.Contact.NONE);
+            return new ConsoleState(
+                    at,
+                    sources.clock().instant(),
+                    0,
+                    snapshot,
+                    new ConsoleProblemFinder(snapshot, at).problems(),
+                    ConsoleJson.object().arrayNode(),
+                    null);
+        });
+    }
+
+    private static ObjectNode dated(ConsoleState state) {
+        return ConsoleJson.object().putPOJO("at", state.at()).putPOJO("asOf", state.asOf());
+    }
+
+    private ObjectNode overview(ConsoleState state) {
+        var snapshot = state.snapshot();
+        var nodes = snapshot.nodes();
+        var tunnels = snapshot.tunnels();
+        return dated(state)
+                .put("version", state.version())
+                .put("cluster", sources.cluster())
+                .put("servedBy", sources.node())
+                .putPOJO("nodes", ConsoleSnapshot.count(nodes, NodeRow::state, NodeState.class))
+                .putPOJO(
+                        "tunnels",
+                        ConsoleSnapshot.count(tunnels, TunnelRow::state, TunnelState.class))
+                .putPOJO("checkedAt", state.checkedAt())
+                .putPOJO("problems", first(MAX_PROBLEMS, state.problems()))
+                .put("problemCount", state.problems().size())
+                .putPOJO("partitions", snapshot.partitions())
+                .putPOJO("sites", snapshot.sites())
+                .putPOJO("links", first(MAX_LINKS, snapshot.links()))
+                .put("linkCount", snapshot.links().size())
+                .putPOJO("clusters", state.clusters())
+                .putPOJO(
+                        "map",
+                        nodes.size() <= MAX_MAP_NODES && tunnels.size() <= MAX_MAP_TUNNELS
+                                ? Map.of("nodes", nodes, "tunnels", tunnels)
+                                : null);
+    }
+
+    private ObjectNode nodes(RequestUri request) {
+        var state = state(request, "q", "site", "state", "sort", "offset", "limit");
+        var site = filter(request, "site");
+        var wanted = choice(request, "state", NodeState.values());
+        var matches = search(request);
+        var found =
+                state.snapshot().nodes().stream()
+                        .filter(node -> site == null || node.site().equals(site))
+                        .filter(node -> wanted == null || node.state() == wanted)
+                        .filter(node ->
+                                matches.test(node.name())
+                                        || matches.test(node.site())
+                                        || matches.test(Objects.toString(node.fabricAddress(), ""))
+                                        || node.podCidrs().stream().anyMatch(matches)
+                                        || node.communities().stream().anyMatch(matches));
+        if (choice(request, "sort", NodeOrder.values()) == NodeOrder.STATE) {
+            found = found.sorted(Comparator.comparing(NodeRow::state));
+        }
+        return page(state, request, "nodes", found.toList(), MAX_PAGE);
+    }
+
+    private enum NodeOrder {
+        NAME,
+        STATE
+    }
+
+    private ObjectNode tunnels(RequestUri request) {
+        var state = state(request, "node", "site", "state", "offset", "limit");
+        var node = filter(request, "node");
+        var site = filter(request, "site");
+        var wanted = choice(request, "state", TunnelState.values());
+        var all = node == null ? state.snapshot().tunnels() : state.snapshot().tunnelsOf(node);
+        var found =
+                all.stream()
+                        .filter(each ->
+                                site == null
+                                        || each.aSite().equals(site)
+                                        || each.bSite().equals(site))
+                        .filter(each -> wanted == null || each.state() == wanted)
+                        .toList();
+        return page(state, request, "tunnels", found, MAX_TUNNEL_PAGE);
+    }
+
+    private ObjectNode services(RequestUri request) {
+        var state = state(request, "q", "offset", "limit");
+        var matches = search(request);
+        var found =
+                state.snapshot().status().services().stream()
+                        .filter(each ->
+                                matches.test(each.name())
+                                        || each.clusterIps().stream().anyMatch(matches))
+                        .toList();
+        return page(state, request, "services", found, MAX_PAGE);
+    }
+
+    private ObjectNode node(RequestUri request) {
+        var state = state(request, "name");
+        var name = request.required("name");
+        var node = state.snapshot().node(name);
+        if (node == null) {
+            throw notFound("node named '%s'".formatted(name), state);
+        }
+        var tunnels = state.snapshot().tunnelsOf(name);
+        var problems =
+                state.problems().stream()
+                        .filter(each ->
+                                name.equals(each.node())
+                                        || name.equals(each.peer())
+                                        || (each.node() == null
+                                                && node.site().equals(each.site())
+                                                && node.state() != NodeState.HEALTHY))
+                        .limit(MAX_PROBLEMS)
+                        .toList();
+        return withHistory(state, "node", name)
+                .putPOJO("node", node)
+                .putPOJO("tunnels", first(MAX_NODE_TUNNELS, tunnels))
+                .put("tunnelCount", tunnels.size())
+                .putPOJO("problems", problems);
+    }
+
+    private ObjectNode tunnel(RequestUri request) {
+        var state = state(request, "a", "b");
+        var a = request.required("a");
+        var b = request.required("b");
+        var tunnel =
+                state.snapshot()
+                        .tunnel(a, b)
+                        .orElseThrow(
+                                () -> notFound("tunnel between %s and %s".formatted(a, b), state));
+        return withHistory(state, "tunnel", a + "|" + b).putPOJO("tunnel", tunnel);
+    }
+
+    private static ConsoleException notFound(String subject, ConsoleState state) {
+        return new ConsoleException(
+                ConsoleException.NOT_FOUND,
+                state.at() == null
+                        ? "the fabric has no " + subject
+                        : "the fabric had no %s at %s".formatted(subject, state.at()));
+    }
+
+    /** Starts a response with a history, or with the reason why the history is unavailable. */
+    private ObjectNode withHistory(ConsoleState state, String kind, String name) {
+        var body = dated(state);
+        body.putArray("history");
+        var at = state.at();
+        // A failed database would delay the rest of the response until the query times out.
+        if (state.problems().stream().anyMatch(problem -> problem.kind().equals("audit"))) {
+            return body.put("historyProblem", "the audit log cannot be read");
+        }
+        try {
+            var until = at == null ? null : at.plusMillis(1);
+            var history = history(kind, name, until, DEFAULT_PAGE, state.version());
+            return body.putNull("historyProblem").set("history", history.get("entries"));
+        } catch (ConsoleException failed) {
+            return body.put("historyProblem", failed.getMessage());
+        }
+    }
+
+    private ObjectNode history(RequestUri request) {
+        request.allowOnly("name", "kind", "until", "limit");
+        return history(
+                request.optional("kind"),
+                request.required("name"),
+                request.instant("until"),
+                number(request, "limit", DEFAULT_PAGE, 1, MAX_PAGE),
+                0);
+    }
+
+    private ObjectNode history(
+            @Nullable String kind, String name, @Nullable Instant until, int limit, long version) {
+        var line =
+                "GET /v1/history?notes=false&limit=%d&name=%s%s%s"
+                        .formatted(
+                                limit,
+                                encode(name),
+                                kind == null ? "" : "&kind=" + encode(kind),
+                                until == null ? "" : "&until=" + until);
+        return histories.get(List.of(line, version), () -> {
+            var entries = ConsoleJson.body(sources.api().apply(line)).path("entries");
+            var body = ConsoleJson.object();
+            body.putArray("entries").addAll(entries.valueStream().toList().reversed());
+            return body;
+        });
+    }
+
+    private ObjectNode whyNot(RequestUri request) {
+        if (request.instant("at") == null) {
+            return queryNodes("explain", request, "from", "to");
+        }
+        var state = state(request, "from", "to");
+        return dated(state)
+                .setAll(
+                        RecordedPathExplainer.explain(
+                                state.snapshot(), request.required("from"), request.required("to")));
+    }
+
+    /** Passes a request to the authority API, which queries the nodes that the request names. */
+    private ObjectNode queryNodes(String query, RequestUri request, String... parameters) {
+        if (request.allowOnly(with(parameters, "at")).instant("at") != null) {
+            throw new IllegalArgumentException(
+                    "the audit log does not record the endpoints and DNS answers that a node"
+                            + " chose: return to the present to query the node");
+        }
+        var values = new TreeMap<>(request.parameters());
+        values.values().removeIf(String::isEmpty);
+        if (query.equals("resolve")) {
+            values.putIfAbsent("type", "A");
+        }
+        var line =
+                values.entrySet().stream()
+                        .map(each -> each.getKey() + "=" + encode(each.getValue()))
+                        .collect(Collectors.joining("&", "GET /v1/" + query + "?", ""));
+        return nodeQueries.get(
+                line,
+                () ->
+                        ConsoleJson.body(sources.api().apply(line))
+                                .putPOJO("asOf", sources.clock().instant()));
+    }
+
+    private ObjectNode timeline(RequestUri request) {
+        request.allowOnly("from", "to", "buckets");
+        int buckets = number(request, "buckets", DEFAULT_BUCKETS, 1, MAX_BUCKETS);
+        var requestedFrom = request.instant("from");
+        var requestedTo = request.instant("to");
+        if (requestedFrom != null && requestedTo != null && requestedFrom.isAfter(requestedTo)) {
+            throw new IllegalArgumentException("the parameter from must not be later than to");
+        }
+        return scans.get(request, () -> {
+            var first = sources.audit().changeAfter(Instant.EPOCH);
+            var to = Objects.requireNonNullElse(requestedTo, sources.clock().instant());
+            var from = requestedFrom != null ? requestedFrom : first != null ? first : to;
+            long period = Math.max(0, to.toEpochMilli() - from.toEpochMilli()) / buckets + 1;
+            return ConsoleJson.object()
+                    .putPOJO("first", first)
+                    .putPOJO("from", from)
+                    .putPOJO("to", to)
+                    .put("bucketMillis", period)
+                    .putPOJO("buckets", sources.audit().activity(from, period, buckets));
+        });
+    }
+
+    private ObjectNode step(RequestUri request) {
+        var at =
+                Objects.requireNonNullElse(
+                        request.allowOnly("at").instant("at"), sources.clock().instant());
+        return scans.get(
+                request,
+                () ->
+                        ConsoleJson.object()
+                                .putPOJO("previous", sources.audit().changeBefore(at))
+                                .putPOJO("next", sources.audit().changeAfter(at)));
+    }
+
+    private static ObjectNode page(
+            ConsoleState state, RequestUri request, String field, List<?> all, int maxLimit) {
+        int offset = Math.min(number(request, "offset", 0, 0, Integer.MAX_VALUE), all.size());
+        int limit = number(request, "limit", DEFAULT_PAGE, 1, maxLimit);
+        return dated(state)
+                .put("total", all.size())
+                .put("offset", offset)
+                .putPOJO(field, first(limit, all.subList(offset, all.size())));
+    }
+
+    private static <T> List<T> first(int limit, List<T> all) {
+        return all.subList(0, Math.min(limit, all.size()));
+    }
+
+    private static int number(RequestUri request, String name, int fallback, int min, int max) {
+        long value = request.number(name, fallback);
+        if (value < min || value > max) {
+            throw new IllegalArgumentException(
+                    "invalid %s %d: must be from %d to %d".formatted(name, value, min, max));
+        }
+        return (int) value;
+    }
+
+    /** Returns the value of a parameter, or null if it is absent or empty. */
+    private static @Nullable String filter(RequestUri request, String name) {
+        var value = request.parameters().getOrDefault(name, "");
+        return value.isEmpty() ? null : value;
+    }
+
+    private static <E extends Enum<E>> @Nullable E choice(
+            RequestUri request, String name, E[] choices) {
+        var value = filter(request, name);
+        var names = Stream.of(choices).map(EnumNames::lower).toList();
+        if (value != null && !names.contains(value)) {
+            throw new IllegalArgumentException(
+                    "invalid %s '%s': use one of %s"
+                            .formatted(name, value, String.join(", ", names)));
+        }
+        return value == null ? null : choices[names.indexOf(value)];
+    }
+
+    private static Predicate<String> search(RequestUri request) {
+        var text = request.parameters().getOrDefault("q", "").strip().toLowerCase(Locale.ROOT);
+        return value -> value.toLowerCase(Locale.ROOT).contains(text);
+    }
+
+    private static String[] with(String[] names, String name) {
+        return Stream.concat(Stream.of(names), Stream.of(name)).toArray(String[]::new);
+    }
+
+    private static String encode(String text) {
+        return URLEncoder.encode(text, UTF_8);
+    }
+}

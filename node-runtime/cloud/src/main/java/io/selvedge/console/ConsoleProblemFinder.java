@@ -1,0 +1,329 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.console;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.selvedge.console.ConsoleProblem.Severity;
+import io.selvedge.console.ConsoleSnapshot.NodeRow;
+import io.selvedge.console.ConsoleSnapshot.NodeState;
+import io.selvedge.console.ConsoleSnapshot.PartitionRow;
+import io.selvedge.console.ConsoleSnapshot.TunnelRow;
+import io.selvedge.console.ConsoleSnapshot.TunnelState;
+import io.selvedge.model.EnumNames;
+import io.selvedge.model.Role;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Lists the problems of a snapshot, worst first. A problem that another problem explains is
+ * omitted, such as the lost tunnels of a node that is down. Not thread-safe.
+ */
+final class ConsoleProblemFinder {
+    /** Finds the fix in a diagnostic message, which has the form "cause; fix" or "cause: fix". */
+    private static final Pattern FIX =
+            Pattern.compile(
+                    "[;:] (?=(?:check|run|remove|delete|set|add|allow|open|use|restart|start|stop"
+                            + "|install|upgrade|update|replace|free|enable|disable|change|choose"
+                            + "|fix|correct|renew|join|label|load|create|to [a-z]+) )");
+
+    private static final String CHECK_UPLINK =
+            "Check the power supply and the Internet connection of the site, and that its firewall"
+                    + " allows UDP to the connectors.";
+
+    private final ConsoleSnapshot snapshot;
+    private final Instant observed;
+    private final List<ConsoleProblem> problems = new ArrayList<>();
+
+    /** The node, tunnel or site that a problem concerns. */
+    private record Topic(
+            String kind, @Nullable String node, @Nullable String peer, @Nullable String site) {
+        static Topic of(String kind) {
+            return new Topic(kind, null, null, null);
+        }
+
+        static Topic of(NodeRow node) {
+            return new Topic("node", node.name(), null, node.site());
+        }
+    }
+
+    /** The cause of a problem and its remedy. */
+    private record Advice(String detail, String remedy, @Nullable String command) {
+        /** Splits a diagnostic message, and uses the given remedy if the message names no fix. */
+        static Advice of(@Nullable String message, String remedy, @Nullable String command) {
+            var parts = FIX.split(message == null ? "no cause was reported" : message, 2);
+            return parts.length == 1
+                    ? new Advice(parts[0], remedy, command)
+                    : new Advice(
+                            parts[0],
+                            Character.toUpperCase(parts[1].charAt(0)) + parts[1].substring(1),
+                            command);
+        }
+    }
+
+    /**
+     * Finds the problems that the audit log shows.
+     *
+     * @param observed the time for which the snapshot is valid
+     */
+    ConsoleProblemFinder(ConsoleSnapshot snapshot, Instant observed) {
+        this.snapshot = snapshot;
+        this.observed = observed;
+        snapshot.partitions().forEach(this::addPartition);
+        var unresponsiveBySite = new TreeMap<String, List<NodeRow>>();
+        for (var node : snapshot.nodes()) {
+            if (node.state() == NodeState.UNRESPONSIVE && !isEdge(node)) {
+                addUnresponsive(List.of(node));
+            } else if (node.state() != NodeState.UNRESPONSIVE) {
+                addNode(node);
+            } else if (node.partition() == null) {
+                unresponsiveBySite.computeIfAbsent(node.site(), _ -> new ArrayList<>()).add(node);
+            }
+        }
+        unresponsiveBySite.values().forEach(this::addUnresponsive);
+        snapshot.tunnels().forEach(this::addTunnel);
+        snapshot.status().nodes().stream()
+                .filter(node -> node.problem() != null)
+                .forEach(node ->
+                        add(
+                                Severity.ERROR,
+                                new Topic("config", node.name(), null, null),
+                                "%s was not admitted".formatted(node.name()),
+                                Advice.of(
+                                        node.problem(),
+                                        "Correct the node's manifest.",
+                                        "selvedge get"),
+                                node.since(),
+                                observed));
+    }
+
+    /** Returns the problems by severity. Within a severity, the causes precede their effects. */
+    List<ConsoleProblem> problems() {
+        return problems.stream().sorted(Comparator.comparing(ConsoleProblem::severity)).toList();
+    }
+
+    void addAuditFailure(String message, Instant now) {
+        add(
+                Severity.CRITICAL,
+                Topic.of("audit"),
+                "The audit log cannot be read, so the states of nodes and tunnels may be outdated",
+                new Advice(
+                        message,
+                        "Check the authority's database. The network does not depend on it.",
+                        "selvedge doctor"),
+                null,
+                now);
+    }
+
+    /** Adds the parts of the desired state that the authority did not accept. */
+    void addRejections(List<String> messages, Instant now) {
+        for (var message : messages) {
+            add(
+                    Severity.ERROR,
+                    Topic.of("config"),
+                    "Part of the desired state was not accepted",
+                    Advice.of(message, "Correct the object.", "selvedge get"),
+                    null,
+                    now);
+        }
+    }
+
+    /** Adds the failed clusters from the list that the {@code clusters} query returns. */
+    void addClusters(JsonNode clusters, Instant now) {
+        for (var cluster : clusters) {
+            if (cluster.path("failed").asBoolean()) {
+                var since = cluster.path("since").textValue();
+                add(
+                        Severity.CRITICAL,
+                        Topic.of("cluster"),
+                        "Cluster %s is unreachable".formatted(cluster.path("name").asText()),
+                        Advice.of(
+                                cluster.path("problem").textValue(),
+                                "Check the connectors of both clusters.",
+                                "selvedge cluster list"),
+                        since == null ? null : Instant.parse(since),
+                        now);
+            }
+        }
+    }
+
+    /**
+     * Adds the findings of {@code selvedge doctor} that the audit log lacks. The findings for a
+     * node are outdated, and therefore omitted, if the node or its tunnels have changed since.
+     */
+    void addChecks(JsonNode checks, Instant checked) {
+        for (var result : checks.path("nodes")) {
+            var node = snapshot.node(result.path("node").asText());
+            if (node == null
+                    || node.state() == NodeState.UNRESPONSIVE
+                    || node.since().isAfter(checked)
+                    || snapshot.tunnelsOf(node.name()).stream()
+                            .anyMatch(tunnel -> tunnel.since().isAfter(checked))) {
+                continue;
+            }
+            var topic = Topic.of(node);
+            for (var error : result.path("errors")) {
+                if (node.state() == NodeState.HEALTHY && !error.asText().startsWith("tunnel to ")) {
+                    addFinding(Severity.ERROR, topic, node.name() + " has a fault", error, checked);
+                }
+            }
+            for (var warning : result.path("warnings")) {
+                addFinding(
+                        Severity.WARNING, topic, node.name() + " has a warning", warning, checked);
+            }
+        }
+        var policy = Topic.of("policy");
+        for (var error : checks.path("policyErrors")) {
+            addFinding(Severity.ERROR, policy, "Network policies have an error", error, checked);
+        }
+        for (var warning : checks.path("policyWarnings")) {
+            addFinding(
+                    Severity.WARNING, policy, "Network policies have a warning", warning, checked);
+        }
+    }
+
+    private void addFinding(
+            Severity severity, Topic topic, String title, JsonNode message, Instant checked) {
+        var advice =
+                Advice.of(
+                        message.asText(),
+                        "Run the health checks for the current details.",
+                        "selvedge doctor");
+        add(severity, topic, title, advice, null, checked);
+    }
+
+    private void addPartition(PartitionRow partition) {
+        var sites = partition.sites();
+        add(
+                Severity.CRITICAL,
+                new Topic("partition", null, null, sites.size() == 1 ? sites.getFirst() : null),
+                "%d nodes at %s are cut off from the cloud"
+                        .formatted(partition.nodeCount(), list(sites, sites.size())),
+                new Advice(
+                        (partition.confirmed()
+                                        ? "%s reach each other, but no connector"
+                                        : "%s reached each other when they last reported. If they"
+                                                + " are running, their pods still communicate")
+                                .formatted(list(partition.nodes(), partition.nodeCount())),
+                        CHECK_UPLINK,
+                        "selvedge history " + partition.id()),
+                partition.since(),
+                observed);
+    }
+
+    private void addUnresponsive(List<NodeRow> nodes) {
+        var first = nodes.getFirst();
+        boolean single = nodes.size() == 1;
+        var names = list(nodes.stream().map(NodeRow::name).toList(), nodes.size());
+        add(
+                isEdge(first) ? Severity.ERROR : Severity.CRITICAL,
+                single ? Topic.of(first) : new Topic("node", null, null, first.site()),
+                single
+                        ? first.name() + " is unresponsive"
+                        : "%d nodes at %s are unresponsive".formatted(nodes.size(), first.site()),
+                new Advice(
+                        ("the cloud has lost contact with %s. A node that is running continues"
+                                        + " with its last configuration")
+                                .formatted(names),
+                        isEdge(first)
+                                ? CHECK_UPLINK
+                                : "Check that the host and its node agent are running.",
+                        "selvedge history " + first.name()),
+                Collections.min(nodes.stream().map(NodeRow::since).toList()),
+                observed);
+    }
+
+    private void addNode(NodeRow node) {
+        var remedy = "Read the node's history, and run 'selvedge status' on the node.";
+        var command = "selvedge history " + node.name();
+        if (node.state() == NodeState.DOWN || node.state() == NodeState.DEGRADED) {
+            add(
+                    node.state() == NodeState.DOWN && !isEdge(node)
+                            ? Severity.CRITICAL
+                            : Severity.ERROR,
+                    Topic.of(node),
+                    "%s is %s".formatted(node.name(), EnumNames.lower(node.state())),
+                    Advice.of(node.cause(), remedy, command),
+                    node.since(),
+                    observed);
+        } else if (node.state() == NodeState.UNKNOWN && node.uplink() == TunnelState.PENDING) {
+            add(
+                    Severity.WARNING,
+                    Topic.of(node),
+                    node.name() + " has not connected yet",
+                    new Advice(
+                            "the node has no established tunnel to a connector",
+                            "Check that the node agent is running and can reach a connector.",
+                            command),
+                    node.since(),
+                    observed);
+        }
+    }
+
+    private void addTunnel(TunnelRow tunnel) {
+        boolean lost = tunnel.state() == TunnelState.LOST;
+        if ((lost || tunnel.state() == TunnelState.DEGRADED)
+                && !explainsFailure(tunnel.a())
+                && !explainsFailure(tunnel.b())) {
+            add(
+                    lost && !tunnel.backbone() ? Severity.ERROR : Severity.WARNING,
+                    new Topic("tunnel", tunnel.a(), tunnel.b(), null),
+                    "The tunnel between %s and %s is %s"
+                            .formatted(tunnel.a(), tunnel.b(), EnumNames.lower(tunnel.state())),
+                    Advice.of(
+                            tunnel.cause(),
+                            "Find the step at which the path fails.",
+                            "selvedge why-not %s %s".formatted(tunnel.a(), tunnel.b())),
+                    tunnel.since(),
+                    observed);
+        }
+    }
+
+    private boolean explainsFailure(String name) {
+        var node = snapshot.node(name);
+        return node != null
+                && (node.state() == NodeState.DOWN
+                        || node.state() == NodeState.UNRESPONSIVE
+                        || node.partition() != null);
+    }
+
+    private void add(
+            Severity severity,
+            Topic topic,
+            String title,
+            Advice advice,
+            @Nullable Instant since,
+            Instant confirmed) {
+        var id = Integer.toHexString(Objects.hash(topic, title, advice.detail()));
+        problems.add(
+                new ConsoleProblem(
+                        topic.kind() + "-" + id,
+                        severity,
+                        topic.kind(),
+                        title,
+                        advice.detail(),
+                        advice.remedy(),
+                        advice.command(),
+                        since,
+                        confirmed,
+                        topic.node(),
+                        topic.peer(),
+                        topic.site()));
+    }
+
+    private static boolean isEdge(NodeRow node) {
+        return node.roles().contains(Role.EDGE.toString());
+    }
+
+    private static String list(List<String> names, int total) {
+        int shown = Math.min(names.size(), 3);
+        return String.join(", ", names.subList(0, shown))
+                + (total > shown ? " and %d more".formatted(total - shown) : "");
+    }
+}

@@ -1,0 +1,143 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.console;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.sun.net.httpserver.HttpServer;
+import io.selvedge.api.JdkHttpServerLimits;
+import java.io.IOException;
+import java.net.BindException;
+import java.net.Inet4Address;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Serves the web console on a loopback port. The port opens when the first link is requested, and
+ * closes when all links and sessions have expired. The server uses neither Akka nor the Kubernetes
+ * API, so it continues to run when they fail. Thread-safe.
+ */
+public final class ConsoleServer implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(ConsoleServer.class);
+
+    /** The request line that returns a link. Only the node's local socket accepts it. */
+    public static final String LINK_REQUEST = "GET /v1/console";
+
+    /** The port that is used if it is free, so that bookmarks remain valid. */
+    public static final int DEFAULT_PORT = 7780;
+
+    private static final Duration EXPIRY_CHECK_INTERVAL = Duration.ofMinutes(1);
+
+    private final ConsoleSources sources;
+    private final int preferredPort;
+    private final ConsoleSessions sessions;
+    private @Nullable Listener listener;
+    private boolean closed;
+
+    private record Listener(HttpServer server, ConsoleApi api, ExecutorService threads) {}
+
+    /**
+     * Creates the server without opening a port.
+     *
+     * @param preferredPort the port to use if it is free, or 0 for any port
+     */
+    public ConsoleServer(ConsoleSources sources, int preferredPort) {
+        this.sources = sources;
+        this.preferredPort = preferredPort;
+        this.sessions = new ConsoleSessions(sources.clock());
+    }
+
+    /**
+     * Opens the port if necessary, and creates a one-time link.
+     *
+     * @return a JSON document with the {@code status} and {@code body} of the response; the body
+     *     has the {@code node}, its {@code port}, the link's {@code path} and its expiry time
+     */
+    public synchronized String newLink() {
+        var response = ConsoleJson.object();
+        try {
+            var open = listener == null ? open() : listener;
+            var link = sessions.newLink();
+            var _ = open.api().live().start();
+            response.put("status", 200)
+                    .putObject("body")
+                    .put("node", sources.node())
+                    .put("port", open.server().getAddress().getPort())
+                    .put("path", "/login?token=" + link.token())
+                    .put("validSeconds", ConsoleSessions.LINK_LIFETIME.toSeconds())
+                    .putPOJO("expires", link.expires());
+            LOG.info("issued a link for the console");
+        } catch (IOException failed) {
+            response.put("status", ConsoleException.UNAVAILABLE)
+                    .putObject("body")
+                    .put("problem", "failed to open the console's port: " + failed.getMessage());
+        }
+        return new String(ConsoleJson.bytes(response), UTF_8);
+    }
+
+    @Override
+    public synchronized void close() {
+        closed = true;
+        stop();
+    }
+
+    private Listener open() throws IOException {
+        if (closed) {
+            throw new IOException("the node is stopping");
+        }
+        JdkHttpServerLimits.apply();
+        var server = HttpServer.create();
+        var loopback = Inet4Address.ofLiteral("127.0.0.1");
+        try {
+            server.bind(new InetSocketAddress(loopback, preferredPort), 0);
+        } catch (BindException inUse) {
+            server.bind(new InetSocketAddress(loopback, 0), 0);
+        }
+        var open =
+                new Listener(
+                        server,
+                        new ConsoleApi(sources),
+                        Executors.newVirtualThreadPerTaskExecutor());
+        server.setExecutor(open.threads());
+        server.createContext("/", new ConsoleHandler(sessions, open.api(), sources.clock()));
+        server.start();
+        listener = open;
+        Thread.ofVirtual().name("console-expiry").start(this::awaitExpiry);
+        LOG.info("console listening on 127.0.0.1:{}", server.getAddress().getPort());
+        return open;
+    }
+
+    private void awaitExpiry() {
+        try {
+            do {
+                Thread.sleep(EXPIRY_CHECK_INTERVAL);
+            } while (!stopIfUnused());
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /** Closes the port if no link or session is valid, and returns whether the port is closed. */
+    synchronized boolean stopIfUnused() {
+        if (sessions.isEmpty()) {
+            stop();
+        }
+        return listener == null;
+    }
+
+    private void stop() {
+        var open = listener;
+        listener = null;
+        if (open != null) {
+            open.api().close();
+            open.server().stop(0);
+            // An interrupt would close the file of an H2 database that a request is reading.
+            open.threads().shutdown();
+        }
+    }
+}

@@ -1,0 +1,480 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.console;
+
+import com.fasterxml.jackson.annotation.JsonIgnore;
+import com.fasterxml.jackson.annotation.JsonProperty;
+import io.selvedge.actors.audit.FabricStatus;
+import io.selvedge.actors.audit.TunnelHealth;
+import io.selvedge.model.Role;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The nodes, tunnels and partitions of the fabric at one time, with their sums by site. Immutable,
+ * and computed without I/O. The records are written to JSON as they are.
+ */
+final class ConsoleSnapshot {
+    static final String CLOUD_SITE = "(cloud)";
+    static final String NO_SITE = "(no site)";
+
+    private static final int MAX_PARTITION_NAMES = 50;
+
+    /** The time by which a node's own report of a fault may precede the failure of its tunnels. */
+    private static final Duration FAULT_LEAD_TIME = Duration.ofMinutes(1);
+
+    /** The state of a node, from worst to best. */
+    enum NodeState {
+        DOWN,
+        /** The cloud has lost contact with the node, which may or may not be running. */
+        UNRESPONSIVE,
+        DEGRADED,
+        UNKNOWN,
+        HEALTHY
+    }
+
+    /** The state of a tunnel, from worst to best. */
+    enum TunnelState {
+        LOST,
+        DEGRADED,
+        PENDING,
+        UNKNOWN,
+        RELAYED,
+        DIRECT;
+
+        static TunnelState of(TunnelHealth health) {
+            return switch (health) {
+                case REFUSED, LOST, DOWN -> LOST;
+                case PLANNED -> PENDING;
+                case DEGRADED -> DEGRADED;
+                case UNKNOWN -> UNKNOWN;
+                case RELAYED -> RELAYED;
+                case ESTABLISHED -> DIRECT;
+            };
+        }
+    }
+
+    /**
+     * A node as the console shows it.
+     *
+     * @param uplink the state of the node's best tunnel to a connector, or null if it has none
+     * @param partition the id of the node's partition, or null
+     */
+    record NodeRow(
+            String name,
+            String site,
+            String zone,
+            String region,
+            List<String> roles,
+            NodeState state,
+            @Nullable String cause,
+            Instant since,
+            @Nullable Instant lastSeen,
+            @Nullable String fabricAddress,
+            List<String> podCidrs,
+            List<String> communities,
+            Map<TunnelState, Integer> tunnels,
+            @Nullable TunnelState uplink,
+            @Nullable String partition) {}
+
+    /**
+     * A tunnel as the console shows it.
+     *
+     * @param reported the last reported state, which differs if both nodes are unresponsive
+     */
+    record TunnelRow(
+            String a,
+            String b,
+            String aSite,
+            String bSite,
+            TunnelState state,
+            TunnelState reported,
+            Instant since,
+            @Nullable String cause,
+            boolean backbone,
+            @JsonIgnore List<FabricStatus.End> reports) {
+        @JsonProperty
+        List<TunnelEndRow> ends() {
+            return reports.stream()
+                    .map(end ->
+                            new TunnelEndRow(
+                                    end.reporter(),
+                                    TunnelState.of(end.state()),
+                                    end.detail(),
+                                    end.since(),
+                                    end.cause()))
+                    .toList();
+        }
+    }
+
+    record TunnelEndRow(
+            String node, TunnelState state, String detail, Instant since, @Nullable String cause) {}
+
+    /**
+     * A group of nodes that have tunnels to each other but not to a connector.
+     *
+     * @param confirmed whether the nodes have reported on this period; if not, their tunnels are
+     *     known only from the reports that they sent before the cloud lost contact
+     */
+    record PartitionRow(
+            String id,
+            List<String> nodes,
+            int nodeCount,
+            List<String> sites,
+            Instant since,
+            boolean confirmed) {}
+
+    /**
+     * The sums of a site.
+     *
+     * @param tunnels the tunnels between the site's nodes
+     * @param uplinks the tunnels to connectors in other sites
+     */
+    record SiteRow(
+            String name,
+            String region,
+            boolean cloud,
+            int nodeCount,
+            Map<NodeState, Integer> nodes,
+            Map<TunnelState, Integer> tunnels,
+            Map<TunnelState, Integer> uplinks,
+            int partitioned) {}
+
+    /** The sum of the tunnels between two sites. */
+    record SiteLink(String a, String b, Map<TunnelState, Integer> tunnels) {
+        TunnelState worst() {
+            return Stream.of(TunnelState.values())
+                    .filter(state -> tunnels.getOrDefault(state, 0) > 0)
+                    .findFirst()
+                    .orElse(TunnelState.DIRECT);
+        }
+    }
+
+    /**
+     * The results of the serving node's probes, which exist only for the present.
+     *
+     * @param unresponsive the nodes that have not replied recently
+     */
+    record Contact(Map<String, Instant> lastSeen, Set<String> unresponsive) {
+        static final Contact NONE = new Contact(Map.of(), Set.of());
+    }
+
+    /** Collects the facts about one node while the snapshot is computed. */
+    private static final class Draft {
+        private final FabricStatus.Node node;
+        private final String site;
+        private final boolean connector;
+        private final List<TunnelRow> tunnels = new ArrayList<>();
+        private final List<Draft> neighbors = new ArrayList<>();
+        private NodeState state = NodeState.UNKNOWN;
+        private @Nullable String cause;
+        private Instant since;
+        private @Nullable TunnelState uplink;
+        private Instant uplinkChanged = Instant.EPOCH;
+        private boolean hasLostUplink;
+        private boolean reportedLostUplink;
+        private @Nullable Instant contactLost;
+        private @Nullable String partition;
+
+        Draft(FabricStatus.Node node) {
+            this.node = node;
+            this.site = !node.site().isEmpty() ? node.site() : isEdge() ? NO_SITE : CLOUD_SITE;
+            this.connector = node.roles().contains(Role.CONNECTOR.toString());
+            this.since = node.since();
+        }
+
+        boolean isEdge() {
+            return node.roles().contains(Role.EDGE.toString());
+        }
+
+        void addUplink(FabricStatus.Tunnel tunnel) {
+            var found = TunnelState.of(tunnel.state());
+            uplink = uplink == null || found.compareTo(uplink) > 0 ? found : uplink;
+            if (found == TunnelState.LOST) {
+                hasLostUplink = true;
+                uplinkChanged =
+                        tunnel.since().isAfter(uplinkChanged) ? tunnel.since() : uplinkChanged;
+                reportedLostUplink |=
+                        tunnel.ends().stream()
+                                .anyMatch(end ->
+                                        end.reporter().equals(node.name())
+                                                && TunnelState.of(end.state()) == found);
+            }
+        }
+
+        void decideState(Contact contact) {
+            var health = node.health();
+            boolean unreachable =
+                    health != null && FabricStatus.Health.UNREACHABLE.equals(health.cause());
+            boolean cutOff =
+                    !connector
+                            && hasLostUplink
+                            && (uplink == TunnelState.LOST || uplink == TunnelState.PENDING);
+            if (health != null) {
+                state = NodeState.valueOf(health.state().toUpperCase(Locale.ROOT));
+                cause = health.cause();
+                since = health.since();
+            }
+            if (cutOff || unreachable) {
+                contactLost = cutOff ? uplinkChanged : since;
+            } else if (contact.unresponsive().contains(node.name())) {
+                contactLost = contact.lastSeen().get(node.name());
+            }
+            var lost = contactLost;
+            boolean hasFault = state == NodeState.DOWN || state == NodeState.DEGRADED;
+            if (lost == null
+                    || (hasFault
+                            && (reportedLostUplink || since.isAfter(lost.minus(FAULT_LEAD_TIME))))) {
+                return;
+            }
+            since = lost;
+            if (cutOff && reportedLostUplink) {
+                state = NodeState.DEGRADED;
+                cause = "the node reaches no connector";
+            } else {
+                state = NodeState.UNRESPONSIVE;
+                cause = "the cloud has lost contact with the node; it is off or disconnected";
+            }
+        }
+
+        NodeRow row(Contact contact) {
+            var counts = zeros(TunnelState.class);
+            tunnels.forEach(tunnel -> counts.merge(tunnel.state(), 1, Integer::sum));
+            var seen = contact.lastSeen().get(node.name());
+            return new NodeRow(
+                    node.name(),
+                    site,
+                    node.zone(),
+                    node.region(),
+                    node.roles(),
+                    state,
+                    cause,
+                    since,
+                    seen == null && state == NodeState.UNRESPONSIVE ? contactLost : seen,
+                    node.fabricAddress(),
+                    node.podCidrs(),
+                    node.communities(),
+                    counts,
+                    uplink,
+                    partition);
+        }
+    }
+
+    private final FabricStatus status;
+    private final Map<String, Draft> drafts = new LinkedHashMap<>();
+    private final Map<String, NodeRow> nodes = new LinkedHashMap<>();
+    private final List<TunnelRow> tunnels = new ArrayList<>();
+    private final List<PartitionRow> partitions = new ArrayList<>();
+    private final List<SiteRow> sites = new ArrayList<>();
+    private final List<SiteLink> links = new ArrayList<>();
+
+    ConsoleSnapshot(FabricStatus status, Contact contact) {
+        this.status = status;
+        status.nodes().forEach(node -> drafts.put(node.name(), new Draft(node)));
+        for (var tunnel : status.tunnels()) {
+            var a = draft(tunnel.low());
+            var b = draft(tunnel.high());
+            if (b.connector) {
+                a.addUplink(tunnel);
+            }
+            if (a.connector) {
+                b.addUplink(tunnel);
+            }
+        }
+        drafts.values().forEach(draft -> draft.decideState(contact));
+        status.tunnels().forEach(this::addTunnel);
+        tunnels.sort(Comparator.comparing(TunnelRow::state));
+        drafts.values().forEach(this::findPartition);
+        drafts.forEach((name, draft) -> nodes.put(name, draft.row(contact)));
+        sumBySite();
+    }
+
+    FabricStatus status() {
+        return status;
+    }
+
+    /** Returns all nodes, sorted by name. */
+    Collection<NodeRow> nodes() {
+        return nodes.values();
+    }
+
+    @Nullable NodeRow node(String name) {
+        return nodes.get(name);
+    }
+
+    /** Returns all tunnels, worst first. */
+    List<TunnelRow> tunnels() {
+        return tunnels;
+    }
+
+    /** Returns the tunnels of a node, worst first. */
+    List<TunnelRow> tunnelsOf(String node) {
+        var draft = drafts.get(node);
+        return draft == null
+                ? List.of()
+                : draft.tunnels.stream().sorted(Comparator.comparing(TunnelRow::state)).toList();
+    }
+
+    Optional<TunnelRow> tunnel(String one, String other) {
+        return tunnelsOf(one).stream()
+                .filter(each -> (each.a().equals(one) ? each.b() : each.a()).equals(other))
+                .findAny();
+    }
+
+    List<PartitionRow> partitions() {
+        return partitions;
+    }
+
+    /** Returns all sites by name, with the cloud's sites first. */
+    List<SiteRow> sites() {
+        return sites;
+    }
+
+    /** Returns the links between sites, worst first. */
+    List<SiteLink> links() {
+        return links;
+    }
+
+    /** Counts the items in each state, including the states that no item has. */
+    static <T, S extends Enum<S>> Map<S, Integer> count(
+            Collection<T> items, Function<T, S> state, Class<S> type) {
+        var counts = zeros(type);
+        items.forEach(item -> counts.merge(state.apply(item), 1, Integer::sum));
+        return counts;
+    }
+
+    private static <S extends Enum<S>> Map<S, Integer> zeros(Class<S> type) {
+        var counts = new EnumMap<S, Integer>(type);
+        for (var state : type.getEnumConstants()) {
+            counts.put(state, 0);
+        }
+        return counts;
+    }
+
+    private Draft draft(String name) {
+        return Objects.requireNonNull(drafts.get(name));
+    }
+
+    private void addTunnel(FabricStatus.Tunnel tunnel) {
+        var a = draft(tunnel.low());
+        var b = draft(tunnel.high());
+        var reported = TunnelState.of(tunnel.state());
+        boolean unobserved = a.state == NodeState.UNRESPONSIVE && b.state == NodeState.UNRESPONSIVE;
+        var row =
+                new TunnelRow(
+                        tunnel.low(),
+                        tunnel.high(),
+                        a.site,
+                        b.site,
+                        unobserved ? TunnelState.UNKNOWN : reported,
+                        reported,
+                        tunnel.since(),
+                        tunnel.cause(),
+                        tunnel.backbone(),
+                        tunnel.ends());
+        tunnels.add(row);
+        a.tunnels.add(row);
+        b.tunnels.add(row);
+        // A relayed tunnel needs a connector, so it does not hold a partition together.
+        if (reported == TunnelState.DIRECT && a.contactLost != null && b.contactLost != null) {
+            a.neighbors.add(b);
+            b.neighbors.add(a);
+        }
+    }
+
+    /** Adds the partition that contains a node, unless there is none or it is already known. */
+    private void findPartition(Draft first) {
+        if (first.partition != null || first.neighbors.isEmpty()) {
+            return;
+        }
+        var id = first.node.name();
+        var members = new ArrayList<>(List.of(first));
+        first.partition = id;
+        for (int next = 0; next < members.size(); next++) {
+            for (var neighbor : members.get(next).neighbors) {
+                if (neighbor.partition == null) {
+                    neighbor.partition = id;
+                    members.add(neighbor);
+                }
+            }
+        }
+        partitions.add(
+                new PartitionRow(
+                        id,
+                        members.stream()
+                                .map(each -> each.node.name())
+                                .sorted()
+                                .limit(MAX_PARTITION_NAMES)
+                                .toList(),
+                        members.size(),
+                        members.stream().map(each -> each.site).distinct().sorted().toList(),
+                        members.stream()
+                                .flatMap(each -> Stream.ofNullable(each.contactLost))
+                                .max(Comparator.naturalOrder())
+                                .orElseThrow(),
+                        members.stream().noneMatch(each -> each.state == NodeState.UNRESPONSIVE)));
+    }
+
+    private void sumBySite() {
+        var bySite = new HashMap<String, List<Draft>>();
+        drafts.values()
+                .forEach(each ->
+                        bySite.computeIfAbsent(each.site, _ -> new ArrayList<>()).add(each));
+        bySite.forEach(this::addSite);
+        sites.sort(
+                Comparator.comparing((SiteRow site) -> !site.cloud()).thenComparing(SiteRow::name));
+        links.sort(Comparator.comparing(SiteLink::a).thenComparing(SiteLink::b));
+        var byState = new EnumMap<TunnelState, List<SiteLink>>(TunnelState.class);
+        links.forEach(link ->
+                byState.computeIfAbsent(link.worst(), _ -> new ArrayList<>()).add(link));
+        links.clear();
+        byState.values().forEach(links::addAll);
+    }
+
+    private void addSite(String site, List<Draft> members) {
+        var inside = zeros(TunnelState.class);
+        var uplinks = zeros(TunnelState.class);
+        var outgoing = new HashMap<String, Map<TunnelState, Integer>>();
+        for (var member : members) {
+            for (var tunnel : member.tunnels) {
+                boolean isFirst = tunnel.a().equals(member.node.name());
+                var peer = draft(isFirst ? tunnel.b() : tunnel.a());
+                if (peer.site.equals(site)) {
+                    inside.merge(tunnel.state(), isFirst ? 1 : 0, Integer::sum);
+                } else if (peer.connector) {
+                    uplinks.merge(tunnel.state(), 1, Integer::sum);
+                }
+                if (site.compareTo(peer.site) < 0) {
+                    outgoing.computeIfAbsent(peer.site, _ -> zeros(TunnelState.class))
+                            .merge(tunnel.state(), 1, Integer::sum);
+                }
+            }
+        }
+        outgoing.forEach((other, counts) -> links.add(new SiteLink(site, other, counts)));
+        sites.add(
+                new SiteRow(
+                        site,
+                        members.getFirst().node.region(),
+                        members.stream().anyMatch(each -> !each.isEdge()),
+                        members.size(),
+                        count(members, each -> each.state, NodeState.class),
+                        inside,
+                        uplinks,
+                        (int) members.stream().filter(each -> each.partition != null).count()));
+    }
+}

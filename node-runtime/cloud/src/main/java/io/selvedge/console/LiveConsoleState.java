@@ -1,0 +1,270 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.console;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.selvedge.actors.audit.FabricStatus;
+import io.selvedge.node.diagnostics.DiagnosticsRequest;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Follows the present state of the fabric for all viewers together. Thread-safe.
+ *
+ * <p>One thread polls the audit log while the console has viewers, so a slow or failed database
+ * never blocks a request. Nodes send their reports regardless of the console. The only additional
+ * work for them is the health check of {@code selvedge doctor}, which runs rarely.
+ */
+final class LiveConsoleState implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(LiveConsoleState.class);
+
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(400);
+    private static final Duration IDLE_TIMEOUT = Duration.ofMinutes(2);
+    private static final Duration FIRST_READ_TIMEOUT = Duration.ofSeconds(5);
+
+    /** The age of the last read at which the audit log is reported as unavailable. */
+    private static final Duration AUDIT_TIMEOUT = Duration.ofSeconds(10);
+
+    /** The time without a reply after which a node is unresponsive: three probe intervals. */
+    static final Duration UNRESPONSIVE_AFTER = Duration.ofSeconds(45);
+
+    /** The age at which an unchanged state is computed again, to update its timestamps. */
+    private static final Duration MAX_STATE_AGE = Duration.ofSeconds(5);
+
+    /** The minimum time between two health checks. It grows with the number of nodes. */
+    static final Duration CHECK_INTERVAL = Duration.ofMinutes(1);
+
+    private static final Duration CHECK_INTERVAL_PER_NODE = Duration.ofMillis(50);
+
+    /** The factor by which health checks are rarer while the audit log does not change. */
+    private static final int UNCHANGED_CHECK_FACTOR = 5;
+
+    private final ConsoleSources sources;
+    private final Runnable onIdle;
+
+    private volatile @Nullable AuditRead audit;
+    private volatile @Nullable String auditFailure;
+    private volatile @Nullable CheckRun checks;
+    private volatile Instant lastRequest = Instant.EPOCH;
+
+    // These fields are guarded by this.
+    private @Nullable Thread poller;
+    private CountDownLatch firstRead = new CountDownLatch(1);
+    private @Nullable Thread checker;
+    private Instant checkStarted = Instant.EPOCH;
+    private long checkedRevision;
+    private @Nullable Computed computed;
+    private Instant compared = Instant.EPOCH;
+    private long version;
+    private boolean closed;
+
+    /** A status from the audit log, with a number that increases when the status changes. */
+    private record AuditRead(FabricStatus status, long revision, Instant time) {}
+
+    private record CheckRun(JsonNode findings, Instant time) {}
+
+    /** The inputs whose change makes viewers reload. */
+    private record Inputs(
+            long revision,
+            @Nullable String auditFailure,
+            Set<String> unresponsive,
+            List<String> rejections,
+            List<String> clusters,
+            @Nullable Instant checked) {}
+
+    private record Computed(Inputs inputs, ConsoleState state, Instant time) {}
+
+    /**
+     * Creates the state without reading anything.
+     *
+     * @param onIdle called when the console has had no viewers for a while
+     */
+    LiveConsoleState(ConsoleSources sources, Runnable onIdle) {
+        this.sources = sources;
+        this.onIdle = onIdle;
+    }
+
+    /** Starts to follow the audit log, if necessary, so that the next request is fast. */
+    synchronized CountDownLatch start() {
+        lastRequest = sources.clock().instant();
+        if (poller == null && !closed) {
+            var latch = new CountDownLatch(1);
+            firstRead = latch;
+            // A platform thread, because a long computation would block other virtual threads.
+            poller = Thread.ofPlatform().daemon().name("console-audit").start(() -> poll(latch));
+        }
+        return firstRead;
+    }
+
+    /** Returns the present state. Only the first call waits for the database, for a few seconds. */
+    ConsoleState get() {
+        var latch = start();
+        try {
+            if (!latch.await(FIRST_READ_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
+                latch.countDown();
+            }
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+        }
+        return current();
+    }
+
+    @Override
+    public synchronized void close() {
+        // The threads are not interrupted, because an interrupt closes the file of an H2 database.
+        closed = true;
+    }
+
+    private void poll(CountDownLatch latch) {
+        try {
+            while (isInUse()) {
+                read();
+                latch.countDown();
+                Thread.sleep(POLL_INTERVAL);
+            }
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /** Returns whether the console has viewers, and frees the state if it has none. */
+    private synchronized boolean isInUse() {
+        if (!closed && !isOlder(lastRequest, IDLE_TIMEOUT)) {
+            return true;
+        }
+        poller = null;
+        audit = null;
+        auditFailure = null;
+        checks = null;
+        computed = null;
+        checkedRevision = -1;
+        sources.audit().release();
+        onIdle.run();
+        return false;
+    }
+
+    @SuppressWarnings("ReferenceEquality") // An unchanged status is the same object.
+    private void read() {
+        try {
+            var status = sources.audit().current(sources.clock().instant());
+            var last = audit;
+            long revision = last == null ? 1 : last.revision() + (last.status() == status ? 0 : 1);
+            audit = new AuditRead(status, revision, sources.clock().instant());
+            auditFailure = null;
+        } catch (RuntimeException | OutOfMemoryError failed) {
+            LOG.debug("failed to read the audit log for the console", failed);
+            auditFailure = Objects.requireNonNullElse(auditFailure, failed.toString());
+        }
+    }
+
+    private synchronized ConsoleState current() {
+        var now = sources.clock().instant();
+        var read = audit;
+        var last = computed;
+        long revision = read == null ? 0 : read.revision();
+        if (last != null
+                && last.inputs().revision() == revision
+                && !isOlder(compared, POLL_INTERVAL)) {
+            return last.state();
+        }
+        compared = now;
+        var live = sources.live().get();
+        var clusters = clusters();
+        var checked = checks;
+        var inputs =
+                new Inputs(
+                        revision,
+                        auditFailure == null && (read == null || isOlder(read.time(), AUDIT_TIMEOUT))
+                                ? "the audit database has not answered yet"
+                                : auditFailure,
+                        live.seen().entrySet().stream()
+                                .filter(each -> each.getValue().isBefore(now.minus(UNRESPONSIVE_AFTER)))
+                                .map(Map.Entry::getKey)
+                                .collect(Collectors.toSet()),
+                        live.problems(),
+                        clusters.valueStream()
+                                .map(each ->
+                                        each.<ObjectNode>deepCopy()
+                                                .without("dataAgeSeconds")
+                                                .toString())
+                                .toList(),
+                        checked == null ? null : checked.time());
+        if (last == null || !last.inputs().equals(inputs)) {
+            version++;
+        } else if (!isOlder(last.time(), MAX_STATE_AGE)) {
+            return last.state();
+        }
+        var asOf = read == null ? now : read.time();
+        var snapshot =
+                new ConsoleSnapshot(
+                        read == null ? statusFromRecords(now) : read.status(),
+                        new ConsoleSnapshot.Contact(live.seen(), inputs.unresponsive()));
+        var finder = new ConsoleProblemFinder(snapshot, asOf);
+        var failure = inputs.auditFailure();
+        if (failure != null) {
+            finder.addAuditFailure(failure, now);
+        }
+        finder.addClusters(clusters, now);
+        finder.addRejections(live.problems(), now);
+        if (checked != null) {
+            finder.addChecks(checked.findings(), checked.time());
+        }
+        var state =
+                new ConsoleState(
+                        null, asOf, version, snapshot, finder.problems(), clusters, inputs.checked());
+        computed = new Computed(inputs, state, now);
+        checkIfDue(snapshot.nodes().size(), revision, now);
+        return state;
+    }
+
+    private FabricStatus statusFromRecords(Instant now) {
+        return new FabricStatus(
+                now, null, sources.grantedNodes().get(), List.of(), List.of(), List.of());
+    }
+
+    private JsonNode clusters() {
+        try {
+            return ConsoleJson.body(sources.diagnostics().apply(new DiagnosticsRequest.Clusters()))
+                    .path("clusters");
+        } catch (ConsoleException starting) {
+            return ConsoleJson.object().arrayNode();
+        }
+    }
+
+    private void checkIfDue(int nodes, long revision, Instant now) {
+        var interval =
+                CHECK_INTERVAL
+                        .plus(CHECK_INTERVAL_PER_NODE.multipliedBy(nodes))
+                        .multipliedBy(revision == checkedRevision ? UNCHANGED_CHECK_FACTOR : 1);
+        if (!closed && (checker == null || !checker.isAlive()) && isOlder(checkStarted, interval)) {
+            checkStarted = now;
+            checkedRevision = revision;
+            checker = Thread.ofVirtual().name("console-checks").start(() -> check(now));
+        }
+    }
+
+    private void check(Instant started) {
+        try {
+            var answer = sources.diagnostics().apply(new DiagnosticsRequest.Checks(null));
+            checks = new CheckRun(ConsoleJson.body(answer), started);
+        } catch (RuntimeException failed) {
+            LOG.debug("failed to run the health checks for the console", failed);
+        }
+    }
+
+    /** Returns whether a time is older than an age, or the clock was set back by that much. */
+    private boolean isOlder(Instant time, Duration age) {
+        return Duration.between(time, sources.clock().instant()).abs().compareTo(age) >= 0;
+    }
+}
