@@ -5,6 +5,7 @@ package io.selvedge.devtools;
 import io.selvedge.cli.LabSelector;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
+import io.selvedge.lab.LabConsole;
 import io.selvedge.lab.LabSession;
 import java.nio.file.Path;
 import java.util.Objects;
@@ -54,6 +55,11 @@ final class LabOption extends LabSelector {
                     "lab hosts can reach this command only on the lab's cloud node: use 'selvedge lab add', or prefix the command with 'selvedge lab exec %s --lab %s --'"
                             .formatted(authority.get(), lab()));
         }
+    }
+
+    @Override
+    public int forwardConsole(int port, @Nullable Integer localPort) {
+        return LabConsole.forward(lab(), port, localPort);
     }
 
     @Override

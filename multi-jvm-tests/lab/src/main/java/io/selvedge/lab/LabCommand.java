@@ -144,6 +144,7 @@ public final class LabCommand extends CommandGroup {
                                         + " 'selvedge doctor' for details.")
                                 .formatted(LabBuilder.unhealthyNodeLogs(lab), timeout.toSeconds()));
             }
+            LabConsole.printLink(name, spec.commandLine().getOut());
             return printSummary(
                     "the lab is ready: all pods that are allowed to communicate can"
                             + " reach each other",
@@ -184,6 +185,7 @@ public final class LabCommand extends CommandGroup {
             }
             session.release();
             progress.printRaw(lab.table());
+            LabConsole.printLink(name, spec.commandLine().getOut());
             return printSummary(
                     join
                             ? "the lab is ready: the members have joined, and the pods of each"

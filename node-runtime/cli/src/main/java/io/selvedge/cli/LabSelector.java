@@ -40,4 +40,14 @@ public class LabSelector {
     public String usageHint() {
         return "";
     }
+
+    /**
+     * Makes the console of the selected lab reachable from this host, and returns the local port.
+     *
+     * @param port the console's port in the network namespace of the lab's cloud node
+     * @param localPort the local port that the user chose, or null for any port
+     */
+    public int forwardConsole(int port, @Nullable Integer localPort) {
+        return port;
+    }
 }

@@ -28,6 +28,7 @@ public final class Selvedge {
                     "cluster",
                     "cluster-info",
                     "completion",
+                    "console",
                     "convergence",
                     "delete",
                     "describe",
@@ -109,6 +110,7 @@ public final class Selvedge {
             case "man" -> new ManPageCommand();
             case "migrate" -> new MigrateCommand();
             case "completion" -> new CompletionCommand();
+            case "console" -> new ConsoleCommand();
             case "convergence" -> new ConvergenceCommand(new AuthorityClient());
             case "delete" -> new AbstractRolloutCommand.Delete();
             case "describe" -> new DescribeCommand();

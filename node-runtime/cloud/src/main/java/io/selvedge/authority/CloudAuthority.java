@@ -336,7 +336,11 @@ public final class CloudAuthority implements NodeAuthority {
 
     @Override
     public String answer(String line) {
-        return line.equals(ConsoleServer.LINK_REQUEST) ? console.newLink() : audit.line(line);
+        return switch (line) {
+            case ConsoleServer.LINK_REQUEST -> console.newLink(true);
+            case ConsoleServer.SPARE_LINK_REQUEST -> console.newLink(false);
+            default -> audit.line(line);
+        };
     }
 
     @Override

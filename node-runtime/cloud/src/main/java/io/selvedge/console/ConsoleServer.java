@@ -28,6 +28,9 @@ public final class ConsoleServer implements AutoCloseable {
     /** The request line that returns a link. Only the node's local socket accepts it. */
     public static final String LINK_REQUEST = "GET /v1/console";
 
+    /** The request line for a link that may never be opened, for which no data is preloaded. */
+    public static final String SPARE_LINK_REQUEST = LINK_REQUEST + "?preload=false";
+
     /** The port that is used if it is free, so that bookmarks remain valid. */
     public static final int DEFAULT_PORT = 7780;
 
@@ -55,15 +58,18 @@ public final class ConsoleServer implements AutoCloseable {
     /**
      * Opens the port if necessary, and creates a one-time link.
      *
+     * @param preload whether to read the audit log while the user's browser starts
      * @return a JSON document with the {@code status} and {@code body} of the response; the body
      *     has the {@code node}, its {@code port}, the link's {@code path} and its expiry time
      */
-    public synchronized String newLink() {
+    public synchronized String newLink(boolean preload) {
         var response = ConsoleJson.object();
         try {
             var open = listener == null ? open() : listener;
             var link = sessions.newLink();
-            var _ = open.api().live().start();
+            if (preload) {
+                var _ = open.api().live().start();
+            }
             response.put("status", 200)
                     .putObject("body")
                     .put("node", sources.node())

@@ -27,7 +27,7 @@ public final class HelpGroups implements IHelpSectionRenderer {
             List.of(
                     new Group("Setup", "enroll invite join cluster node migrate clean-nodes"),
                     new Group("Configuration", "get describe validate diff plan apply delete"),
-                    new Group("Status", "status nodes topology cluster-info convergence history"),
+                    new Group("Status", "status console nodes topology cluster-info convergence history"),
                     new Group(
                             "Troubleshooting",
                             "doctor why-not explain ping service resolve dns-log swanctl"

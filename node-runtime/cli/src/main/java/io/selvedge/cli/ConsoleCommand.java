@@ -1,0 +1,234 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.cli;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.jr.ob.JSON;
+import io.selvedge.cli.kube.AgentPods;
+import io.selvedge.cli.kube.KubernetesOptions;
+import io.selvedge.cli.node.NodeSocketClient;
+import io.selvedge.cli.support.CommandException;
+import io.selvedge.cli.support.ExitCode;
+import io.selvedge.cli.support.JsonFieldReader;
+import io.selvedge.cli.support.OutputOption;
+import io.selvedge.console.ConsoleServer;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/** Implements {@code selvedge console}, which gets a one-time link to the web console. */
+@Command(
+        name = "console",
+        description = {
+            "Open the read-only web console in a browser.",
+            "On a workstation, the command forwards a local port to the cluster until you stop it."
+                    + " On a cloud node, it prints a link and the SSH command that forwards the"
+                    + " port, which also works without the API server."
+        },
+        footer = {"  selvedge console", "  selvedge console --context production --no-browser"})
+final class ConsoleCommand implements Callable<Integer> {
+    private static final int MAX_PORT = 65_535;
+    private static final Duration FORWARD_CHECK_INTERVAL = Duration.ofSeconds(5);
+
+    @Spec private CommandSpec spec = CommandSpec.create();
+
+    @Mixin private final NodeSocketClient node = new NodeSocketClient();
+
+    @Mixin private final LabSelector lab = Selvedge.extension().labSelector(null);
+
+    @Mixin private KubernetesOptions kubernetes = new KubernetesOptions();
+
+    @Mixin private OutputOption output = new OutputOption();
+
+    @Option(names = "--no-browser", description = "Print the link without opening a browser.")
+    private boolean noBrowser;
+
+    @Option(
+            names = "--port",
+            paramLabel = "PORT",
+            description =
+                    "Port on the host of the browser that is forwarded to the console (default:"
+                            + " 7780 if it is free).")
+    private @Nullable Integer port;
+
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        if (port != null && (port < 1 || port > MAX_PORT)) {
+            throw new CommandException(
+                    ExitCode.USAGE,
+                    "invalid --port %d: must be from 1 to %d".formatted(port, MAX_PORT));
+        }
+        var given = spec.commandLine().getParseResult();
+        boolean selectsNode =
+                lab.isGiven()
+                        || given.hasMatchedOption("--config")
+                        || given.hasMatchedOption("--socket");
+        if (selectsNode || !kubernetes.isGiven()) {
+            var local = lab.isGiven() ? Optional.<Path>empty() : node.path();
+            if (local.isPresent()) {
+                return showOnNode(link(local.get()));
+            }
+            var socket = lab.socket(null);
+            if (socket.isPresent()) {
+                var link = link(socket.get());
+                int forwarded = lab.forwardConsole((int) link.number("port"), port);
+                show(link, forwarded, true);
+                return ExitCode.DONE.code();
+            }
+        }
+        return forwardFromCluster();
+    }
+
+    private static JsonFieldReader link(Path socket) throws IOException {
+        return new JsonFieldReader(NodeSocketClient.line(socket, ConsoleServer.LINK_REQUEST));
+    }
+
+    private int showOnNode(JsonFieldReader link) {
+        int remote = (int) link.number("port");
+        int local = port == null ? remote : port;
+        show(
+                link,
+                local,
+                local == remote,
+                "from another host, first forward the port: ssh -N -L %d:127.0.0.1:%d %s"
+                        .formatted(local, remote, sshDestination(link.text("node"))));
+        return ExitCode.DONE.code();
+    }
+
+    /** Returns the user and address of the current SSH session, or else the node's name. */
+    private static String sshDestination(String node) {
+        var connection = System.getenv().getOrDefault("SSH_CONNECTION", "").split(" ", -1);
+        var user = System.getenv().getOrDefault("SUDO_USER", System.getProperty("user.name"));
+        return connection.length == 4
+                ? "%s%s@%s"
+                        .formatted(
+                                connection[3].equals("22") ? "" : "-p " + connection[3] + " ",
+                                user,
+                                connection[2])
+                : user + "@" + node;
+    }
+
+    private int forwardFromCluster() throws IOException, InterruptedException {
+        int local = freePort();
+        try (var client = kubernetes.connect()) {
+            var pods = new AgentPods(client);
+            var pod = pods.authority();
+            var answer = pods.selvedge(pod, "console", "--no-browser", "-o", "json");
+            if (answer.exitCode() != 0) {
+                throw new CommandException(
+                        ExitCode.FAILED,
+                        "failed to get a link from pod %s: %s"
+                                .formatted(pod.name(), answer.err().strip()));
+            }
+            var link = new JsonFieldReader(JSON.std.mapFrom(answer.out()));
+            try (var forward = pods.portForward(pod, (int) link.number("port"), local)) {
+                requireConsole(forward.getLocalPort(), pod.name());
+                show(link, forward.getLocalPort(), true, "to stop forwarding the port: Ctrl-C");
+                while (forward.isAlive()) {
+                    Thread.sleep(FORWARD_CHECK_INTERVAL);
+                    if (!forward.getServerThrowables().isEmpty()) {
+                        forward.getServerThrowables().clear();
+                        requireConsole(forward.getLocalPort(), pod.name());
+                    }
+                }
+            }
+            throw forwardFailure(pod.name());
+        }
+    }
+
+    /** Checks that the console answers, because a forwarded port connects only when it is used. */
+    private static void requireConsole(int localPort, String pod) {
+        try (var socket = new Socket(InetAddress.getLoopbackAddress(), localPort)) {
+            socket.setSoTimeout(30_000);
+            socket.getOutputStream()
+                    .write("GET / HTTP/1.1\r\nHost: localhost\r\n\r\n".getBytes(UTF_8));
+            if (socket.getInputStream().read() < 0) {
+                throw forwardFailure(pod);
+            }
+        } catch (IOException failed) {
+            throw forwardFailure(pod);
+        }
+    }
+
+    private static CommandException forwardFailure(String pod) {
+        return new CommandException(
+                ExitCode.UNREACHABLE,
+                ("failed to forward a port to pod %s: check that the pod is running and that you"
+                                + " may create pods/portforward. Without the API server, run"
+                                + " 'selvedge console' on the cloud node")
+                        .formatted(pod));
+    }
+
+    /** Returns the local port to forward, or 0 for any free port. */
+    private int freePort() {
+        int wanted = port == null ? ConsoleServer.DEFAULT_PORT : port;
+        try (var _ = new ServerSocket(wanted, 1, InetAddress.getLoopbackAddress())) {
+            return wanted;
+        } catch (IOException inUse) {
+            if (port == null) {
+                return 0;
+            }
+            throw new CommandException(
+                    ExitCode.USAGE,
+                    "cannot listen on port %d (%s): choose another --port"
+                            .formatted(wanted, inUse.getMessage()),
+                    inUse);
+        }
+    }
+
+    private void show(JsonFieldReader link, int localPort, boolean reachable, String... hints) {
+        var url = "http://127.0.0.1:%d%s".formatted(localPort, link.text("path"));
+        var out = spec.commandLine().getOut();
+        if (output.isStructured()) {
+            var document = new LinkedHashMap<Object, Object>(link.fields());
+            document.put("url", url);
+            output.print(out, () -> url, () -> document);
+            return;
+        }
+        // These lines are not wrapped, so that they can be copied.
+        out.printf("the console of %s is at %s%n", link.text("node"), url);
+        out.printf(
+                "  - the link works once, within %d minutes%s%n",
+                Duration.ofSeconds(link.number("validSeconds")).toMinutes(),
+                reachable && !noBrowser && openBrowser(url) ? "; opening it in a browser" : "");
+        Stream.of(hints).forEach(hint -> out.println("  - " + hint));
+        out.flush();
+    }
+
+    /** Starts the user's browser, and returns false if this host has no desktop. */
+    private static boolean openBrowser(String url) {
+        var environment = System.getenv();
+        var program = environment.getOrDefault("BROWSER", "");
+        if (program.isEmpty() && System.getProperty("os.name").startsWith("Mac")) {
+            program = "open";
+        } else if (program.isEmpty()) {
+            if (!environment.containsKey("DISPLAY") && !environment.containsKey("WAYLAND_DISPLAY")) {
+                return false;
+            }
+            program = "xdg-open";
+        }
+        try {
+            new ProcessBuilder(program, url)
+                    .redirectErrorStream(true)
+                    .redirectOutput(ProcessBuilder.Redirect.DISCARD)
+                    .start();
+            return true;
+        } catch (IOException notInstalled) {
+            return false;
+        }
+    }
+}
