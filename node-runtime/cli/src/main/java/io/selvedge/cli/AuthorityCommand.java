@@ -7,6 +7,7 @@ import io.selvedge.authority.recovery.AuthorityStorage;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.CommandGroup;
 import io.selvedge.cli.support.CommandResultPrinter;
+import io.selvedge.cli.support.DryRunOption;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.enrollment.AuthorityDirectory;
 import java.io.IOException;
@@ -53,6 +54,7 @@ final class AuthorityCommand extends CommandGroup {
     int export(
             @Mixin AuthorityOptions options,
             @Mixin PassphraseOptions key,
+            @Mixin DryRunOption dryRun,
             @Parameters(
                             paramLabel = "FILE",
                             description =
@@ -60,6 +62,11 @@ final class AuthorityCommand extends CommandGroup {
                     Path file)
             throws IOException {
         var location = options.location();
+        if (dryRun.isSet()) {
+            return dryRun.report(
+                    out(),
+                    "would export journal %s to %s".formatted(location.journal(), file));
+        }
         var passphrase = key.passphrase();
         long rows = location.export(file, passphrase);
         CommandResultPrinter.print(
@@ -83,12 +90,20 @@ final class AuthorityCommand extends CommandGroup {
     int restore(
             @Mixin AuthorityOptions options,
             @Mixin PassphraseOptions key,
+            @Mixin DryRunOption dryRun,
             @Parameters(
                             paramLabel = "FILE",
                             description = "Backup file created by 'selvedge authority export'.")
                     Path file)
             throws IOException {
         var location = options.location();
+        if (dryRun.isSet()) {
+            location.verifyBackup(file);
+            return dryRun.report(
+                    out(),
+                    "would restore %s into journal %s, which must be empty"
+                            .formatted(file, location.journal()));
+        }
         long rows = location.restore(file, key.passphrase());
         CommandResultPrinter.print(
                 out(),
@@ -112,7 +127,7 @@ final class AuthorityCommand extends CommandGroup {
                 "Nodes that joined under the old CA must join again."
             },
             footer = "  selvedge authority certify --config /etc/selvedge/node.conf")
-    int certify(@Mixin AuthorityOptions options) throws IOException {
+    int certify(@Mixin AuthorityOptions options, @Mixin DryRunOption dryRun) throws IOException {
         var location = options.location();
         var directories = location.directories();
         if (directories == null) {
@@ -120,6 +135,12 @@ final class AuthorityCommand extends CommandGroup {
                     ExitCode.USAGE,
                     "this node has no authority directory; run this command on the"
                             + " cloud node that reads the manifests");
+        }
+        if (dryRun.isSet()) {
+            return dryRun.report(
+                    out(),
+                    "would issue node %s a certificate from the CA in %s"
+                            .formatted(location.node(), directories.state()));
         }
         new AuthorityDirectory(directories.state())
                 .certify(location.recordsFile().resolveSibling(""), options.identity().grant());

@@ -3,6 +3,7 @@
 package io.selvedge.cli;
 
 import io.selvedge.cli.support.CommandResultPrinter;
+import io.selvedge.cli.support.DryRunOption;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.enrollment.CaRollover;
 import io.selvedge.enrollment.NodeInventory;
@@ -37,6 +38,7 @@ final class CaRolloverCommand implements Callable<Integer> {
     private static final int MAX_LISTED_NODES = 10;
 
     @Mixin private CloudNodeOptions node = new CloudNodeOptions();
+    @Mixin private DryRunOption dryRun = new DryRunOption();
     @Spec private CommandSpec spec = CommandSpec.create();
 
     @Override
@@ -52,6 +54,14 @@ final class CaRolloverCommand implements Callable<Integer> {
         var out = spec.commandLine().getOut();
 
         rollover.requireTrustedBy(node.settings().enrollment());
+        if (dryRun.isSet()) {
+            return dryRun.report(
+                    out,
+                    "would %s the CA rollover, which gives %d nodes new certificates"
+                            .formatted(
+                                    rollover.step() == CaRollover.Step.NONE ? "start" : "continue",
+                                    granted.size()));
+        }
         rollover.start(Instant.now());
         var lastPrinted = "";
         while (rollover.step() != CaRollover.Step.NONE) {

@@ -3,6 +3,7 @@
 package io.selvedge.cli;
 
 import io.selvedge.cli.support.CommandResultPrinter;
+import io.selvedge.cli.support.DryRunOption;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.kube.client.KubeApiClient;
 import io.selvedge.kube.client.KubeApiConnectionConfig;
@@ -12,6 +13,7 @@ import java.nio.file.Path;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
@@ -33,11 +35,18 @@ final class CleanNodesCommand implements Callable<Integer> {
                     "Path to the cluster's kubeconfig file (default: the file that kubectl uses).")
     private @Nullable Path kubeconfig;
 
+    @Mixin private DryRunOption dryRun = new DryRunOption();
     @Spec private CommandSpec spec = CommandSpec.create();
 
     @Override
     public Integer call() throws IOException {
         try (var cluster = new KubeApiClient(new KubeApiConnectionConfig(kubeconfig))) {
+            if (dryRun.isSet()) {
+                return dryRun.report(
+                        spec.commandLine().getOut(),
+                        "would remove Selvedge's conditions and annotations from %d Nodes"
+                                .formatted(new NodeCleanup(cluster).count()));
+            }
             CommandResultPrinter.print(
                     spec.commandLine().getOut(),
                     "removed Selvedge's conditions and annotations from %d Nodes"

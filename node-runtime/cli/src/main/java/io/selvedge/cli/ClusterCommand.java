@@ -8,6 +8,7 @@ import io.selvedge.authority.clusterset.ClusterSetState;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.CommandGroup;
 import io.selvedge.cli.support.CommandResultPrinter;
+import io.selvedge.cli.support.DryRunOption;
 import io.selvedge.cli.support.DurationArgument;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.JsonFieldReader;
@@ -42,9 +43,11 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -131,11 +134,28 @@ final class ClusterCommand extends CommandGroup {
                 CommandResultPrinter.print(out, message, nextSteps);
             }
         }
+    }
+
+    /** A subcommand that changes the cluster set. */
+    abstract static class ChangingSubcommand extends Subcommand {
+        @Mixin DryRunOption dryRun = new DryRunOption();
+
+        /** Prints the result of a dry run, on standard error if the output is structured. */
+        void preview(String action) {
+            var line = spec.commandLine();
+            dryRun.report(output.isStructured() ? line.getErr() : line.getOut(), action);
+        }
 
         void leave(NodeEnrollment enrollment) throws IOException {
             var self = enrollment.authority().fabric();
             var host = enrollment.authority().clusterSet().read().state().host();
-            if (host == null || !new ClusterJoin(enrollment, InstantSource.system()).leave()) {
+            if (dryRun.isSet() && host != null && !host.left()) {
+                preview("would leave the cluster set of host " + host.name());
+                return;
+            }
+            if (host == null
+                    || dryRun.isSet()
+                    || !new ClusterJoin(enrollment, InstantSource.system()).leave()) {
                 throw new CommandException(
                         ExitCode.NOT_FOUND,
                         "%s is not a member of another cluster's cluster set; on a host, remove each member with 'selvedge cluster remove NAME'"
@@ -163,7 +183,7 @@ final class ClusterCommand extends CommandGroup {
                 "  selvedge cluster invite shanghai",
                 "  selvedge cluster invite shanghai --valid 2d --address cloud.example.org"
             })
-    static final class Invite extends Subcommand {
+    static final class Invite extends ChangingSubcommand {
         private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
         private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
@@ -206,6 +226,10 @@ final class ClusterCommand extends CommandGroup {
                                 .formatted(name, name));
             }
             var server = server(location.node(), enrollment);
+            if (dryRun.isSet()) {
+                preview("would print a token with which cluster %s can join".formatted(name));
+                return;
+            }
             declare(location, enrollment);
             var token = invitations.invite(name, server, validity, Instant.now());
             if (!await(invitations::isServed)) {
@@ -320,7 +344,7 @@ final class ClusterCommand extends CommandGroup {
                 "Existing tunnels and keys do not change. If the command is interrupted, run it again."
             },
             footer = {"  selvedge cluster join TOKEN"})
-    static final class Join extends Subcommand {
+    static final class Join extends ChangingSubcommand {
         private static final int TOKEN_BYTES_MAX = 16 * 1024;
 
         @Parameters(
@@ -338,6 +362,12 @@ final class ClusterCommand extends CommandGroup {
                                             System.in.readNBytes(TOKEN_BYTES_MAX),
                                             StandardCharsets.UTF_8)
                                     : text);
+            if (dryRun.isSet()) {
+                preview(
+                        "would ask host %s to admit cluster %s"
+                                .formatted(token.host(), token.cluster()));
+                return;
+            }
             source.requireLabNetwork();
             new ClusterJoin(enrollment, InstantSource.system()).join(token);
             print(
@@ -448,9 +478,14 @@ final class ClusterCommand extends CommandGroup {
                 "The other cluster need not be reachable. On a member, specify its own name or the host's name to leave the cluster set."
             },
             footer = {"  selvedge cluster remove shanghai"})
-    static final class Remove extends Subcommand {
+    static final class Remove extends ChangingSubcommand {
         @Parameters(paramLabel = "NAME", description = "Name of the cluster.")
         private String name = "";
+
+        private static boolean isRemovable(@Nullable ClusterInventoryEntry cluster) {
+            return cluster != null
+                    && !Set.of(Stage.DECLARED, Stage.LEFT, Stage.REMOVED).contains(cluster.stage());
+        }
 
         @Override
         void run(LocalAuthorityPaths location, NodeEnrollment enrollment) throws IOException {
@@ -464,7 +499,10 @@ final class ClusterCommand extends CommandGroup {
                         ExitCode.REFUSED,
                         "only the host can remove another cluster; run this command on "
                                 + host.name());
-            } else if (new ClusterInvitations(enrollment.authority()).remove(name)) {
+            } else if (dryRun.isSet() && isRemovable(inventory(location, enrollment).get(name))) {
+                preview("would end the membership of cluster %s and cancel its token".formatted(name));
+            } else if (!dryRun.isSet()
+                    && new ClusterInvitations(enrollment.authority()).remove(name)) {
                 print(
                         name,
                         self,
@@ -490,7 +528,7 @@ final class ClusterCommand extends CommandGroup {
             name = "leave",
             description = "End the membership of this cluster, even if its host is unreachable.",
             footer = {"  selvedge cluster leave"})
-    static final class Leave extends Subcommand {
+    static final class Leave extends ChangingSubcommand {
         @Override
         void run(LocalAuthorityPaths location, NodeEnrollment enrollment) throws IOException {
             leave(enrollment);
@@ -504,13 +542,30 @@ final class ClusterCommand extends CommandGroup {
                 "Packets that pods still send to these CIDRs then leave the nodes unencrypted."
             },
             footer = {"  selvedge cluster release", "  selvedge cluster release shanghai"})
-    static final class Release extends Subcommand {
+    static final class Release extends ChangingSubcommand {
         @Parameters(
                 paramLabel = "NAME",
                 arity = "0..1",
                 description =
                         "On a host, the name of a removed cluster, or of a cluster that has given up pod CIDRs (default: the clusters of the cluster sets that this cluster has left).")
         private @Nullable String name;
+
+        /** Returns the changed state, and stores it unless this is a dry run. */
+        private ClusterSetState update(
+                NodeEnrollment enrollment, UnaryOperator<ClusterSetState> change)
+                throws IOException {
+            var store = enrollment.authority().clusterSet();
+            return dryRun.isSet() ? change.apply(store.read().state()) : store.update(change::apply);
+        }
+
+        @Override
+        void print(String cluster, String host, Stage stage, String message, String... nextSteps) {
+            if (dryRun.isSet()) {
+                preview("would have " + message);
+            } else {
+                super.print(cluster, host, stage, message, nextSteps);
+            }
+        }
 
         @Override
         void run(LocalAuthorityPaths location, NodeEnrollment enrollment) throws IOException {
@@ -519,7 +574,7 @@ final class ClusterCommand extends CommandGroup {
             var cluster = name;
             if (self.equals(cluster)) {
                 var current = enrollment.effectiveIntent().fabric().clusterCidrs();
-                store.update(state -> {
+                update(enrollment, state -> {
                     if (current.containsAll(state.hostedCidrs())) {
                         throw new CommandException(
                                 ExitCode.NOT_FOUND,
@@ -533,7 +588,7 @@ final class ClusterCommand extends CommandGroup {
             }
             if (cluster != null) {
                 var released =
-                        store.update(state -> {
+                        update(enrollment, state -> {
                             var member = state.members().get(cluster);
                             if (member == null) {
                                 throw new CommandException(
@@ -567,7 +622,7 @@ final class ClusterCommand extends CommandGroup {
                         "%s retains no CIDRs of a cluster set that it has left; on a host, specify the name of a removed cluster"
                                 .formatted(self));
             }
-            store.update(ClusterSetState::withCidrsReleased);
+            update(enrollment, ClusterSetState::withCidrsReleased);
             print(
                     self,
                     host.name(),

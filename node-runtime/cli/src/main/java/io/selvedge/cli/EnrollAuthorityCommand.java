@@ -3,6 +3,8 @@
 package io.selvedge.cli;
 
 import io.selvedge.cli.support.CommandResultPrinter;
+import io.selvedge.cli.support.DryRunOption;
+import io.selvedge.disk.SecretDirectory;
 import io.selvedge.enrollment.AuthorityDirectory;
 import io.selvedge.enrollment.RootKeyDirectory;
 import java.io.IOException;
@@ -11,6 +13,7 @@ import java.security.SecureRandom;
 import java.util.concurrent.Callable;
 import java.util.regex.Pattern;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
@@ -55,6 +58,7 @@ final class EnrollAuthorityCommand implements Callable<Integer> {
                             + " cloud node that reads the manifests needs this directory.")
     private Path directory = Path.of("");
 
+    @Mixin private DryRunOption dryRun = new DryRunOption();
     @Spec private CommandSpec spec = CommandSpec.create();
 
     @Override
@@ -67,6 +71,12 @@ final class EnrollAuthorityCommand implements Callable<Integer> {
                             .formatted(fabric));
         }
         var signer = new RootKeyDirectory(root).signer();
+        if (dryRun.isSet()) {
+            SecretDirectory.requireAbsent(directory);
+            return dryRun.report(
+                    spec.commandLine().getOut(),
+                    "would create authority directory %s for fabric %s".formatted(directory, fabric));
+        }
         AuthorityDirectory.create(directory, signer, fabric, new SecureRandom());
         CommandResultPrinter.print(
                 spec.commandLine().getOut(),

@@ -3,6 +3,7 @@
 package io.selvedge.cli;
 
 import io.selvedge.cli.support.CommandResultPrinter;
+import io.selvedge.cli.support.DryRunOption;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.kube.client.KubeApiClient;
 import io.selvedge.kube.client.KubeApiConnectionConfig;
@@ -13,6 +14,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
@@ -37,11 +39,19 @@ final class EnrollConnectorCommand implements Callable<Integer> {
     @Parameters(paramLabel = "NODE", description = "Name of this host's Kubernetes Node.")
     private String node = "";
 
+    @Mixin private DryRunOption dryRun = new DryRunOption();
     @Spec private CommandSpec spec = CommandSpec.create();
 
     @Override
     public Integer call() throws IOException, InterruptedException {
         var out = spec.commandLine().getOut();
+        if (dryRun.isSet()) {
+            return dryRun.report(
+                    out,
+                    ("would enroll this host as %s, write %s, and move the content of the Secret"
+                                    + " 'authority' to this host")
+                            .formatted(node, NodeSettings.DEFAULT_FILE));
+        }
         try (var cluster = new KubeApiClient(new KubeApiConnectionConfig(null))) {
             var first =
                     new FirstConnectorSetup(

@@ -5,6 +5,7 @@ package io.selvedge.cli;
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.authority.UsedHostPrefixes;
 import io.selvedge.authority.files.RegistrationStore;
+import io.selvedge.cli.support.DryRunOption;
 import io.selvedge.enrollment.AuthorityDirectory;
 import io.selvedge.enrollment.GrantAwaiter;
 import io.selvedge.enrollment.NodeEnrollment;
@@ -22,6 +23,7 @@ import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -102,6 +104,7 @@ final class EnrollNodeCommand implements Callable<Integer> {
                             + " authority. Required while the authority is running.")
     private @Nullable Path from;
 
+    @Mixin private DryRunOption dryRun = new DryRunOption();
     @Spec private CommandSpec spec = CommandSpec.create();
 
     @Override
@@ -116,6 +119,13 @@ final class EnrollNodeCommand implements Callable<Integer> {
         if (directories.isEmpty()) {
             out().printf("all nodes declared in %s are already registered%n", manifests);
             return 0;
+        }
+        if (dryRun.isSet()) {
+            enrollment.requireDeclared(enrollment.intent(), directories.keySet());
+            return dryRun.report(
+                    out(),
+                    "would enroll %s in %s"
+                            .formatted(String.join(", ", directories.keySet()), outputDir));
         }
         var enrolled = enrollment.enroll(directories);
         enrolled.grants().forEach(grant -> print(grant, directories));

@@ -3,12 +3,15 @@
 package io.selvedge.cli;
 
 import io.selvedge.cli.support.CommandResultPrinter;
+import io.selvedge.cli.support.DryRunOption;
+import io.selvedge.disk.SecretDirectory;
 import io.selvedge.enrollment.RootKeyDirectory;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
@@ -29,10 +32,17 @@ final class EnrollRootCommand implements Callable<Integer> {
             description = "Directory to create, preferably on removable storage.")
     private Path directory = Path.of("");
 
+    @Mixin private DryRunOption dryRun = new DryRunOption();
     @Spec private CommandSpec spec = CommandSpec.create();
 
     @Override
     public Integer call() throws IOException {
+        if (dryRun.isSet()) {
+            SecretDirectory.requireAbsent(directory);
+            return dryRun.report(
+                    spec.commandLine().getOut(),
+                    "would create the root key of a new fabric in " + directory);
+        }
         var root = RootKeyDirectory.create(directory, new SecureRandom());
         CommandResultPrinter.print(
                 spec.commandLine().getOut(),

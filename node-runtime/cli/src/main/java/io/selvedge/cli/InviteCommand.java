@@ -4,6 +4,7 @@ package io.selvedge.cli;
 
 import io.selvedge.authority.files.AuthoritySettings;
 import io.selvedge.cli.support.CommandException;
+import io.selvedge.cli.support.DryRunOption;
 import io.selvedge.cli.support.DurationArgument;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.JsonFieldReader;
@@ -26,6 +27,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Collections;
 import java.util.List;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
@@ -102,6 +104,7 @@ final class InviteCommand implements Callable<Integer> {
                             + " again.")
     private boolean tokens;
 
+    @Mixin private DryRunOption dryRun = new DryRunOption();
     @Spec private CommandSpec spec = CommandSpec.create();
 
     @Override
@@ -120,6 +123,9 @@ final class InviteCommand implements Callable<Integer> {
                     ExitCode.USAGE,
                     "the running node already serves join requests on port %d; omit --port"
                             .formatted(configuredPort));
+        }
+        if (dryRun.isSet() && !(tokens && names.isEmpty())) {
+            return preview(settings, enrollment);
         }
         if (tokens) {
             return printTokenJoinCommand(settings, enrollment);
@@ -171,6 +177,24 @@ final class InviteCommand implements Callable<Integer> {
                 listener.close();
             }
         }
+    }
+
+    private int preview(NodeSettings settings, NodeEnrollment enrollment) throws IOException {
+        var nodes = String.join(", ", names);
+        if (tokens) {
+            enrollment.requireDeclared(enrollment.effectiveIntent(), Set.copyOf(names));
+            return dryRun.report(out(), "would let %s join again with a token".formatted(nodes));
+        }
+        for (var name : names) {
+            issuer(settings, enrollment)
+                    .requireInvitable(name, DurationArgument.parse(valid), Instant.now());
+        }
+        return dryRun.report(
+                out(),
+                names.isEmpty()
+                        ? "would serve %d pending invitations"
+                                .formatted(pendingNodes(enrollment).size())
+                        : "would invite %s for %s".formatted(nodes, valid));
     }
 
     /**

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.CommandGroup;
 import io.selvedge.cli.support.CommandResultPrinter;
+import io.selvedge.cli.support.DryRunOption;
 import io.selvedge.cli.support.DurationArgument;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.OutputOption;
@@ -88,8 +89,18 @@ final class MigrateCommand extends CommandGroup {
                         + " restarts, but tunnels stay up."
             },
             footer = "  selvedge migrate prepare")
-    int prepare() throws IOException {
+    int prepare(@Mixin DryRunOption dryRun) throws IOException {
         try (var cluster = client()) {
+            if (dryRun.isSet()) {
+                return dryRun.report(
+                        out(),
+                        "would restrict the FabEdge operator to its %d existing edges"
+                                .formatted(
+                                        new FabEdgeMigration(cluster, namespace)
+                                                .inspect().edges().stream()
+                                                        .filter(edge -> !edge.servedBy().equals("selvedge"))
+                                                        .count()));
+            }
             var edges = new FabEdgeMigration(cluster, namespace).prepare();
             CommandResultPrinter.print(
                     out(),
@@ -122,10 +133,21 @@ final class MigrateCommand extends CommandGroup {
                             description =
                                     "How long to wait for the move to complete (default:"
                                             + " ${DEFAULT-VALUE}).")
-                    Duration timeout)
+                    Duration timeout,
+            @Mixin DryRunOption dryRun)
             throws IOException, InterruptedException {
         try (var cluster = client()) {
             var fabEdge = new FabEdgeMigration(cluster, namespace);
+            if (dryRun.isSet()) {
+                if (back) {
+                    fabEdge.requireMigrated(node);
+                } else {
+                    fabEdge.requireMigratable(node);
+                }
+                return dryRun.report(
+                        out(),
+                        "would move %s to %s".formatted(node, back ? "FabEdge" : "Selvedge"));
+            }
             if (back) {
                 fabEdge.rollBack(node);
             } else {

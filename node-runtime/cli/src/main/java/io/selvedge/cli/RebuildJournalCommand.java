@@ -7,6 +7,7 @@ import io.selvedge.authority.recovery.AuthorityRebuilder;
 import io.selvedge.authority.recovery.AuthorityStorage;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.CommandResultPrinter;
+import io.selvedge.cli.support.DryRunOption;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.model.RecordPublicKey;
 import java.io.IOException;
@@ -80,6 +81,7 @@ final class RebuildJournalCommand implements Callable<Integer> {
                             + " authority key.")
     private @Nullable Path rootKey;
 
+    @Mixin private DryRunOption dryRun = new DryRunOption();
     @Spec private CommandSpec spec = CommandSpec.create();
 
     @Override
@@ -104,6 +106,16 @@ final class RebuildJournalCommand implements Callable<Integer> {
                                     + " other nodes may be missing. Add --from with the data-dir of a"
                                     + " connector, or confirm with --whole")
                             .formatted(rebuilt.narrow()));
+        }
+        if (dryRun.isSet()) {
+            return dryRun.report(
+                    out(),
+                    "would write %d nodes and %d Communities and services to journal %s%s"
+                            .formatted(
+                                    rebuilt.nodes().size(),
+                                    rebuilt.named().size(),
+                                    location.journal(),
+                                    newKey ? ", and create a new authority key" : ""));
         }
         long events = rebuilder.fill(rebuilt);
         var updated = successor == null ? rebuilder : rebuilder.install(successor);

@@ -8,6 +8,7 @@ import io.selvedge.authority.recovery.AuthorityRebuilder.KeyRevocation;
 import io.selvedge.authority.recovery.AuthorityStorage;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.CommandResultPrinter;
+import io.selvedge.cli.support.DryRunOption;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.model.RecordPublicKey;
 import java.io.IOException;
@@ -60,6 +61,7 @@ final class RetireAuthorityCommand implements Callable<Integer> {
                             + " Those nodes will lose their tunnels.")
     private boolean force;
 
+    @Mixin private DryRunOption dryRun = new DryRunOption();
     @Spec private CommandSpec spec = CommandSpec.create();
 
     @Override
@@ -72,6 +74,12 @@ final class RetireAuthorityCommand implements Callable<Integer> {
                         : RecordPublicKey.ofHex(authority);
         var retirement = rebuilder.retire(RecordKeyFile.read(rootKey), key);
         requireSafeToRetire(location, retirement);
+        if (dryRun.isSet()) {
+            return dryRun.report(
+                    spec.commandLine().getOut(),
+                    "would add the revocation of authority %s to %s"
+                            .formatted(key, location.recordsFile()));
+        }
         rebuilder.saveRetirement(retirement);
         CommandResultPrinter.print(
                 spec.commandLine().getOut(),

@@ -51,8 +51,8 @@ public record InvitationIssuer(
         joinAddresses = List.copyOf(joinAddresses);
     }
 
-    /** Invites a node that has no valid keys. Replaces any previous invitation for the node. */
-    public Invitation invite(String node, Duration validity, Instant now) throws IOException {
+    /** Throws if {@link #invite} would reject the same arguments. */
+    public void requireInvitable(String node, Duration validity, Instant now) throws IOException {
         if (validity.compareTo(MAX_VALIDITY) > 0) {
             throw new IllegalArgumentException(
                     ("an invitation can be valid for at most %d days, because anyone"
@@ -73,6 +73,12 @@ public record InvitationIssuer(
                                             + " run 'selvedge revoke %s'")
                                     .formatted(node, node));
         }
+    }
+
+    /** Invites a node that has no valid keys. Replaces any previous invitation for the node. */
+    public Invitation invite(String node, Duration validity, Instant now) throws IOException {
+        requireInvitable(node, validity, now);
+        var authority = enrollment.authority();
         var random = new byte[SECRET_BYTES];
         new SecureRandom().nextBytes(random);
         var secret = Bytes.of(random);

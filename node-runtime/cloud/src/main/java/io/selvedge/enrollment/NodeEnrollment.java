@@ -140,7 +140,7 @@ public record NodeEnrollment(
      * Fails unless the intent declares all given nodes, because only declared nodes can receive a
      * grant.
      */
-    void requireDeclared(Intent intent, Set<String> nodes) throws IOException {
+    public void requireDeclared(Intent intent, Set<String> nodes) throws IOException {
         var declared = intent.nodes().keySet();
         var unknown = new TreeSet<>(nodes);
         unknown.removeAll(declared);

@@ -25,11 +25,7 @@ public record SecretDirectory(Path target) {
      * @throws IOException if the target already exists
      */
     public static SecretDirectory begin(Path target) throws IOException {
-        if (Files.exists(target, LinkOption.NOFOLLOW_LINKS)) {
-            throw new IOException(
-                    "%s already exists and will not be overwritten; specify a new directory"
-                            .formatted(target));
-        }
+        requireAbsent(target);
         var directory = new SecretDirectory(target);
         Files.createDirectories(directory.parent());
         if (!Files.isDirectory(directory.stagingDir(), LinkOption.NOFOLLOW_LINKS)) {
@@ -40,6 +36,15 @@ public record SecretDirectory(Path target) {
         }
         SecretFile.requirePrivate(directory.stagingDir());
         return directory;
+    }
+
+    /** Throws if the directory cannot be created because the path exists. */
+    public static void requireAbsent(Path target) throws IOException {
+        if (Files.exists(target, LinkOption.NOFOLLOW_LINKS)) {
+            throw new IOException(
+                    "%s already exists and will not be overwritten; specify a new directory"
+                            .formatted(target));
+        }
     }
 
     public boolean isStarted() {

@@ -136,6 +136,17 @@ public record AuthorityStorage(
                 });
     }
 
+    /** Checks that a backup is intact and belongs to this fabric, and changes nothing. */
+    public void verifyBackup(Path file) throws IOException {
+        new BackupFile(file).verify();
+        var _ =
+                new BackupFile(file)
+                        .read(backup -> {
+                            requireFabric(file, backup.header());
+                            return 0L;
+                        });
+    }
+
     private long importWithNewEpoch(BackupReader backup) throws IOException {
         var system = ActorSystem.create("import", EventRowCodec.settings());
         try {

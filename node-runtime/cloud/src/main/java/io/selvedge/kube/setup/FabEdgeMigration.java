@@ -123,6 +123,13 @@ public record FabEdgeMigration(KubeApiClient cluster, String namespace) {
      * takes over the host.
      */
     public void migrate(String node) throws IOException {
+        requireMigratable(node);
+        cluster.send("DELETE", PODS + "/give-back-" + node, null);
+        label(node, null, false);
+    }
+
+    /** Throws if {@link #migrate} would reject the edge, and changes nothing. */
+    public void requireMigratable(String node) throws IOException {
         requirePrepared();
         fabric();
         var edge =
@@ -139,8 +146,6 @@ public record FabEdgeMigration(KubeApiClient cluster, String namespace) {
                 throw new IOException("cannot migrate %s: %s".formatted(node, difference));
             }
         }
-        cluster.send("DELETE", PODS + "/give-back-" + node, null);
-        label(node, null, false);
     }
 
     /**
@@ -148,17 +153,23 @@ public record FabEdgeMigration(KubeApiClient cluster, String namespace) {
      * cleans up the host, and FabEdge's agent starts afterwards.
      */
     public void rollBack(String node) throws IOException {
-        requirePrepared();
+        requireMigrated(node);
         var pod = FabEdgeRollbackPod.forNode(node, fabric().at("/spec/workloads"));
+        label(node, "returning", false);
+        if (cluster.send("GET", PODS + "/" + KubeApiClient.name(pod), null).isMissingNode()) {
+            cluster.send("POST", PODS, pod);
+        }
+    }
+
+    /** Throws if {@link #rollBack} would reject the edge, and changes nothing. */
+    public void requireMigrated(String node) throws IOException {
+        requirePrepared();
+        fabric();
         if (!cluster.send("GET", NODES + node, null)
                 .at("/metadata/annotations")
                 .has(NodeManifestParser.MIGRATION)) {
             throw new IOException(
                     "cannot roll back %s: FabEdge never managed this node".formatted(node));
-        }
-        label(node, "returning", false);
-        if (cluster.send("GET", PODS + "/" + KubeApiClient.name(pod), null).isMissingNode()) {
-            cluster.send("POST", PODS, pod);
         }
     }
 

@@ -27,6 +27,15 @@ public record NodeCleanup(KubeApiClient cluster) {
 
     /** Cleans all Nodes, and returns the number of Nodes that had fields to remove. */
     public int run() throws IOException {
+        return clean(true);
+    }
+
+    /** Returns the number of Nodes that have fields to remove, and changes nothing. */
+    public int count() throws IOException {
+        return clean(false);
+    }
+
+    private int clean(boolean write) throws IOException {
         var patches = new TreeMap<String, ObjectNode>();
         var json = cluster.fabric8().getKubernetesSerialization();
         try {
@@ -38,7 +47,9 @@ public record NodeCleanup(KubeApiClient cluster) {
                                     node.getMetadata().getName(),
                                     patchFor(json.convertValue(node, JsonNode.class))));
             patches.values().removeIf(ObjectNode::isEmpty);
-            patches.forEach(this::send);
+            if (write) {
+                patches.forEach(this::send);
+            }
         } catch (KubernetesClientException failed) {
             throw new IOException(
                     "failed to clean the Nodes: "

@@ -4,6 +4,7 @@ package io.selvedge.cli.node;
 
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.CommandResultPrinter;
+import io.selvedge.cli.support.DryRunOption;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.driver.fabedge.FabEdgeMigrator;
@@ -40,6 +41,7 @@ import picocli.CommandLine.Spec;
 final class AdoptFabEdgeNodeCommand implements Callable<Integer> {
     private static final int IKE_PORT = 500;
 
+    @Mixin private DryRunOption dryRun = new DryRunOption();
     @Spec private CommandSpec spec = CommandSpec.create();
     @Mixin private StoppedNodeOptions node = new StoppedNodeOptions();
 
@@ -51,6 +53,12 @@ final class AdoptFabEdgeNodeCommand implements Callable<Integer> {
             var attachment = fabEdge.attachment();
             if (!fabEdge.isAdopted()) {
                 requireAdoptable(fabEdge, NodeIdentity.load(settings.enrollment()).grant());
+            }
+            if (dryRun.isSet()) {
+                return dryRun.report(
+                        spec.commandLine().getOut(),
+                        "would take over bridge %s with the CIDRs %s from FabEdge"
+                                .formatted(attachment.bridge(), attachment.podCidrs()));
             }
             if (!settings.cniBridge().equals(attachment.bridge())) {
                 AtomicFile.write(

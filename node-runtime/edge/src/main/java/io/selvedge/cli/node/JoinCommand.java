@@ -4,6 +4,7 @@ package io.selvedge.cli.node;
 
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.CommandResultPrinter;
+import io.selvedge.cli.support.DryRunOption;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.join.Invitation;
@@ -25,6 +26,7 @@ import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -80,12 +82,25 @@ public final class JoinCommand implements Callable<Integer> {
                             + " joined as that Node.")
     private @Nullable Path tokenFile;
 
+    @Mixin private DryRunOption dryRun = new DryRunOption();
     @Spec private CommandSpec spec = CommandSpec.create();
 
     @Override
     public Integer call() throws IOException {
         var text = token.equals("-") ? readStdin() : token;
         var endpoint = JoinServerInfo.parse(text);
+        if (dryRun.isSet()) {
+            if (tokenFile == null) {
+                var joining = new InvitationJoin(Invitation.parse(text), directory);
+                if (Files.exists(directory)) {
+                    var _ = existingGrant(joining);
+                }
+            }
+            return dryRun.report(
+                    spec.commandLine().getOut(),
+                    "would ask to join this host to fabric %s, and store its keys in %s"
+                            .formatted(endpoint.fabric(), directory));
+        }
         try {
             if (tokenFile == null) {
                 var joining = new InvitationJoin(Invitation.parse(text), directory);

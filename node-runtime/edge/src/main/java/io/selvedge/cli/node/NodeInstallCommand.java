@@ -3,6 +3,7 @@
 package io.selvedge.cli.node;
 
 import io.selvedge.cli.support.CommandResultPrinter;
+import io.selvedge.cli.support.DryRunOption;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.node.install.HostInstaller;
 import io.selvedge.node.settings.NodeIdentity;
@@ -40,6 +41,7 @@ import picocli.CommandLine.Spec;
 final class NodeInstallCommand implements Callable<Integer> {
     private static final Path LOCAL_ROOT = Path.of("/");
 
+    @Mixin private DryRunOption dryRun = new DryRunOption();
     @Spec private CommandSpec spec = CommandSpec.create();
 
     @Mixin private NodeConfigOption node = new NodeConfigOption();
@@ -64,6 +66,11 @@ final class NodeInstallCommand implements Callable<Integer> {
         var command = program.command(NodeIdentity.load(enrollment), node.config());
         var filter = HostInstaller.bootFilterFile(settings);
         var filterFile = underRoot(filter);
+        if (dryRun.isSet()) {
+            return dryRun.report(
+                    spec.commandLine().getOut(),
+                    "would install the systemd units and the boot-time firewall under " + root);
+        }
         if (!Files.exists(filterFile)) {
             AtomicFile.write(filterFile, HostInstaller.bootFilter(settings, enrollment));
         }

@@ -4,6 +4,7 @@ package io.selvedge.cli.node;
 
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.CommandResultPrinter;
+import io.selvedge.cli.support.DryRunOption;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.node.install.HostInstaller;
 import io.selvedge.node.settings.NodeSettings;
@@ -39,6 +40,7 @@ import picocli.CommandLine.Spec;
             "  selvedge node uninstall --purge"
         })
 final class NodeUninstallCommand implements Callable<Integer> {
+    @Mixin private DryRunOption dryRun = new DryRunOption();
     @Spec private CommandSpec spec = CommandSpec.create();
     @Mixin private StoppedNodeOptions node = new StoppedNodeOptions();
 
@@ -68,6 +70,16 @@ final class NodeUninstallCommand implements Callable<Integer> {
                         ExitCode.REFUSED,
                         "this host was not migrated from FabEdge with 'selvedge"
                                 + " node adopt'; nothing was changed");
+            }
+            if (dryRun.isSet()) {
+                return dryRun.report(
+                        spec.commandLine().getOut(),
+                        "would remove Selvedge's tunnels, network interfaces, routes, firewall"
+                                + " rules, CNI conflist and systemd units",
+                        (purge && !settings.all().hasPath("intent")
+                                        ? "would delete %s and %s"
+                                        : "would keep %s and %s")
+                                .formatted(settings.enrollment(), settings.dataDir()));
             }
             HostInstaller.remove(settings, toFabEdge);
             new SystemdUnits(Path.of("/")).remove();
