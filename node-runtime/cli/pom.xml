@@ -28,6 +28,10 @@
   </dependencies>
 
   <build>
+    <resources>
+      <resource><directory>src/main/resources</directory></resource>
+      <resource><directory>../../deploy/chart</directory><targetPath>io/selvedge/cli/install/chart</targetPath></resource>
+    </resources>
     <plugins>
       <plugin><artifactId>maven-failsafe-plugin</artifactId></plugin>
       <plugin>

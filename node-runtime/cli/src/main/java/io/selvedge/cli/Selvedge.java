@@ -2,6 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
+import io.selvedge.cli.install.InstallCommand;
+import io.selvedge.cli.install.UninstallCommand;
+import io.selvedge.cli.install.UpgradeCommand;
 import io.selvedge.cli.node.ConvergenceCommand;
 import io.selvedge.cli.node.DnsLogCommand;
 import io.selvedge.cli.node.DoctorCommand;
@@ -38,6 +41,7 @@ public final class Selvedge {
                     "explain",
                     "get",
                     "history",
+                    "install",
                     "invite",
                     "man",
                     "migrate",
@@ -51,6 +55,8 @@ public final class Selvedge {
                     "status",
                     "topology",
                     "cds-keys",
+                    "uninstall",
+                    "upgrade",
                     "validate",
                     "why-not");
 
@@ -120,6 +126,9 @@ public final class Selvedge {
             case "explain" -> new ExplainCommand(new AuthorityClient());
             case "get" -> new GetCommand();
             case "history" -> new HistoryCommand();
+            case "install" -> new InstallCommand();
+            case "uninstall" -> new UninstallCommand();
+            case "upgrade" -> new UpgradeCommand();
             case "invite" -> new InviteCommand();
             case "nodes" -> new NodesCommand();
             case "ping" -> new PingCommand(new AuthorityClient());

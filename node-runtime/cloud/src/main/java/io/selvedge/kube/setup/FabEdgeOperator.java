@@ -18,7 +18,7 @@ import java.util.stream.Stream;
  * The Deployment of FabEdge's operator, whose command-line flags describe the network
  * configuration.
  */
-record FabEdgeOperator(ObjectNode deployment) {
+public record FabEdgeOperator(ObjectNode deployment) {
     private static final String CONTAINER = "/spec/template/spec/containers/0";
     private static final String EDGE_LABELS = "edge-labels";
     static final String PENDING = "pending";
@@ -47,7 +47,7 @@ record FabEdgeOperator(ObjectNode deployment) {
      * Returns whether FabEdge's operator is restricted to the edges that are still waiting to be
      * migrated.
      */
-    boolean isPrepared() {
+    public boolean isPrepared() {
         return flag(EDGE_LABELS).contains(NodeManifestParser.MIGRATION);
     }
 
@@ -105,7 +105,7 @@ record FabEdgeOperator(ObjectNode deployment) {
      * Returns the Helm values under {@code cluster} that are equivalent to FabEdge's flags. The
      * connector node and its addresses are left for the user to set.
      */
-    Map<String, Object> chartValues() {
+    public Map<String, Object> chartValues() {
         var cluster = new LinkedHashMap<String, Object>();
         cluster.put("name", flag("cluster"));
         cluster.put("cniType", flag("cni-type"));

@@ -48,7 +48,9 @@ public record FirstConnectorSetup(KubeApiClient cluster, String node, Path confi
     private static final String REVOKED_NODES =
             "/api/v1/namespaces/selvedge/configmaps?fieldSelector=metadata.name%3D"
                     + JoinConfig.REVOKED_CONFIG_MAP;
-    private static final List<String> FILES =
+
+    /** The files of an authority directory that the Secret must contain. */
+    public static final List<String> FILES =
             List.of(
                     AuthorityDirectories.KEY_FILE,
                     AuthorityDirectories.CA_KEY,

@@ -25,7 +25,10 @@ public final class HelpGroups implements IHelpSectionRenderer {
 
     private static final List<Group> PRODUCT =
             List.of(
-                    new Group("Setup", "enroll invite join cluster node migrate clean-nodes"),
+                    new Group(
+                            "Setup",
+                            "install upgrade uninstall enroll invite join cluster node migrate"
+                                    + " clean-nodes"),
                     new Group("Configuration", "get describe validate diff plan apply delete"),
                     new Group("Status", "status console nodes topology cluster-info convergence history"),
                     new Group(

@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.cli.install;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.selvedge.cli.support.CommandException;
+import io.selvedge.cli.support.ExitCode;
+import io.selvedge.enrollment.AuthorityDirectory;
+import io.selvedge.enrollment.RootKeyDirectory;
+import io.selvedge.kube.setup.FirstConnectorSetup;
+import java.io.IOException;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.security.SecureRandom;
+import java.util.Base64;
+
+/**
+ * The directory on the workstation with the root key and the authority's keys of a fabric.
+ *
+ * <p>A ConfigMap in {@code kube-system} records that a cluster has received keys. It contains only
+ * public data, and outlives the release and its namespace, as the authority's files on its host do.
+ * While it exists, no new keys are created.
+ */
+record FabricKeys(Path directory) {
+    static final String RECORD = "selvedge-authority";
+    static final String RECORD_PATH = "/api/v1/namespaces/kube-system/configmaps/" + RECORD;
+    static final String SECRET_PATH = InstallCluster.NAMESPACED + "secrets/authority";
+
+    /** Returns the default directory. Its name includes the cluster's UID, as names often repeat. */
+    static FabricKeys inHome(String fabric, ClusterFacts facts) {
+        var home = System.getenv().getOrDefault("HOME", System.getProperty("user.home"));
+        var uid = facts.named("Namespace", "kube-system").at("/metadata/uid").asText();
+        return new FabricKeys(Path.of(home, ".selvedge", fabric + "-" + uid.substring(0, Math.min(8, uid.length()))));
+    }
+
+    /** Returns whether a host of the cluster has the keys of an authority, as far as is visible. */
+    static boolean isInCluster(ClusterFacts facts) {
+        var cleanup = facts.named("DaemonSet", "uninstall");
+        return facts.hasFabricRun()
+                || !facts.keyRecord().isMissingNode()
+                || (ClusterFacts.namespace(cleanup).equals("selvedge") && !isPurging(cleanup));
+    }
+
+    /** Returns whether the chart's DaemonSet {@code uninstall} also deletes the authority. */
+    static boolean isPurging(JsonNode cleanup) {
+        return cleanup.at("/spec/template/spec/initContainers/0/env").valueStream()
+                .anyMatch(each -> each.path("name").asText().equals("SELVEDGE_PURGE") && !each.path("value").asText().isEmpty());
+    }
+
+    /** Returns the record of the keys. The root public key is empty if it is unknown. */
+    static ObjectNode record(String fabric, String node, String root) {
+        var record = InstallCluster.object("v1", "ConfigMap", "kube-system/" + RECORD);
+        record.putObject("data").put("fabric", fabric).put("node", node).put("root", root);
+        return record;
+    }
+
+    boolean exist() {
+        return Files.isDirectory(authority());
+    }
+
+    /** Creates the missing keys. An interrupted call leaves no partial keys. */
+    void create(String fabric) throws IOException {
+        var root = directory.resolve("root");
+        try {
+            Files.createDirectories(directory, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+            var rootKey = Files.exists(root) ? new RootKeyDirectory(root) : RootKeyDirectory.create(root, new SecureRandom());
+            AuthorityDirectory.create(authority(), rootKey.signer(), fabric, new SecureRandom());
+        } catch (FileSystemException failed) {
+            throw new CommandException(ExitCode.FAILED, "cannot create the keys in %s: pass --keys with a directory that you can write".formatted(directory), failed);
+        }
+    }
+
+    /** Rejects keys that belong to another fabric than the given name or the cluster's record. */
+    void verify(String fabric, ClusterFacts facts) throws IOException {
+        var own = new AuthorityDirectory(authority()).fabric();
+        var recorded = facts.keyRecord().path("root").asText();
+        if (!own.equals(fabric)) {
+            throw new CommandException(ExitCode.USAGE,
+                    "the keys in %s belong to the fabric %s, not to %s: pass --name %s, or another directory with --keys".formatted(directory, own, fabric, own));
+        }
+        if (!recorded.isEmpty() && !recorded.equals(root())) {
+            throw new CommandException(ExitCode.USAGE,
+                    ("the keys in %s are not the keys of this cluster's authority: pass --keys with the original"
+                                    + " directory, or run 'selvedge uninstall --purge' to start over").formatted(directory));
+        }
+    }
+
+    /** Returns the root public key, in hexadecimal. */
+    String root() throws IOException {
+        return Files.readString(authority().resolve("root.pub")).strip();
+    }
+
+    /** Returns the Secret that delivers the authority's keys. It never contains the root key. */
+    ObjectNode secret() throws IOException {
+        var secret = InstallCluster.object("v1", "Secret", "selvedge/authority");
+        for (var file : FirstConnectorSetup.FILES) {
+            secret.withObject("/data").put(file, Base64.getEncoder().encodeToString(Files.readAllBytes(authority().resolve(file))));
+        }
+        return secret;
+    }
+
+    private Path authority() {
+        return directory.resolve("authority");
+    }
+}

@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.cli.install;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+
+/**
+ * The values and Node labels of an installation.
+ *
+ * @param framework the edge framework, or {@code none}
+ * @param edges the names of the edge nodes
+ * @param labels the label to add to each Node that lacks its role, as {@code KEY=VALUE}
+ * @param notes the decisions that the user should review
+ * @param problems the values that could not be determined, each with the option that provides it
+ */
+record InstallPlan(
+        ChartValues values,
+        String framework,
+        SortedSet<String> edges,
+        SortedMap<String, String> labels,
+        List<String> notes,
+        List<String> problems) {
+    String name() {
+        return values.text("cluster.name");
+    }
+
+    String connector() {
+        return values.text("cluster.connectorNode");
+    }
+
+    /** Returns the name of the Node that stores the authority's keys. */
+    String authorityNode() {
+        return ValueDetector.authorityNode(values);
+    }
+
+    /** Returns one {@code kubectl label} command for each label to add. */
+    List<String> labelCommands() {
+        var nodes = new TreeMap<String, List<String>>();
+        labels.forEach((node, label) -> nodes.computeIfAbsent(label, _ -> new ArrayList<>()).add(node));
+        return nodes.entrySet().stream()
+                .map(each -> "kubectl label --overwrite node %s %s".formatted(String.join(" ", each.getValue()), each.getKey()))
+                .toList();
+    }
+}

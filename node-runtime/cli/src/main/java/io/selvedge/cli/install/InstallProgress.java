@@ -1,0 +1,179 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.cli.install;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.selvedge.intent.IntentAssembler;
+import io.selvedge.intent.manifest.NodeManifestParser;
+import io.selvedge.kube.client.KubeApiClient;
+import io.selvedge.kube.model.AgentPod;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * The state of an installation or upgrade, derived from the cluster's objects without I/O.
+ *
+ * @param isComplete whether all online nodes run the release's pods and are healthy
+ * @param summary the present step
+ * @param obstacles the failures that delay the step, each with its fix
+ * @param notes the remarks for a complete installation
+ */
+record InstallProgress(boolean isComplete, String summary, List<String> obstacles, List<String> notes) {
+    /** Evaluates the Nodes, the Fabric, and the objects in the namespace {@code selvedge}. */
+    static InstallProgress of(ClusterFacts facts) {
+        var fabric = facts.fabric();
+        var operator = facts.named("ConfigMap", "operator").path("data");
+        var notes = new ArrayList<>(operator.path("notes").asText().lines().toList());
+        var obstacles = obstacles(facts);
+        var ready = facts.all("Pod").stream()
+                .filter(pod -> ClusterFacts.labels(pod).has("selvedge.io/placement"))
+                .filter(pod -> ClusterFacts.isTrue(pod, "Ready") && !pod.path("metadata").has("deletionTimestamp"))
+                .map(pod -> pod.at("/spec/nodeName").asText())
+                .collect(Collectors.toSet());
+        var waiting = new ArrayList<String>();
+        var excluded = new ArrayList<String>();
+        int healthy = 0;
+        for (var node : facts.nodes()) {
+            var name = KubeApiClient.name(node);
+            if (!hasRole(node)) {
+                continue;
+            }
+            if (PreflightChecks.isOffline(node) || PreflightChecks.isAwaitingMigration(node)) {
+                excluded.add(name);
+            } else if (ready.contains(name)) {
+                healthy++;
+            } else {
+                waiting.add(name);
+            }
+        }
+        if (!excluded.isEmpty()) {
+            notes.add("these nodes are offline or still managed by FabEdge, and were not awaited: " + ClusterFacts.summarize(excluded));
+        }
+        var count = "%d of %d nodes are healthy".formatted(healthy, healthy + waiting.size());
+        var generations = fabric.at("/metadata/generation").asLong() + "/"
+                + facts.named("DaemonSet", "cloud").at("/metadata/generation").asLong();
+        String step;
+        if (!facts.hasFabricRun()) {
+            step = "waiting for the authority to start";
+        } else if (!operator.path("observed").asText().equals(generations)) {
+            step = "waiting for the operator to observe the release";
+        } else if (!operator.path("state").asText().startsWith("all pods are up to date")) {
+            step = operator.path("state").asText();
+        } else if (!waiting.isEmpty() || healthy == 0) {
+            step = count + "; waiting for " + ClusterFacts.summarize(waiting);
+        } else if (excluded.isEmpty() && !ClusterFacts.isTrue(fabric, "Ready")) {
+            step = count + "; waiting for the tunnels: " + message(fabric, "Ready");
+        } else if (isJoining(fabric)) {
+            step = "waiting to join the host cluster; " + message(fabric, "Joined");
+        } else {
+            return new InstallProgress(true, count, List.of(), notes);
+        }
+        if (ClusterFacts.condition(fabric, "Accepted").path("status").asText().equals("False")) {
+            obstacles.add("the Fabric is not accepted: " + message(fabric, "Accepted"));
+        }
+        return new InstallProgress(false, step, obstacles, notes);
+    }
+
+    /** Evaluates the DaemonSet that cleans the hosts. The notes name the hosts that are offline. */
+    static InstallProgress ofCleanup(ClusterFacts facts) {
+        var set = facts.named("DaemonSet", "uninstall");
+        var generation = set.at("/metadata/annotations").path("deprecated.daemonset.template.generation").asText();
+        var clean = facts.all("Pod").stream()
+                .filter(pod -> pod.at("/metadata/ownerReferences/0/uid").equals(set.at("/metadata/uid")))
+                .filter(pod -> ClusterFacts.labels(pod).path("pod-template-generation").asText().equals(generation))
+                .filter(pod -> ClusterFacts.isTrue(pod, "Ready"))
+                .map(pod -> pod.at("/spec/nodeName").asText())
+                .collect(Collectors.toSet());
+        var waiting = new ArrayList<String>();
+        var offline = new ArrayList<String>();
+        for (var node : facts.nodes()) {
+            if (!clean.contains(KubeApiClient.name(node)) && hasRole(node) && !PreflightChecks.isAwaitingMigration(node)) {
+                (PreflightChecks.isOffline(node) ? offline : waiting).add(KubeApiClient.name(node));
+            }
+        }
+        var note = "the DaemonSet selvedge/uninstall, which cleans these offline hosts when they reconnect: " + ClusterFacts.summarize(offline);
+        return new InstallProgress(
+                waiting.isEmpty(),
+                "%d hosts are clean; waiting for %s".formatted(clean.size(), ClusterFacts.summarize(waiting)),
+                obstacles(facts),
+                offline.isEmpty() ? List.of() : List.of(note));
+    }
+
+    private static boolean isJoining(JsonNode fabric) {
+        return !ClusterFacts.annotation(fabric, "selvedge.io/cluster-token-secret").isEmpty()
+                && !ClusterFacts.isTrue(fabric, "Joined")
+                && !List.of("Left", "Removed").contains(ClusterFacts.condition(fabric, "Joined").path("reason").asText());
+    }
+
+    private static boolean hasRole(JsonNode node) {
+        return Stream.of(NodeManifestParser.EDGE, NodeManifestParser.CLOUD_AGENT, NodeManifestParser.AUTHORITY, IntentAssembler.CONNECTOR_LABEL)
+                .anyMatch(ClusterFacts.labels(node)::has);
+    }
+
+    private static String message(JsonNode object, String conditionType) {
+        return ClusterFacts.condition(object, conditionType).path("message").asText("no status yet");
+    }
+
+    /** Returns the pods that cannot be created, scheduled or started. */
+    static List<String> obstacles(ClusterFacts facts) {
+        var obstacles = new ArrayList<String>();
+        for (var object : facts.all("Pod")) {
+            var pod = AgentPod.of(object);
+            var subject = "pod %s on %s".formatted(pod.name(), pod.node());
+            if (ClusterFacts.condition(object, "PodScheduled").path("reason").asText().equals("Unschedulable")) {
+                obstacles.add("%s cannot be scheduled: %s".formatted(subject, message(object, "PodScheduled")));
+            } else if (!unavailableImage(object).isEmpty()) {
+                obstacles.add(("%s cannot pull %s: push the image, or correct --registry, --tag or --pull-secret;"
+                                + " see 'kubectl -n selvedge describe pod %s'")
+                        .formatted(subject, unavailableImage(object), pod.name()));
+            } else if (!pod.failure().isEmpty() && pod.phase() != AgentPod.Phase.RUNNING && pod.phase() != AgentPod.Phase.DELETED) {
+                obstacles.add("%s is not running: %s".formatted(subject, pod.failure()));
+            }
+        }
+        var reported = new HashSet<String>();
+        for (var event : facts.all("Event").reversed()) {
+            var set = facts.named("DaemonSet", event.at("/involvedObject/name").asText());
+            if (set.at("/metadata/uid").equals(event.at("/involvedObject/uid"))
+                    && set.at("/status/currentNumberScheduled").asInt() < Math.max(1, set.at("/status/desiredNumberScheduled").asInt())
+                    && reported.add(KubeApiClient.name(set))) {
+                obstacles.add("DaemonSet %s cannot create its pods: %s".formatted(KubeApiClient.name(set), event.path("message").asText()));
+            }
+        }
+        return obstacles;
+    }
+
+    /** Returns the first image that the kubelet fails to pull for a pod, or an empty string. */
+    private static String unavailableImage(JsonNode pod) {
+        for (var kind : List.of("initContainer", "container")) {
+            for (var status : pod.at("/status/" + kind + "Statuses")) {
+                if (status.at("/state/waiting/reason").asText().matches("(ErrImage|ImagePull|InvalidImage).*")) {
+                    for (var container : pod.at("/spec/" + kind + "s")) {
+                        if (container.path("name").equals(status.path("name"))) {
+                            return container.path("image").asText();
+                        }
+                    }
+                }
+            }
+        }
+        return "";
+    }
+
+    /**
+     * Returns the pods of the authority that fail with an outdated template. The operator cannot
+     * replace such a pod, because the operator runs in it.
+     */
+    static List<String> failingOutdatedPods(ClusterFacts facts) {
+        var hash = facts.named("DaemonSet", "cloud").at("/spec/template/metadata/annotations").path("selvedge.io/hash").asText();
+        return facts.all("Pod").stream()
+                .map(AgentPod::of)
+                .filter(pod -> pod.component().equals("cloud") && !hash.isEmpty() && !pod.hash().equals(hash))
+                .filter(pod -> pod.phase() == AgentPod.Phase.UNPLACED
+                        || (pod.phase() == AgentPod.Phase.WAITING && !pod.failure().isEmpty())
+                        || (pod.phase() != AgentPod.Phase.DELETED && !facts.hasFabricRun()))
+                .map(AgentPod::name)
+                .toList();
+    }
+}

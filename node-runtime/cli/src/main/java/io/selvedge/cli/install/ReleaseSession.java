@@ -1,0 +1,258 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.cli.install;
+
+import io.selvedge.cli.support.CommandException;
+import io.selvedge.cli.support.CommandFailure;
+import io.selvedge.cli.support.ExitCode;
+import io.selvedge.join.ClusterToken;
+import io.selvedge.kube.client.KubeApiClient;
+import io.selvedge.kube.model.AgentPod;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * The steps that {@code install}, {@code upgrade} and {@code uninstall} share. Progress goes to
+ * standard error. Every step can be repeated, so that a second run completes an interrupted run.
+ */
+final class ReleaseSession implements AutoCloseable {
+    /** The parts of the values that can pin an image. */
+    private static final List<String> IMAGES = List.of("agent.image", "connector.image", "strongswan.image");
+
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
+
+    /** The time for a Helm process that may still run to finish its revision. */
+    private static final int PENDING_POLLS = 10;
+
+    private static final int MAX_OBSTACLES = 5;
+
+    private final ReleaseOptions options;
+    private final PrintWriter err;
+    private final InstallCluster cluster;
+    private final HelmRunner helm;
+    private final PackagedChart chart = new PackagedChart();
+    private final Set<String> printed = new HashSet<>();
+
+    ReleaseSession(ReleaseOptions options, PrintWriter err) throws IOException {
+        this.options = options;
+        this.err = err;
+        this.cluster = new InstallCluster(options.kubernetes.connect());
+        this.helm = new HelmRunner(options.helm, options.kubernetes.helmArguments());
+    }
+
+    InstallCluster cluster() {
+        return cluster;
+    }
+
+    HelmRunner helm() {
+        return helm;
+    }
+
+    PackagedChart chart() {
+        return chart;
+    }
+
+    void print(String line) {
+        err.println(line);
+        err.flush();
+    }
+
+    /** Reads the release, and rejects a release whose uninstall was interrupted. */
+    HelmRelease readRelease() throws IOException {
+        var release = cluster.readRelease();
+        if (release.status().equals("uninstalling")) {
+            throw new CommandException(ExitCode.FAILED, "an uninstall was interrupted: run 'selvedge uninstall' to finish it");
+        }
+        return release;
+    }
+
+    /** Returns the release's values with the user's changes, in the order that Helm applies them. */
+    ChartValues values(HelmRelease release, ValueOptions given) throws IOException, InterruptedException {
+        for (var check : given.skippedChecks) {
+            if (!PreflightChecks.NAMES.contains(check)) {
+                throw new CommandException(ExitCode.USAGE,
+                        "unknown check '%s' for --skip-check: use one of %s".formatted(check, String.join(", ", PreflightChecks.NAMES)));
+            }
+        }
+        if (given.expressions.stream().anyMatch(each -> each.contains(ClusterToken.PREFIX))) {
+            throw new CommandException(ExitCode.USAGE, "--set would show the token on Helm's command line: use 'selvedge install --token-file FILE'");
+        }
+        var values = new ChartValues();
+        values.override(release.values(), "the installed release");
+        boolean isNewVersion = release.deployed().filter(each -> !each.appVersion().equals(chart.appVersion())).isPresent();
+        if (isNewVersion || (given.tag != null && !given.tag.equals(values.text("image.tag")))) {
+            unpinImages(values);
+        }
+        if (!given.files.isEmpty() || !given.expressions.isEmpty()) {
+            values.replaceAll(helm.evaluate(values.tree(), given.files, given.expressions), "--values or --set");
+        }
+        values.setOption("image.registry", given.registry, "--registry");
+        values.setOption("image.tag", given.tag, "--tag");
+        values.setOption("image.pullSecrets", given.pullSecrets, "--pull-secret");
+        return values;
+    }
+
+    /** Removes the tags and digests of the previous version, which would override the new images. */
+    private void unpinImages(ChartValues values) {
+        var paths = new ArrayList<>(List.of("image.tag"));
+        IMAGES.forEach(image -> paths.addAll(List.of(image + ".tag", image + ".digest")));
+        for (var path : paths) {
+            if (!values.text(path).isEmpty()) {
+                print("not retaining %s=%s, which selects an image of the previous version".formatted(path, values.text(path)));
+                values.remove(path);
+            }
+        }
+    }
+
+    /** Returns the probes of Helm and of the permissions, which a dry run does not need. */
+    PreflightChecks.Probes probe(Collection<String> edges) throws IOException, InterruptedException {
+        boolean dryRun = options.dryRun.isSet();
+        return new PreflightChecks.Probes(dryRun ? null : helm.version(), dryRun ? null : cluster.deniedActions(), cluster.readClusterDns(edges));
+    }
+
+    /** Prints the findings, and returns the failed checks that the user has not skipped. */
+    List<String> report(List<PreflightFinding> findings, ValueOptions given) {
+        print("Preflight checks:");
+        findings.forEach(finding -> print(finding.text()));
+        return findings.stream()
+                .filter(finding -> finding.outcome() == PreflightFinding.Outcome.FAILED)
+                .map(PreflightFinding::check)
+                .filter(check -> !given.skippedChecks.contains(check))
+                .distinct()
+                .toList();
+    }
+
+    static void requirePassed(List<String> failedChecks) {
+        if (!failedChecks.isEmpty()) {
+            throw new CommandException(ExitCode.FAILED,
+                    "preflight checks failed, and nothing was changed: apply the fixes above, or pass --skip-check " + String.join(",", failedChecks));
+        }
+    }
+
+    static void requireNoProblems(List<String> problems) {
+        if (!problems.isEmpty()) {
+            throw new CommandException(ExitCode.USAGE, "nothing was changed:\n  - " + String.join("\n  - ", problems));
+        }
+    }
+
+    /** Applies the CRDs, which Helm never updates, and then installs or upgrades the release. */
+    void deploy(ChartValues values) throws IOException, InterruptedException {
+        recoverRelease();
+        var crds = chart.crds();
+        for (var crd : crds) {
+            cluster.apply(crd);
+        }
+        for (var crd : crds) {
+            var path = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/" + KubeApiClient.name(crd);
+            await(() -> new InstallProgress(ClusterFacts.isTrue(cluster.get(path), "Established"), "applying the CRDs", List.of(), List.of()));
+        }
+        print("running Helm with the chart " + chart.appVersion());
+        helm.deploy(chart, values.tree(), this::printObstacles);
+    }
+
+    /** Deletes the revisions with which an interrupted or failed Helm process blocks the release. */
+    private void recoverRelease() throws IOException, InterruptedException {
+        var release = cluster.readRelease();
+        for (int poll = 0; release.isPending() && poll < PENDING_POLLS; poll++) {
+            printOnce("the Helm release is %s; waiting in case Helm is still running".formatted(release.status()));
+            Thread.sleep(POLL_INTERVAL);
+            release = cluster.readRelease();
+        }
+        for (var revision : release.abandoned()) {
+            print("discarding the unfinished Helm revision %d (%s)".formatted(revision.number(), revision.status()));
+            cluster.delete(InstallCluster.NAMESPACED + "secrets/" + revision.secret());
+        }
+    }
+
+    /** Prints the pods that cannot start, such as those of the hooks for which Helm waits. */
+    void printObstacles() {
+        try {
+            printObstacles(InstallProgress.obstacles(cluster.readProgress()));
+        } catch (IOException _) {
+            // Helm reports an unreachable API server itself.
+        }
+    }
+
+    private void printObstacles(List<String> obstacles) {
+        obstacles.stream().limit(MAX_OBSTACLES).forEach(each -> printOnce("  ! " + each));
+    }
+
+    /** Waits until all online nodes are up to date and healthy. */
+    InstallProgress awaitHealthy() throws InterruptedException {
+        return await(() -> {
+            var facts = cluster.readProgress();
+            for (var pod : InstallProgress.failingOutdatedPods(facts)) {
+                printOnce("replacing the outdated pod " + pod);
+                cluster.delete(InstallCluster.NAMESPACED + "pods/" + pod);
+            }
+            var progress = InstallProgress.of(facts);
+            if (!facts.hasFabricRun() && !cluster.get(FabricKeys.RECORD_PATH).isMissingNode() && cluster.get(FabricKeys.SECRET_PATH).isMissingNode()) {
+                for (var object : facts.all("Pod")) {
+                    var pod = AgentPod.of(object);
+                    if (pod.component().equals("cloud") && pod.phase() == AgentPod.Phase.RUNNING
+                            && cluster.lastLogLine(pod.name()).contains("the authority Secret")) {
+                        var missing = "%s does not have the authority's keys: pass --keys with their directory, or run 'selvedge uninstall --purge' to start over".formatted(pod.node());
+                        return new InstallProgress(false, progress.summary(), List.of(missing), List.of());
+                    }
+                }
+            }
+            return progress;
+        });
+    }
+
+    /** Reads the present state of a step. */
+    interface ProgressSource {
+        InstallProgress read() throws IOException;
+    }
+
+    /** Polls a step until it is complete. Each summary that is new restarts the timeout. */
+    InstallProgress await(ProgressSource source) throws InterruptedException {
+        var steps = new HashSet<String>();
+        long lastProgress = System.nanoTime();
+        while (true) {
+            InstallProgress progress;
+            try {
+                progress = source.read();
+            } catch (IOException failed) {
+                progress = new InstallProgress(false, "waiting for the API server", List.of(CommandFailure.firstLine(failed)), List.of());
+            }
+            if (progress.isComplete()) {
+                return progress;
+            }
+            // The details after a semicolon can change although nothing progresses.
+            if (steps.add(progress.summary().split(";", 2)[0])) {
+                lastProgress = System.nanoTime();
+            }
+            printOnce(progress.summary());
+            printObstacles(progress.obstacles());
+            if (System.nanoTime() - lastProgress > options.timeout.toNanos()) {
+                var details = new ArrayList<>(progress.obstacles());
+                details.addAll(progress.notes());
+                throw new CommandException(ExitCode.FAILED,
+                        "no progress for %d s: %s%s\nRun the same command again to continue."
+                                .formatted(options.timeout.toSeconds(), progress.summary(),
+                                        details.stream().limit(MAX_OBSTACLES).map(each -> "\n  - " + each).collect(Collectors.joining())));
+            }
+            Thread.sleep(POLL_INTERVAL);
+        }
+    }
+
+    private void printOnce(String line) {
+        if (printed.add(line)) {
+            print(line);
+        }
+    }
+
+    @Override
+    public void close() {
+        helm.close();
+        cluster.client().close();
+    }
+}

@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.cli.install;
+
+import io.selvedge.cli.support.CommandException;
+import io.selvedge.cli.support.CommandResultPrinter;
+import io.selvedge.cli.support.ExitCode;
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Spec;
+
+/** Implements {@code selvedge upgrade}, which upgrades the Helm release and retains its values. */
+@Command(
+        name = "upgrade",
+        description = {
+            "Upgrade Selvedge in a Kubernetes cluster to the version of this program.",
+            "Retains the Helm values, applies the CRDs, runs Helm and waits until all pods are replaced."
+                    + " With --dry-run, prints the Helm values."
+        },
+        footer = {"  selvedge upgrade", "  selvedge upgrade --set monitoring.rules=true"})
+public final class UpgradeCommand implements Callable<Integer> {
+    @Mixin private ValueOptions given = new ValueOptions();
+
+    @Mixin private ReleaseOptions options = new ReleaseOptions();
+
+    @Spec private CommandSpec spec = CommandSpec.create();
+
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        var out = spec.commandLine().getOut();
+        try (var session = new ReleaseSession(options, spec.commandLine().getErr())) {
+            var release = session.readRelease();
+            var installed = release.deployed().orElseThrow(() ->
+                    new CommandException(ExitCode.NOT_FOUND, "this cluster has no complete Helm release of Selvedge: run 'selvedge install'"));
+            var facts = session.cluster().readFacts();
+            var values = session.values(release, given);
+            ReleaseSession.requireNoProblems(ValueDetector.rejectedChanges(facts, values));
+            var failed = session.report(PreflightChecks.checkTools(facts, session.probe(List.of())), given);
+            var version = session.chart().appVersion();
+            if (options.dryRun.isSet()) {
+                out.print(values.toYaml());
+                out.flush();
+                ReleaseSession.requirePassed(failed);
+                return options.dryRun.report(spec.commandLine().getErr(),
+                        "would apply the CRDs and upgrade from %s to %s".formatted(installed.appVersion(), version));
+            }
+            ReleaseSession.requirePassed(failed);
+            session.helm().validate(session.chart(), values.tree(), facts.version());
+            session.deploy(values);
+            if (options.noWait) {
+                CommandResultPrinter.print(out, "started the upgrade to " + version, "to follow it, run 'selvedge rollout'");
+            } else {
+                var progress = session.awaitHealthy();
+                CommandResultPrinter.print(out, "upgraded Selvedge to %s; %s".formatted(version, progress.summary()), progress.notes().toArray(String[]::new));
+            }
+        }
+        return ExitCode.DONE.code();
+    }
+}

@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.cli.install;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.selvedge.kube.client.KubeApiClient;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Builds the facts of a cluster from short YAML descriptions. */
+final class TestCluster {
+    private final List<ObjectNode> objects = new ArrayList<>();
+    private String version = "v1.34.3";
+
+    /** Returns a kubeadm cluster with Flannel, kube-proxy, two cloud nodes and one edge. */
+    static TestCluster typical() {
+        return withoutCni().daemonSet("kube-flannel-ds", "{ tolerations: [{ operator: Exists }] }");
+    }
+
+    static TestCluster withoutCni() {
+        return new TestCluster()
+                .node("cloud1", "{}", "status: { addresses: [{ type: ExternalIP, address: 203.0.113.9 }] }")
+                .node("cloud2", "{}", "status: { addresses: [{ type: InternalIP, address: 10.245.0.2 }] }")
+                .node("edge1", "{ node-role.kubernetes.io/edge: '' }", "spec: { podCIDRs: [10.244.1.0/24] }")
+                .daemonSet("kube-proxy", "{}")
+                .add("ConfigMap", "kubeadm-config",
+                        "data: { ClusterConfiguration: '{ clusterName: beijing, networking: { podSubnet: 10.244.0.0/16, serviceSubnet: 10.96.0.0/12 } }' }");
+    }
+
+    TestCluster version(String text) {
+        version = text;
+        return this;
+    }
+
+    /** Adds an object, and replaces any object of the same kind and name. */
+    TestCluster add(String kind, String name, String fields) {
+        var object = ((ObjectNode) ChartValues.parse("{ " + fields + " }")).put("kind", kind);
+        object.withObject("/metadata").put("name", name).putIfAbsent("namespace", object.textNode("kube-system"));
+        objects.removeIf(each -> each.path("kind").asText().equals(kind) && KubeApiClient.name(each).equals(name));
+        objects.add(object);
+        return this;
+    }
+
+    TestCluster node(String name, String labels, String fields) {
+        return add("Node", name, "metadata: { labels: %s }, %s".formatted(labels, fields));
+    }
+
+    TestCluster daemonSet(String name, String podSpec) {
+        return add("DaemonSet", name, "spec: { template: { spec: %s } }".formatted(podSpec));
+    }
+
+    ClusterFacts facts() {
+        return new ClusterFacts(version, "https://10.0.0.1:6443", "arn:aws:eks:cluster/Shop_1", objects);
+    }
+
+    /** Plans an installation with values that the user has set, given as YAML. */
+    InstallPlan plan(String given) {
+        return plan(given, new ValueDetector.Choices(null, null, false));
+    }
+
+    InstallPlan plan(String given, ValueDetector.Choices choices) {
+        var values = new ChartValues();
+        values.set("image.registry", "registry.example", "--registry");
+        values.override(ChartValues.parse(given), "--values");
+        return new ValueDetector(facts(), values, choices).plan(each -> PackagedChart.document("frameworks/" + each + ".yaml"));
+    }
+}
