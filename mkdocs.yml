@@ -49,6 +49,7 @@ nav:
       - how-to/install-with-helm.md
       - how-to/connect-clusters.md
       - how-to/operate.md
+      - how-to/inspect-objects.md
       - how-to/network-policies.md
       - how-to/troubleshooting.md
       - how-to/

@@ -49,7 +49,7 @@ record CliLatencyBenchmark(Path manifests, ProgressPrinter progress) implements 
 
     /**
      * The CLI commands that are timed while the JVM of node edge2 is suspended. The {@code
-     * --no-wait} option makes each command exit after printing its first result.
+     * --no-wait} option makes each command print its result without waiting for that node.
      */
     private static final List<Query> UNRESPONSIVE_QUERIES =
             List.of(

@@ -11,11 +11,11 @@ import picocli.CommandLine.Command;
  */
 @Command(
         name = "start",
-        description = "Measure CLI startup time, using commands that do almost no work.",
+        description = "Measure CLI startup time, using commands that only read and a mistyped command.",
         footer = "  selvedge bench start --against HEAD~1 --rounds 20")
 final class CliStartupBenchCommand extends AbstractBenchCommand {
     @Override
     Benchmark benchmark(GitCheckout current, ProgressPrinter progress) {
-        return new CliStartupBenchmark();
+        return new CliStartupBenchmark(current);
     }
 }

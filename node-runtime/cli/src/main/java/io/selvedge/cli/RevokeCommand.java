@@ -4,6 +4,7 @@ package io.selvedge.cli;
 
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.CommandResultPrinter;
+import io.selvedge.cli.support.DryRunOption;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.enrollment.NodeInventory;
 import io.selvedge.enrollment.NodeInventoryEntry;
@@ -45,6 +46,7 @@ final class RevokeCommand implements Callable<Integer> {
                             + " shown by 'selvedge nodes'.")
     private String nameOrKey = "";
 
+    @Mixin private DryRunOption dryRun = new DryRunOption();
     @Spec private CommandSpec spec = CommandSpec.create();
 
     @Override
@@ -65,6 +67,11 @@ final class RevokeCommand implements Callable<Integer> {
                                     + " First restore a backup of the authority on a replacement host"
                                     + " (see docs/how-to/back-up-and-restore.md), then run this command there")
                             .formatted(name));
+        }
+        if (dryRun.isSet()) {
+            return dryRun.report(
+                    spec.commandLine().getOut(),
+                    "would permanently revoke the keys and invitations of " + name);
         }
         var key = enrollment.revoke(name);
         if (key == null) {

@@ -22,6 +22,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
@@ -219,6 +220,11 @@ final class StatusCommand extends PointInTimeQueryCommand {
                 Stream.concat(Stream.of(nodes(status, health).toCompactString()), others.stream())
                         .filter(table -> !table.isEmpty())
                         .collect(Collectors.joining("\n"));
+        var unlisted = new TreeSet<>(awaitChecks().texts("pending"));
+        status.objects("nodes").forEach(node -> unlisted.remove(node.text("name")));
+        if (waitOption.waits()) {
+            unlisted.forEach(name -> problems.append("! %s did not respond\n".formatted(name)));
+        }
         var clusters = ClusterTable.of(status);
         var checks = awaitChecks().objects("nodes");
         return problems

@@ -70,7 +70,9 @@ class AuthorityCommandsTest {
         assertThat(out.toString())
                 .contains("established", "the tunnel is up: direct")
                 .contains("edge1  established")
-                .contains("planned (Community beijing/community:line@1.3)");
+                .doesNotContain("@1.3");
+        assertThat(run("history", "edge1:edge2", "-o", "wide")).isZero();
+        assertThat(out.toString()).contains("planned (Community beijing/community:line@1.3)");
     }
 
     @Test
@@ -222,7 +224,7 @@ class AuthorityCommandsTest {
                     .as(command)
                     .isEqualTo(ExitCode.UNREACHABLE.code());
         }
-        assertThat(out.toString()).startsWith("cannot determine yet");
+        assertThat(out.toString()).startsWith("cannot determine what is wrong");
     }
 
     @Test

@@ -3,6 +3,7 @@
 package io.selvedge.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.jr.ob.JSON;
 import io.selvedge.apply.DemoCloudNode;
@@ -20,9 +21,12 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -103,7 +107,7 @@ class ManifestsCommandsTest {
                 .containsPattern("- +tunnel +edge1 +edge4 +community line-1")
                 .containsPattern("~ +tunnel +edge2 +edge4 +control backbone")
                 .containsPattern("- +filter +edge1 10.244.1.0/24 +edge4 10.244.4.0/24 +community")
-                .containsPattern("(?m)^tunnels -1 ~1, filter pairs -2$");
+                .containsPattern("(?m)^1 tunnel removed, 1 tunnel changed, 2 firewall rules removed$");
 
         assertThat(run("diff", communitiesWithoutEdge4().toString(), "-o", "json")).isZero();
         assertThat(JsonSchemas.violations("diff.schema.json", out.toString())).isEmpty();
@@ -135,13 +139,13 @@ class ManifestsCommandsTest {
     void applyAndDeleteWaitForTheNodes() throws IOException {
         assertThat(run("apply", "-f", communitiesWithoutEdge4().toString())).as("%s", err).isZero();
         assertThat(out.toString())
-                .startsWith("tunnels -1 ~1, filter pairs -2; applied on all 4 affected nodes\n")
+                .startsWith("1 tunnel removed, 1 tunnel changed, 2 firewall rules removed; applied on all 4 affected nodes\n")
                 .containsPattern(": selvedge convergence [0-9a-f]+ --config " + demo.config())
                 .contains(": selvedge get --config " + demo.config());
 
         assertThat(run("delete", "community/line-2")).as("%s", err).isZero();
         assertThat(out.toString())
-                .contains("filter pairs -1; applied on all ")
+                .contains("1 firewall rule removed; applied on all ")
                 .contains("  - in communities.yaml: Community line-2 deleted\n");
         assertThat(Files.readString(demo.manifests().resolve("communities.yaml")))
                 .contains("line-1")
@@ -155,7 +159,7 @@ class ManifestsCommandsTest {
         Files.writeString(file, out.toString().replace("- beijing.edge4\n", ""));
 
         assertThat(run("diff", file.toString())).as("%s", err).isZero();
-        assertThat(out.toString()).contains("tunnels -1 ~1, filter pairs -2");
+        assertThat(out.toString()).contains("1 tunnel removed, 1 tunnel changed, 2 firewall rules removed");
         assertThat(run("apply", "-f", file.toString())).as("%s", err).isZero();
         assertThat(out.toString()).contains("  - in communities.yaml: Community line-1 replaced\n");
 
@@ -211,6 +215,143 @@ class ManifestsCommandsTest {
         assertThat(out.toString()).contains("is a valid fabric configuration");
     }
 
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "no edge1 | node/edge1",
+                "Node/edge2 comm/line-1 | node/edge2 community/line-1",
+                "communities.fabedge.io | community/line-1 community/line-2",
+                "tunnels | tunnel/edge1:edge2",
+                "tunnel edge2:edge1 | tunnel/edge1:edge2",
+                "fabric,netpol -A | fabric/beijing networkpolicy/shop/db",
+                "po db | pod/shop/db",
+                "pod/shop/db -n shop | pod/shop/db",
+                "pods -n default | pod/default/undeclared",
+                "svc | ''"
+            })
+    void getAcceptsTheNamesThatKubectlAccepts(String typed, String names) throws IOException {
+        Files.writeString(demo.manifests().resolve("shop.yaml"), SHOP + "---\n" + POLICY);
+
+        assertThat(run(("get -o name " + typed).split(" "))).as("%s", err).isZero();
+        assertThat(String.join(" ", out.toString().lines().toList())).isEqualTo(names);
+        assertThat(run(("get -o json " + typed).split(" "))).isZero();
+        assertThat(JsonSchemas.violations("get.schema.json", out.toString())).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "get nods, 2, did you mean node?",
+        "get node egde1, 5, did you mean edge1?",
+        "get pod shop/db -n other, 2, only once",
+        "describe pod undeclared -n shop, 5, not found in the namespace shop",
+        "delete community, 2, specify the name",
+        "delete tunnel edge1:edge2, 2, cannot be deleted",
+        "delete comm line-1 line-9, 5, line-9 not found",
+        "delete comm line-1 --dry-run=maybe, 2, invalid --dry-run value"
+    })
+    void explainsInvalidSelection(String typed, int code, String message) {
+        assertThat(run(typed.split(" "))).isEqualTo(code);
+        assertThat(err.toString()).contains(message);
+        assertThat(demo.manifests().resolve("communities.yaml")).content().contains("line-1");
+    }
+
+    @Test
+    void getShowsDeclaredObjectsWhileTheNodeIsStopped() {
+        assertThat(run("get", "nodes")).isZero();
+        assertThat(out.toString()).containsPattern("edge1 +down ");
+        socket.close();
+        assertThat(run("get", "nodes")).isZero();
+        assertThat(out.toString()).contains("edge1").doesNotContain("HEALTH");
+        assertThat(err.toString()).startsWith("warning: the current state is not shown");
+        assertThat(run("get", "tunnels")).isEqualTo(ExitCode.UNREACHABLE.code());
+    }
+
+    @Test
+    void getListsTheStoredObjectsOfKubernetes() throws IOException {
+        assertThat(execute("get", "netpol", kubernetes(SHOP + "---\n" + POLICY))).isZero();
+        assertThat(out.toString()).containsPattern("shop/db +app=db +Ingress +accepted");
+    }
+
+    @Test
+    void watchPrintsOnlyChangedObjects() throws IOException, InterruptedException {
+        var watch = Thread.ofVirtual().start(() -> run("get", "comm", "-w"));
+        try {
+            await().until(() -> out.toString().contains("line-2"));
+            Files.move(
+                    communitiesWithoutEdge4(),
+                    demo.manifests().resolve("communities.yaml"),
+                    StandardCopyOption.ATOMIC_MOVE);
+            await().until(() -> out.toString().contains("beijing.edge1,beijing.edge2  "));
+        } finally {
+            watch.interrupt();
+            watch.join();
+        }
+        assertThat(out.toString()).containsOnlyOnce("line-2");
+    }
+
+    @Test
+    void describeShowsStateTunnelsProblemsAndEvents() throws IOException {
+        assertThat(run("describe", "node", "edge1")).as("%s", err).isZero();
+        assertThat(out.toString())
+                .containsPattern("Health: +down")
+                .containsSubsequence(
+                        "Tunnels:", "edge1:edge2", "Problems:", "! no route", "Events:", "admitted")
+                .doesNotContain("published");
+        assertThat(run("describe", "no/edge3", "-o", "json")).isZero();
+        assertThat(out.toString()).doesNotContain("edge2", "no route");
+        assertThat(JsonSchemas.violations("get.schema.json", out.toString())).isEmpty();
+    }
+
+    @Test
+    void deletesByKindAndNameUnlessItIsADryRun() throws IOException {
+        var shop = Files.writeString(demo.manifests().resolve("shop.yaml"), SHOP);
+        for (var option : List.of("--dry-run", "--dry-run=client")) {
+            assertThat(run("delete", option, "po", "web1", "web2", "-n", "shop")).isZero();
+            assertThat(out.toString()).contains("nothing was changed", "Pod shop/web2 deleted");
+            assertThat(shop).hasContent(SHOP);
+        }
+        assertThat(run("delete", "po", "web1")).isEqualTo(ExitCode.NOT_FOUND.code());
+        assertThat(run("delete", "po", "web1", "web2", "-n", "shop", "--dry-run=none")).isZero();
+        assertThat(shop).content().contains("web4").doesNotContain("web1", "web2");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "apply -f D/communities.yaml --config C",
+        "revoke edge1 --config C",
+        "invite --config C",
+        "cluster invite shanghai --config C",
+        "authority rollover --config C",
+        "authority certify --config C",
+        "authority export D/backup.gz --config C",
+        "enroll root --to D/root",
+        "enroll authority --fabric a --root H/root --to D/authority",
+        "enroll node edge1 --authority H/authority --manifests H/manifests --to D/enrolled"
+    })
+    void dryRunChangesNoFile(String typed) throws IOException {
+        communitiesWithoutEdge4();
+        Files.createDirectories(home.resolve("records"));
+        var before = files();
+        var line = typed.replace(" C", " " + demo.config()).replace(" H/", " " + home + "/");
+
+        assertThat(execute((line.replace(" D/", " " + directory + "/") + " --dry-run").split(" ")))
+                .as("%s", err)
+                .isZero();
+        assertThat(out.toString()).contains("would ", "nothing was changed");
+        assertThat(files()).isEqualTo(before);
+    }
+
+    private Map<Path, Integer> files() throws IOException {
+        var hashes = new TreeMap<Path, Integer>();
+        try (var files = Stream.concat(Files.walk(home), Files.walk(directory))) {
+            for (var file : files.filter(Files::isRegularFile).toList()) {
+                hashes.put(file, Arrays.hashCode(Files.readAllBytes(file)));
+            }
+        }
+        return hashes;
+    }
+
     @Test
     void validateReportsFileLineFieldAndFix() throws IOException {
         var file = directory.resolve("communities.yaml");
@@ -240,10 +381,10 @@ class ManifestsCommandsTest {
         var all = write("shop.yaml", String.join("---\n", SHOP, POLICY, CLUSTER_POLICY));
         assertThat(run("apply", "-f", all)).as("%s", err).isZero();
         assertThat(out.toString())
-                .contains("groups of connections -", kind + " " + name + " created");
+                .contains("newly blocked by network policies", kind + " " + name + " created");
         assertThat(run("get", typed)).isZero();
         assertThat(out.toString())
-                .containsPattern(kind + " +" + name + " +shop.yaml:\\d+ +accepted");
+                .containsPattern(name + " .*shop.yaml:\\d+ +accepted");
         assertThat(run("get", typed, "-o", "json")).isZero();
         assertThat(JsonSchemas.violations("get.schema.json", out.toString())).isEmpty();
 
@@ -286,7 +427,7 @@ class ManifestsCommandsTest {
                 .contains(
                         "from    shop/{app=web} (3 pods)\n    to      shop/db\n",
                         "ignores this object")
-                .endsWith("\ngroups of connections -2\n")
+                .endsWith("\n2 traffic flows newly blocked by network policies\n")
                 .doesNotContain("other pods", "no existing pod");
 
         execute("diff", write("db.yaml", POLICY.replace(", namespace: shop", "")), config);
@@ -307,7 +448,7 @@ class ManifestsCommandsTest {
                 .isZero();
         assertThat(out.toString()).contains("- blocked on 5432/tcp", "+ allowed on 80/tcp");
         assertThat(execute("diff", "--delete", "networkpolicy/shop/db", config)).isZero();
-        assertThat(out.toString()).endsWith("\ngroups of connections +2\n");
+        assertThat(out.toString()).endsWith("\n2 traffic flows newly allowed by network policies\n");
         assertThat(execute("diff", "--delete", "networkpolicy/db", config))
                 .isEqualTo(ExitCode.NOT_FOUND.code());
 
@@ -318,12 +459,12 @@ class ManifestsCommandsTest {
                 fabric.replace("\nspec:\n", "\nspec:\n  networkPolicy: { enabled: false }\n");
         assertThat(execute("diff", write("fabric.yaml", disabled), config)).isZero();
         assertThat(out.toString())
-                .endsWith("\ngroups of connections +2\n")
+                .endsWith("\n2 traffic flows newly allowed by network policies\n")
                 .doesNotContain("other pods");
 
         var communities = communitiesWithoutEdge4().toString();
         assertThat(execute("plan", "--what-if", communities, config)).isZero();
-        assertThat(out.toString()).contains("tunnels -1 ~1, filter pairs -2");
+        assertThat(out.toString()).contains("1 tunnel removed, 1 tunnel changed, 2 firewall rules removed");
     }
 
     /**
@@ -375,9 +516,20 @@ class ManifestsCommandsTest {
     }
 
     private static String answer(String line) {
+        if (line.equals("pods") || line.startsWith("GET /v1/history")) {
+            return """
+            {"status":200,"body":{"pods":[{"name":"default/undeclared","node":"edge1"}],\
+            "entries":[{"event":"granted","message":"admitted"},{"event":"published"}]}}\
+            """;
+        }
+        var down = Map.of("name", "edge1", "health", Map.of("state", "down", "cause", "no route"));
         var body =
                 line.startsWith("GET /v1/status")
-                        ? Map.of("desired", desiredHash(), "problems", List.of())
+                        ? Map.of(
+                                "desired", desiredHash(),
+                                "problems", List.of(),
+                                "nodes", List.of(down),
+                                "tunnels", List.of(Map.of("low", "edge1", "high", "edge2")))
                         : Map.of(
                                 "nodes",
                                 Stream.of("cloud1", "edge1", "edge2", "edge3", "edge4")

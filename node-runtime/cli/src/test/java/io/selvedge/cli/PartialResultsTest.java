@@ -17,10 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/**
- * Checks that diagnostic commands print partial results before they wait for slow or unresponsive
- * nodes.
- */
+/** Checks that diagnostic commands print one answer, also if nodes are slow or unresponsive. */
 class PartialResultsTest {
     private static final String ANSWER =
             """
@@ -34,6 +31,7 @@ class PartialResultsTest {
     private final StringWriter screen = new StringWriter();
     private final List<String> screensWhileWaiting = new CopyOnWriteArrayList<>();
     private String checks = "\"node\":\"b\",";
+    private int checksUntilCurrent = Integer.MAX_VALUE;
     private String finalAnswer = COMPLETE_ANSWER;
     private String partialAnswer = ANSWER.formatted("\"b\"", "unknown");
 
@@ -41,17 +39,30 @@ class PartialResultsTest {
     @CsvSource({
         "status, pending, healthy",
         "explain a b, unknown, ' ok '",
-        "why-not a b, found so far, no failed check was found between"
+        "why-not a b, are incomplete, no failed check was found between"
     })
-    void printsPartialResultBeforeCompleteResult(String typed, String first, String then)
+    void printsOnlyTheCompleteResult(String typed, String partial, String complete)
             throws IOException {
         assertThat(run(typed)).isZero();
-        assertThat(screensWhileWaiting)
-                .singleElement()
-                .asString()
-                .contains(first, "waiting for b")
-                .doesNotContain(then);
-        assertThat(screen.toString()).contains(then);
+        assertThat(screensWhileWaiting).containsExactly("");
+        assertThat(screen.toString()).contains(complete).doesNotContain(partial, "waiting");
+    }
+
+    @Test
+    void statusWaitsUntilTheChecksPass() throws IOException {
+        checksUntilCurrent = 2;
+        assertThat(run("status --wait")).isZero();
+        assertThat(screensWhileWaiting).hasSizeGreaterThan(2).containsOnly("");
+        assertThat(screen.toString()).containsOnlyOnce("as of");
+    }
+
+    @Test
+    void statusPrintsTheStateAndTheCulpritAfterTimeout() throws IOException {
+        assertThat(run("status --wait --timeout 0")).isOne();
+        assertThat(screen.toString())
+                .containsSubsequence("as of", "timed out after 0 s: the checks do not pass on b");
+        assertThat(run("status --timeout 1s")).isEqualTo(2);
+        assertThat(run("status --wait --at 1m")).isEqualTo(2);
     }
 
     @ParameterizedTest
@@ -74,20 +85,6 @@ class PartialResultsTest {
     }
 
     @Test
-    void printsUnchangedVerdictOnce() throws IOException {
-        var broken =
-                "\"broken\":{\"from\":\"a\",\"to\":\"b\",\"link\":\"community\",\"message\":\"none\"},\"paths\":[{";
-        partialAnswer =
-                partialAnswer.replace(
-                        "\"paths\":[{", broken + "\"problem\":\"b has not responded yet\",");
-        finalAnswer = finalAnswer.replace("\"paths\":[{", broken);
-
-        assertThat(run("why-not a b")).isOne();
-
-        assertThat(screen.toString()).containsOnlyOnce("fails the").contains("has not changed");
-    }
-
-    @Test
     void omitsPartialResultInJsonOutput() throws IOException {
         assertThat(run("explain a b -o json")).isZero();
         assertThat(screensWhileWaiting).containsExactly("");
@@ -105,7 +102,7 @@ class PartialResultsTest {
     @Test
     void fallsBackToFullQueryForNodeOfOlderRelease() throws IOException {
         partialAnswer = "{\"error\":\"unknown\"}";
-        assertThat(run("explain a b")).isZero();
+        assertThat(run("explain a b --no-wait")).isZero();
         assertThat(screen.toString()).contains("ok").doesNotContain("waiting");
     }
 
@@ -113,7 +110,10 @@ class PartialResultsTest {
         var socket = directory.resolve("node.sock");
         var words = (typed + " --socket " + socket).split(" ");
         try (var _ = LineServer.open(socket, LineServer.Handler.of(this::answer))) {
-            return Selvedge.commandLine(words).setOut(new PrintWriter(screen)).execute(words);
+            return Selvedge.commandLine(words)
+                    .setOut(new PrintWriter(screen))
+                    .setErr(new PrintWriter(screen))
+                    .execute(words);
         }
     }
 
@@ -123,6 +123,9 @@ class PartialResultsTest {
         }
         if (!line.startsWith("GET")) {
             screensWhileWaiting.add(screen.toString());
+            if (screensWhileWaiting.size() > checksUntilCurrent) {
+                checks = "\"node\":\"b\",\"current\":true,";
+            }
             return finalAnswer.replace("\"node\":\"b\",", checks);
         }
         return finalAnswer;

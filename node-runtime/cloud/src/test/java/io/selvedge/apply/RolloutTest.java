@@ -82,7 +82,7 @@ class RolloutTest {
         assertThat(checks).hasSize(1);
         assertThat(outcome.change()).isEqualTo(desiredHash(change));
         assertThat(outcome.message())
-                .contains("tunnels", "filter pairs -2", "applied on all", "affected nodes");
+                .contains("tunnel", "2 firewall rules removed", "applied on all", "affected nodes");
         assertThat(outcome.problems()).containsExactly("the node edge9 has no keys");
         assertThat(Files.readString(demo.manifests().resolve("communities.yaml")))
                 .contains("[beijing.edge1, beijing.edge2]");

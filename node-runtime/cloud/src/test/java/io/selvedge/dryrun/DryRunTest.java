@@ -157,8 +157,9 @@ class DryRunTest {
         assertThat(forecast.resourceChanges()).containsKey("n4");
         assertThat(forecast.problems()).isEmpty();
         assertThat(forecast.summary())
-                .startsWith("nodes +1, tunnels +")
-                .endsWith("filter pairs +4");
+                .startsWith("1 node added, ")
+                .containsPattern("\\d tunnels? added")
+                .endsWith("4 firewall rules added");
     }
 
     @Test

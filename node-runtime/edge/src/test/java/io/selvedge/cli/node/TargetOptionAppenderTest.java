@@ -66,6 +66,8 @@ class TargetOptionAppenderTest {
                 "to see why: selvedge print a b", "to see why: selvedge print a b --lab demo");
         assertPrinted(
                 "in a pod: selvedge print a -- ls", "in a pod: selvedge print a --lab demo -- ls");
+        assertPrinted(
+                "run 'selvedge print a > new.yaml'", "run 'selvedge print a --lab demo > new.yaml'");
     }
 
     @Test

@@ -24,7 +24,41 @@ class TextTableTest {
                               both on one LAN   Endpoint b@3.4
                         ike   active
                         """);
-        assertThat(table.format(10).lines()).contains("path  direct  Grant");
+        assertThat(table.format(22).lines()).contains("path  direct  Grant");
         assertThat(table.toString()).contains("  direct for 3 s; both on one LAN  Grant a@1.2,End");
+    }
+
+    @Test
+    void fitsEveryTerminalWithoutSplittingNames() {
+        var name = "edge-with-a-long-name-1";
+        var table =
+                new TextTable("NODE", "SINCE", "PEER", "PROBLEM")
+                        .optional("SINCE")
+                        .row(name, "2026-01-01 00:00:00", name, "no reply from the peer ".repeat(9));
+        for (int columns = 35; columns < 200; columns++) {
+            int limit = columns;
+            assertThat(table.format(columns).lines()).allMatch(line -> line.length() <= limit);
+            assertThat(table.format(columns)).contains(name);
+        }
+        assertThat(table.format(80)).doesNotContain("SINCE");
+        assertThat(table.format(40)).startsWith("NODE     " + name + "\n");
+        assertThat(table.toString()).contains("SINCE").hasLineCount(2);
+    }
+
+    @Test
+    void showsSomeColumnsOnlyInWideOutput() {
+        var table = new TextTable("NODE", "ZONE").wideOnly("ZONE").row("a", "north");
+        assertThat(table.toString()).isEqualTo("NODE\na\n");
+        assertThat(Terminal.formatWide(table::toString)).contains("north");
+    }
+
+    @Test
+    void wrapsMessagesButNotSuggestedCommands() {
+        assertThat(Terminal.wrap("  - one two three four five six\nshort\n", 20))
+                .isEqualTo("  - one two three\n    four five six\nshort\n");
+        assertThat(Terminal.wrap("to see it, run 'selvedge get nodes -o wide', or ask", 20))
+                .isEqualTo("to see it, run\n  'selvedge get nodes -o wide',\n  or ask");
+        assertThat(Terminal.wrap("to see all of it, run: selvedge get nodes -o wide", 20))
+                .isEqualTo("to see all of it,\n  run: selvedge get nodes -o wide");
     }
 }

@@ -144,6 +144,29 @@ class PodConnectionDiagnosticsTest {
         assertThat(whyNot(0, "node1 node2")).doesNotContain("polic");
     }
 
+    @ParameterizedTest
+    @CsvSource({"web db", "web db -n shop", "pod/web po/shop/db", "pod/web db -n shop"})
+    void acceptsPodsByNameWithoutPort(String pods) {
+        assertThat(whyNot(0, pods))
+                .contains("from shop/web to shop/db", "allowed on 5432/tcp")
+                .endsWith("exit 0");
+    }
+
+    @Test
+    void appliesNamespaceOnlyToPods() {
+        assertThat(whyNot(0, "node1 db:53/udp -n shop")).contains("from node1 to shop/db on 53/udp");
+        assertThat(whyNot(0, "10.244.1.5 node/node2 -n shop")).endsWith("exit 0");
+        assertThat(whyNot(0, "web db -n other")).contains("pod 'other/web' not found");
+        assertThat(node(0).answer(List.of("pods"))).contains("shop/web", "node1", "10.244.1.5");
+    }
+
+    @Test
+    void rejectsNameOfPodsInSeveralNamespaces() {
+        cloudPods.put(
+                "test/db", new PodIdentity("test", "db", "", new TreeMap<>(), List.of(), List.of()));
+        assertThat(whyNot(0, "web db")).contains("several namespaces", "shop/db or test/db");
+    }
+
     @Test
     void reportsViewOfEnforcingNode() {
         withoutPeerPods.add(2);
@@ -196,7 +219,6 @@ class PodConnectionDiagnosticsTest {
             delimiter = '|',
             value = {
                 "shop/web shop/none:80 | pod 'shop/none' not found",
-                "shop/web shop/db | the server's port is missing",
                 "shop/web shop/db --port 80/icmp | invalid protocol 'icmp'",
                 "shop/web shop/db:65536 | invalid port '65536'",
                 "shop/web shop/db:80 --port 81 | the port is given twice",
