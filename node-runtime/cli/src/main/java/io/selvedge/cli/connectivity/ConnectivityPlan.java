@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.cli.connectivity;
+
+import io.selvedge.cli.connectivity.CheckResult.Outcome;
+import io.selvedge.cli.connectivity.ClusterFacts.Host;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * The paths that a connectivity test covers.
+ *
+ * @param known the results that need no pods, such as skipped kinds of path
+ */
+record ConnectivityPlan(List<TestedPath> paths, List<CheckResult> known) {
+    /**
+     * One direction between two nodes, with the tests that run on it.
+     *
+     * @param fromPeer on a forbidden path, a node that the client must reach, as a positive control
+     * @param toPeer on a forbidden path, a node that must reach the server, as a positive control
+     */
+    record TestedPath(
+            PathKind kind, Host from, Host to, Set<TestKind> tests, Host fromPeer, Host toPeer) {
+        List<Host> hosts() {
+            return List.of(from, to, fromPeer, toPeer);
+        }
+    }
+
+    /** Returns the nodes that run test pods. */
+    List<Host> hosts() {
+        return paths.stream().flatMap(path -> path.hosts().stream()).distinct().toList();
+    }
+
+    /** Returns the results of a dry run. */
+    List<CheckResult> preview() {
+        var results = new ArrayList<CheckResult>();
+        for (var path : paths) {
+            path.tests()
+                    .forEach(test -> results.add(CheckResult.of(test, path, "", Outcome.PLANNED, "")));
+        }
+        results.addAll(known);
+        return results;
+    }
+}
