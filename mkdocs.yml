@@ -51,6 +51,7 @@ nav:
       - how-to/operate.md
       - how-to/inspect-objects.md
       - how-to/network-policies.md
+      - how-to/test-connectivity.md
       - how-to/troubleshooting.md
       - how-to/
       - Edge frameworks: [how-to/frameworks/]

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
+import io.selvedge.cli.connectivity.ConnectivityCommand;
 import io.selvedge.cli.install.InstallCommand;
 import io.selvedge.cli.install.UninstallCommand;
 import io.selvedge.cli.install.UpgradeCommand;
@@ -31,6 +32,7 @@ public final class Selvedge {
                     "cluster",
                     "cluster-info",
                     "completion",
+                    "connectivity",
                     "console",
                     "convergence",
                     "delete",
@@ -116,6 +118,7 @@ public final class Selvedge {
             case "man" -> new ManPageCommand();
             case "migrate" -> new MigrateCommand();
             case "completion" -> new CompletionCommand();
+            case "connectivity" -> new ConnectivityCommand();
             case "console" -> new ConsoleCommand();
             case "convergence" -> new ConvergenceCommand(new AuthorityClient());
             case "delete" -> new AbstractRolloutCommand.Delete();

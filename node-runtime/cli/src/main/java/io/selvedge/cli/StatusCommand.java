@@ -105,7 +105,7 @@ final class StatusCommand extends PointInTimeQueryCommand {
         }
     }
 
-    /** Adds the state of the network policies to each node that has reported it. */
+    /** Adds the state of the network policies and of the TCP fallback to the nodes. */
     @Override
     Map<?, ?> document(JsonFieldReader status) {
         var checks = healthByNode(awaitChecks());
@@ -115,6 +115,9 @@ final class StatusCommand extends PointInTimeQueryCommand {
             var policy = checks.getOrDefault(node.text("name"), EMPTY).object("networkPolicy");
             if (policy != null) {
                 fields.put("networkPolicy", policy.fields());
+            }
+            if (checks.getOrDefault(node.text("name"), EMPTY).flag("tcpFallback")) {
+                fields.put("tcpFallback", true);
             }
             nodes.add(fields);
         }

@@ -40,6 +40,11 @@ public final class KubernetesOptions {
         this.context = context;
     }
 
+    /** Returns the options that select another context of the same kubeconfig files. */
+    public KubernetesOptions withContext(String name) {
+        return new KubernetesOptions(kubeconfig, name);
+    }
+
     /** Returns whether the program was started as the kubectl plugin. */
     public static boolean isPlugin() {
         return "kubectl-selvedge".equals(System.getProperty("selvedge.program"));

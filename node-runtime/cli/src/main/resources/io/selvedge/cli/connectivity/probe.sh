@@ -14,11 +14,13 @@ serve() {
   {
     printf 'defaults\n{\ninstances = 200\ncps = 1000 1\n}\n'
     for port; do
-      printf 'service echo\n{\nid = %s\ntype = INTERNAL UNLISTED\nport = %s\nflags = %s\nsocket_type = %s\nprotocol = %s\nwait = %s\n}\n' \
+      printf 'service echo\n{\nid = %s\ntype = INTERNAL UNLISTED\nport = %s\nflags = %s NOLIBWRAP\nsocket_type = %s\nprotocol = %s\nwait = %s\n}\n' \
         "tcp$port" "$port" $family stream tcp no "udp$port" "$port" $family dgram udp yes
     done
   } >"$config"
-  exec xinetd -dontfork -f "$config"
+  ulimit -n 1024 # xinetd sizes its tables by this limit, which is very high in some containers
+  # xinetd looks up the name of each client. The echo must not depend on DNS, so the resolver sends no queries.
+  RES_OPTIONS=attempts:0 exec xinetd -dontfork -f "$config"
 }
 
 exchange() { # PROTOCOL HOST PORT BYTES SECONDS: sends random text, and expects the same text in return

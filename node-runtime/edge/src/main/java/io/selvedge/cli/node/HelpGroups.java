@@ -33,7 +33,7 @@ public final class HelpGroups implements IHelpSectionRenderer {
                     new Group("Status", "status console nodes topology cluster-info convergence history"),
                     new Group(
                             "Troubleshooting",
-                            "doctor why-not explain ping service resolve dns-log swanctl"
+                            "doctor connectivity why-not explain ping service resolve dns-log swanctl"
                                     + " support-bundle"),
                     new Group("Security and Recovery", "cert revoke authority"));
 

@@ -35,6 +35,7 @@ import org.jspecify.annotations.Nullable;
  * @param warnings the warnings about things that work but not as planned, one message each
  * @param problem the reason why the node could not be checked, or null if it was checked
  * @param own the health of the node itself
+ * @param tcpFallback whether a tunnel of the node uses TCP encapsulation
  * @param networkPolicy the enforcement of network policies, or null if not reported
  */
 record NodeCheckResult(
@@ -49,7 +50,8 @@ record NodeCheckResult(
         List<String> warnings,
         @Nullable String problem,
         Verdict own,
-        @Nullable PolicySummary networkPolicy) {
+        @Nullable PolicySummary networkPolicy,
+        boolean tcpFallback) {
     /**
      * The health of a node without the problems that its peers cause.
      *
@@ -123,7 +125,8 @@ record NodeCheckResult(
                 List.of(),
                 reason,
                 Verdict.UNKNOWN,
-                null);
+                null,
+                false);
     }
 
     /**
@@ -184,7 +187,9 @@ record NodeCheckResult(
                 warnings,
                 null,
                 Verdict.of(OwnHealth.of(statusRegistry)),
-                PolicySummary.local(statusRegistry));
+                PolicySummary.local(statusRegistry),
+                statusRegistry.paths().peers().values().stream()
+                        .anyMatch(path -> path.details().tcp()));
     }
 
     /** Returns the error that describes the fault of a component, if the node has that fault. */
@@ -231,7 +236,8 @@ record NodeCheckResult(
                 reply.texts("warnings"),
                 null,
                 Verdict.of(reply),
-                PolicySummary.of(reply));
+                PolicySummary.of(reply),
+                reply.flag("tcpFallback"));
     }
 
     /** Returns the fields of the reply to a cloud node. */
@@ -258,6 +264,7 @@ record NodeCheckResult(
         fields.put("warnings", warnings);
         fields.put("problem", problem);
         fields.put("networkPolicy", networkPolicy == null ? null : networkPolicy.fields());
+        fields.put("tcpFallback", tcpFallback);
         return fields;
     }
 }

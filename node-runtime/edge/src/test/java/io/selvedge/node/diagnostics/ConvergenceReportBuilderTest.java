@@ -196,7 +196,8 @@ class ConvergenceReportBuilderTest {
                                 List.of(),
                                 problem,
                                 NodeCheckResult.Verdict.UNKNOWN,
-                                null),
+                                null,
+                                false),
                         new ChangeApplyTimings(
                                 HistogramSnapshot.EMPTY.with(0.5).with(2.5),
                                 HistogramSnapshot.EMPTY,

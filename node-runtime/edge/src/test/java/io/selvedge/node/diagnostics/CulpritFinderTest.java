@@ -125,7 +125,8 @@ class CulpritFinderTest {
                         reason.equals("none")
                                 ? NodeCheckResult.Verdict.HEALTHY
                                 : new NodeCheckResult.Verdict("down", reason, "a cause"),
-                        null));
+                        null,
+                        false));
     }
 
     private List<String> unhealthy() {
