@@ -294,6 +294,7 @@ class AuditIT {
         var previous = latestChange();
         selvedge(
                 "revoke",
+                "--yes",
                 "edge2",
                 "--config=" + fabric.lab().files().resolve("nodes/cloud1/node.conf"));
 

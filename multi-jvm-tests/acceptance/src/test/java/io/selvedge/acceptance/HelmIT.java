@@ -190,8 +190,11 @@ class HelmIT {
                 .contains("ESTABLISHED");
         assertThat(
                         sh(
-                                "kubectl selvedge support-bundle --to - >bundle.zip && unzip -p bundle.zip host/nftables.txt"))
-                .contains("table inet selvedge");
+                                "kubectl selvedge support-bundle --timeout 1m --to - >bundle.zip && unzip -p bundle.zip"
+                                        + " nodes/cloud1/host/nftables.txt kubernetes/fabrics.json not-collected.txt"))
+                .contains("table inet selvedge", "\"kind\" : \"Fabric\"", "nodes/edge1/: ");
+        assertThat(sh("kubectl get communities -o yaml | kubectl selvedge -n selvedge diff - && echo previewed"))
+                .contains("previewed");
         assertThat(
                         sh(
                                 "kubectl selvedge net-tool cloud1 && kubectl -n selvedge exec net-tool-cloud1 -- fping "

@@ -6,8 +6,11 @@ import io.selvedge.cli.LabSelector;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.lab.LabConsole;
+import io.selvedge.lab.LabNodeFiles;
 import io.selvedge.lab.LabSession;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -60,6 +63,26 @@ final class LabOption extends LabSelector {
     @Override
     public int forwardConsole(int port, @Nullable Integer localPort) {
         return LabConsole.forward(lab(), port, localPort);
+    }
+
+    @Override
+    public boolean isRunning() {
+        return isSelected();
+    }
+
+    @Override
+    public Map<String, Path> nodeConfigs() {
+        return LabNodeFiles.configs(lab());
+    }
+
+    @Override
+    public List<String> networkPrefix(Path config) {
+        return LabNodeFiles.of(config).map(LabNodeFiles::networkPrefix).orElse(List.of());
+    }
+
+    @Override
+    public @Nullable Path log(Path config) {
+        return LabNodeFiles.of(config).map(LabNodeFiles::log).orElse(null);
     }
 
     @Override

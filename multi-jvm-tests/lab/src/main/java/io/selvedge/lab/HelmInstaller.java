@@ -118,8 +118,7 @@ public final class HelmInstaller {
         var bin = Files.createDirectories(directory.resolve("bin"));
         Files.createSymbolicLink(directory.resolve("deploy"), checkout.resolve("deploy"));
         Files.createSymbolicLink(bin.resolve("selvedge"), checkout.resolve("selvedge"));
-        Files.createSymbolicLink(
-                bin.resolve("kubectl-selvedge"), checkout.resolve("deploy/kubectl-selvedge"));
+        Files.createSymbolicLink(bin.resolve("kubectl-selvedge"), checkout.resolve("selvedge"));
         for (var each :
                 Map.of("kubectl", "kubectl", "helm", "helm4", "helm3", "helm3").entrySet()) {
             Files.createSymbolicLink(

@@ -116,7 +116,7 @@ final class AuthorityClient implements FabricQueryClient {
                 .orElseThrow(() ->
                         new CommandException(
                                 ExitCode.USAGE,
-                                "cannot find a node to query: %s does not exist; use --config FILE for a node on this host, or --api URL with --enrollment DIR%s"
+                                "cannot find a node to query: %s does not exist; use --config FILE for a node on this host, --kubeconfig FILE for a cluster, or --api URL with --enrollment DIR%s"
                                         .formatted(NodeSettings.DEFAULT_FILE, lab.usageHint())));
     }
 

@@ -2,20 +2,16 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
+import io.selvedge.cli.kube.KubernetesOptions;
 import io.selvedge.cli.support.CommandResultPrinter;
 import io.selvedge.cli.support.DryRunOption;
 import io.selvedge.cli.support.ExitCode;
-import io.selvedge.kube.client.KubeApiClient;
-import io.selvedge.kube.client.KubeApiConnectionConfig;
 import io.selvedge.kube.setup.NodeCleanup;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.concurrent.Callable;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /** Implements {@code selvedge clean-nodes}, which the Helm chart runs after an uninstall. */
@@ -28,19 +24,14 @@ import picocli.CommandLine.Spec;
         },
         footer = "  selvedge clean-nodes")
 final class CleanNodesCommand implements Callable<Integer> {
-    @Option(
-            names = "--kubeconfig",
-            paramLabel = "FILE",
-            description =
-                    "Path to the cluster's kubeconfig file (default: the file that kubectl uses).")
-    private @Nullable Path kubeconfig;
+    @Mixin private KubernetesOptions kubernetes = new KubernetesOptions();
 
     @Mixin private DryRunOption dryRun = new DryRunOption();
     @Spec private CommandSpec spec = CommandSpec.create();
 
     @Override
     public Integer call() throws IOException {
-        try (var cluster = new KubeApiClient(new KubeApiConnectionConfig(kubeconfig))) {
+        try (var cluster = kubernetes.connectOrUsePodAccount()) {
             if (dryRun.isSet()) {
                 return dryRun.report(
                         spec.commandLine().getOut(),

@@ -2,9 +2,16 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.Objects;
 import picocli.AutoComplete;
+import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
@@ -14,12 +21,16 @@ import picocli.CommandLine.Spec;
         description = "Print a shell completion script for commands and options.",
         footer = {
             "  selvedge completion bash",
-            "To enable completion, run this line or add it to ~/.bashrc:",
-            "  source <(selvedge completion bash)"
+            "To enable completion, add one line to ~/.bashrc, ~/.zshrc or config.fish:",
+            "  source <(selvedge completion bash)",
+            "  source <(selvedge completion zsh)",
+            "  source (selvedge completion fish | psub)"
         })
 final class CompletionCommand implements Runnable {
     private enum Shell {
-        bash
+        bash,
+        zsh,
+        fish
     }
 
     @Spec private CommandSpec spec = CommandSpec.create();
@@ -32,11 +43,32 @@ final class CompletionCommand implements Runnable {
     @Override
     public void run() {
         var out = spec.commandLine().getOut();
-        var all = Selvedge.commandLine();
         out.print(
                 switch (shell) {
-                    case bash -> AutoComplete.bash(all.getCommandName(), all);
+                    case bash -> AutoComplete.bash("selvedge", withClusterOptions(Selvedge.commandLine()));
+                    case zsh, fish -> script("completion." + shell);
                 });
         out.flush();
+    }
+
+    private static CommandLine withClusterOptions(CommandLine line) {
+        var command = line.getCommandSpec();
+        if (command.parent() == null || ClusterOptionsHelp.isForwarded(command)) {
+            command.addOption(OptionSpec.builder("--kubeconfig").type(Path.class).build())
+                    .addOption(OptionSpec.builder("--context").type(String.class).build());
+            if (command.findOption("--node") == null) {
+                command.addOption(OptionSpec.builder("--node").type(String.class).build());
+            }
+        }
+        line.getSubcommands().values().forEach(CompletionCommand::withClusterOptions);
+        return line;
+    }
+
+    private static String script(String name) {
+        try (var in = Objects.requireNonNull(CompletionCommand.class.getResourceAsStream(name))) {
+            return new String(in.readAllBytes(), StandardCharsets.UTF_8);
+        } catch (IOException unreadable) {
+            throw new UncheckedIOException(unreadable);
+        }
     }
 }

@@ -3,6 +3,8 @@
 package io.selvedge.cli;
 
 import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -31,6 +33,29 @@ public class LabSelector {
      */
     public Optional<Path> socket(@Nullable String node) {
         return Optional.empty();
+    }
+
+    /** Returns whether a lab is selected or, without a selection, the default lab is running. */
+    public boolean isRunning() {
+        return false;
+    }
+
+    /** Returns the configuration files of the selected lab's nodes, by node name. */
+    public Map<String, Path> nodeConfigs() {
+        return Map.of();
+    }
+
+    /**
+     * Returns the words that run a program in the network of the node with this configuration file.
+     * The list is empty unless that node belongs to a lab.
+     */
+    public List<String> networkPrefix(Path config) {
+        return List.of();
+    }
+
+    /** Returns the log of the node with this configuration file, or null if it is not in a lab. */
+    public @Nullable Path log(Path config) {
+        return null;
     }
 
     /** Throws unless this process runs in the network namespace of the lab's authority node. */

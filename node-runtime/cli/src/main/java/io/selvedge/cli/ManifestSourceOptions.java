@@ -41,7 +41,7 @@ final class ManifestSourceOptions {
                 .orElseThrow(() ->
                         new CommandException(
                                 ExitCode.USAGE,
-                                "cannot find the manifests: %s does not exist; use --config FILE for the cloud node that reads them%s"
+                                "cannot find the manifests: %s does not exist; use --config FILE for the cloud node that reads them, --kubeconfig FILE for a cluster%s"
                                         .formatted(NodeSettings.DEFAULT_FILE, lab.usageHint())));
     }
 

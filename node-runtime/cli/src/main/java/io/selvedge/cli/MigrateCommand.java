@@ -3,6 +3,7 @@
 package io.selvedge.cli;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.selvedge.cli.kube.KubernetesOptions;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.CommandGroup;
 import io.selvedge.cli.support.CommandResultPrinter;
@@ -12,7 +13,6 @@ import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.OutputOption;
 import io.selvedge.cli.support.TextTable;
 import io.selvedge.kube.client.KubeApiClient;
-import io.selvedge.kube.client.KubeApiConnectionConfig;
 import io.selvedge.kube.setup.FabEdgeMigration;
 import io.selvedge.kube.setup.MigrationReport;
 import java.io.IOException;
@@ -57,6 +57,13 @@ final class MigrateCommand extends CommandGroup {
             description =
                     "Path to the cluster's kubeconfig file (default: the file that kubectl uses).")
     private @Nullable Path kubeconfig;
+
+    @Option(
+            names = "--context",
+            paramLabel = "NAME",
+            scope = ScopeType.INHERIT,
+            description = "Kubeconfig context (default: the current context).")
+    private @Nullable String context;
 
     @Option(
             names = {"-n", "--namespace"},
@@ -229,7 +236,7 @@ final class MigrateCommand extends CommandGroup {
     }
 
     private KubeApiClient client() throws IOException {
-        return new KubeApiClient(new KubeApiConnectionConfig(kubeconfig));
+        return new KubernetesOptions(kubeconfig, context).connectOrUsePodAccount();
     }
 
     private PrintWriter out() {

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
+import io.selvedge.cli.kube.ConfirmationPrompt;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.CommandResultPrinter;
 import io.selvedge.cli.support.DryRunOption;
@@ -34,10 +35,12 @@ import picocli.CommandLine.Spec;
             "Run this on the cloud node that reads the manifests, with a node name"
                     + " or a key prefix:",
             "  selvedge revoke edge9",
-            "  selvedge revoke 3f0a91c2"
+            "  selvedge revoke 3f0a91c2 --yes"
         })
 final class RevokeCommand implements Callable<Integer> {
     @Mixin private CloudNodeOptions node = new CloudNodeOptions();
+
+    @Mixin private ConfirmationPrompt prompt = new ConfirmationPrompt();
 
     @Parameters(
             paramLabel = "NODE|KEY",
@@ -73,6 +76,7 @@ final class RevokeCommand implements Callable<Integer> {
                     spec.commandLine().getOut(),
                     "would permanently revoke the keys and invitations of " + name);
         }
+        prompt.confirm("permanently revoke the keys of " + name);
         var key = enrollment.revoke(name);
         if (key == null) {
             CommandResultPrinter.print(
@@ -89,6 +93,11 @@ final class RevokeCommand implements Callable<Integer> {
                         .formatted(key, name, name),
                 nextSteps(listed).toArray(String[]::new));
         return ExitCode.DONE.code();
+    }
+
+    /** Asks for confirmation on the workstation, before the command is forwarded to a pod. */
+    void confirmIn(String cluster) {
+        prompt.confirm("permanently revoke the keys of %s in %s".formatted(nameOrKey, cluster));
     }
 
     private NodeInventoryEntry findNode(List<NodeInventoryEntry> nodes) {

@@ -6,6 +6,11 @@ import io.selvedge.cli.connectivity.ConnectivityCommand;
 import io.selvedge.cli.install.InstallCommand;
 import io.selvedge.cli.install.UninstallCommand;
 import io.selvedge.cli.install.UpgradeCommand;
+import io.selvedge.cli.kube.KubernetesOptions;
+import io.selvedge.cli.kube.ListImagesCommand;
+import io.selvedge.cli.kube.NetToolCommand;
+import io.selvedge.cli.kube.PodBackupCommand;
+import io.selvedge.cli.kube.PodRolloutCommand;
 import io.selvedge.cli.node.ConvergenceCommand;
 import io.selvedge.cli.node.DnsLogCommand;
 import io.selvedge.cli.node.DoctorCommand;
@@ -17,8 +22,11 @@ import io.selvedge.cli.node.PingCommand;
 import io.selvedge.cli.node.ResolveCommand;
 import io.selvedge.cli.node.ServiceCommand;
 import io.selvedge.cli.node.WhyNotCommand;
+import io.selvedge.node.settings.NodeSettings;
+import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 
@@ -62,6 +70,17 @@ public final class Selvedge {
                     "validate",
                     "why-not");
 
+    /** The commands for a Kubernetes cluster that run on the workstation. */
+    private static final List<String> CLUSTER_COMMANDS =
+            List.of("backup", "images", "net-tool", "restore", "rollout", "support-bundle");
+
+    /** The options that select a target other than a Kubernetes cluster. */
+    static final List<String> LOCAL_TARGETS =
+            List.of("--lab", "--config", "--socket", "--api", "--enrollment");
+
+    /** The commands that work on the host on which they are started. */
+    static final List<String> HOST_COMMANDS = List.of("node", "join", "enroll");
+
     private static CliExtension extension = new CliExtension() {};
 
     private Selvedge() {}
@@ -76,7 +95,55 @@ public final class Selvedge {
     }
 
     public static void main(String[] args) {
-        NodeMain.run(args, Selvedge::commandLine, Selvedge::answer);
+        if ("kubectl_complete-selvedge".equals(System.getProperty("selvedge.program"))) {
+            System.setProperty("selvedge.program", "kubectl-selvedge");
+            System.out.print(CompletionCandidates.of(List.of(args)));
+        } else if (args.length > 0 && args[0].equals(CompletionCandidates.COMMAND)) {
+            System.out.print(CompletionCandidates.of(List.of(args).subList(1, args.length)));
+        } else if (selectsCluster(args)) {
+            NodeMain.exit(ClusterRouter.execute(args));
+        } else {
+            NodeMain.run(args, Selvedge::commandLine, Selvedge::answer);
+        }
+    }
+
+    /**
+     * Returns whether the target is a cluster: because the user selected one, or because there is a
+     * kubeconfig but neither a node nor a running lab on this host. Every command calls this
+     * method, so it must not load further classes if the target is local.
+     */
+    static boolean selectsCluster(String[] args) {
+        boolean local = false;
+        boolean node = false;
+        for (int i = 0; i < args.length && !args[i].equals("--"); i++) {
+            var name = args[i].split("=", 2)[0];
+            if (name.equals("--kubeconfig") || name.equals("--context")) {
+                return true;
+            }
+            local |= LOCAL_TARGETS.contains(name);
+            node |= name.equals("--node");
+        }
+        if (isPlugin()) {
+            return true;
+        }
+        return !local
+                && args.length > 0
+                && !HOST_COMMANDS.contains(args[0])
+                && !extension.commands().names().contains(args[0])
+                && System.getenv("SELVEDGE_SOCKET") == null
+                && !Files.exists(NodeSettings.DEFAULT_FILE)
+                && !extension.labSelector(null).isRunning()
+                && (node || System.getenv("KUBECONFIG") != null || !new KubernetesOptions().files().isEmpty());
+    }
+
+    private static boolean isPlugin() {
+        return "kubectl-selvedge".equals(System.getProperty("selvedge.program"));
+    }
+
+    static boolean isCommand(String name) {
+        return COMMAND_NAMES.contains(name)
+                || CLUSTER_COMMANDS.contains(name)
+                || NodeMain.isNodeCommand(name);
     }
 
     /**
@@ -98,13 +165,30 @@ public final class Selvedge {
      * subcommand is created, which saves startup time.
      */
     public static CommandLine commandLine(String... args) {
+        return commandLine(false, args);
+    }
+
+    /**
+     * Builds the picocli command tree.
+     *
+     * @param forCluster whether the user selected a cluster; if so, the commands of the extension
+     *     are omitted, because a checkout has its own {@code images} command
+     */
+    static CommandLine commandLine(boolean forCluster, String... args) {
+        var extra = forCluster ? LazySubcommands.NONE : extension.commands();
         var names = new ArrayList<>(COMMAND_NAMES);
-        names.addAll(extension.commands().names());
-        var line = NodeMain.commandLine(new LazySubcommands(names, Selvedge::createCommand), args);
+        names.addAll(CLUSTER_COMMANDS);
+        names.addAll(extra.names());
+        Function<String, Object> factory =
+                name -> extra.names().contains(name) ? extra.factory().apply(name) : createCommand(name);
+        var line = NodeMain.commandLine(new LazySubcommands(names, factory), args);
+        ClusterOptionsHelp.install(line);
         line.getCommandSpec()
                 .usageMessage()
                 .footer("  selvedge status", "  selvedge doctor", "  selvedge help apply");
-        extension.customizeHelp(line);
+        if (!forCluster) {
+            extension.customizeHelp(line);
+        }
         return line;
     }
 
@@ -145,7 +229,13 @@ public final class Selvedge {
             case "cds-keys" -> new CdsKeysCommand();
             case "validate" -> new ValidateCommand();
             case "why-not" -> new WhyNotCommand(new AuthorityClient());
-            default -> extension.commands().factory().apply(name);
+            case "backup" -> new PodBackupCommand.Backup();
+            case "images" -> new ListImagesCommand();
+            case "net-tool" -> new NetToolCommand();
+            case "restore" -> new PodBackupCommand.Restore();
+            case "rollout" -> new PodRolloutCommand();
+            case "support-bundle" -> new FabricBundleCommand();
+            default -> throw LazySubcommands.unknown(name);
         };
     }
 }

@@ -114,12 +114,14 @@ class InviteCommandTest {
         assertThat(JsonSchemas.violations("nodes.schema.json", nodes)).isEmpty();
         assertThat(nodes).contains("\"recordKey\" : \"" + key);
 
-        assertThat(run(ExitCode.DONE, "revoke " + key + " --config %s/node.conf"))
+        assertThat(run(ExitCode.USAGE, "revoke " + key + " --config %s/node.conf"))
+                .contains("without a terminal; add --yes to permanently revoke the keys of edge1");
+        assertThat(run(ExitCode.DONE, "revoke --yes " + key + " --config %s/node.conf"))
                 .contains("revoked key %s of edge1".formatted(key), "selvedge invite edge1");
 
         assertThat(run(ExitCode.DONE, "nodes --config %s/node.conf"))
                 .containsPattern("edge1 +revoked");
-        assertThat(run(ExitCode.DONE, "revoke edge1 --config %s/node.conf"))
+        assertThat(run(ExitCode.DONE, "revoke edge1 -y --config %s/node.conf"))
                 .contains("edge1 has no valid keys to revoke");
     }
 

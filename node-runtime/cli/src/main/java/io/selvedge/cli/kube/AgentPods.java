@@ -54,9 +54,11 @@ public final class AgentPods {
         }
 
         public boolean runsAuthority() {
-            return json.at("/metadata/labels/app.kubernetes.io~1component")
-                    .asText()
-                    .equals("cloud");
+            return component().equals("cloud");
+        }
+
+        String component() {
+            return json.at("/metadata/labels/app.kubernetes.io~1component").asText();
         }
 
         String path() {
@@ -83,7 +85,11 @@ public final class AgentPods {
      * in alphabetical order, so that consecutive commands use the same pod.
      */
     public Pod authority() throws IOException {
-        return running(list(",app.kubernetes.io/component%3Dcloud"), "of the authority");
+        return running(authorities(), "of the authority");
+    }
+
+    List<Pod> authorities() throws IOException {
+        return list(",app.kubernetes.io/component%3Dcloud");
     }
 
     /** Returns the running pod on a node, or the pod of the authority if {@code node} is null. */

@@ -2,7 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.kube;
 
+import io.selvedge.cli.support.CommandException;
 import io.selvedge.kube.client.KubeApiClient;
+import io.selvedge.kube.client.KubeApiConnectionConfig;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -94,9 +96,33 @@ public final class KubernetesOptions {
         return KubeconfigLoader.connect(this);
     }
 
+    /** Creates a client like {@link #connect}, but uses the service account inside a pod. */
+    public KubeApiClient connectOrUsePodAccount() throws IOException {
+        return !isGiven() && files().isEmpty() && System.getenv("KUBERNETES_SERVICE_HOST") != null
+                ? new KubeApiClient(new KubeApiConnectionConfig(null))
+                : connect();
+    }
+
     /** Returns the arguments that select the same cluster for selvedge or kubectl. */
     public List<String> arguments() {
         return arguments("--context");
+    }
+
+    /** Returns the start of a kubectl command for Selvedge's namespace in the same cluster. */
+    List<String> kubectl() {
+        var words = new ArrayList<>(arguments());
+        words.addFirst("kubectl");
+        words.addAll(List.of("-n", AgentPods.NAMESPACE));
+        return words;
+    }
+
+    /** Returns the names of all contexts, or an empty list if the kubeconfig cannot be read. */
+    public List<String> contextNames() {
+        try {
+            return KubeconfigLoader.contextNames(this);
+        } catch (CommandException _) {
+            return List.of();
+        }
     }
 
     /** Returns the arguments that select the same cluster for Helm. */

@@ -25,6 +25,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One command that runs in a pod through the WebSocket protocol of the Kubernetes exec API.
@@ -37,6 +38,8 @@ import java.util.stream.Stream;
 final class PodExecSession implements WebSocket.Listener {
     private static final String WRAPPER =
             """
+            [ "$1" = 0 ] || type head >/dev/null 2>&1 || {
+              echo "selvedge: this pod is too old to receive input; upgrade it first" >&2; exit 1; }
             exec 3<&0
             exec "${@:2}" < <(
               exec 2>/dev/null
@@ -59,6 +62,7 @@ final class PodExecSession implements WebSocket.Listener {
     private final OutputStream out;
     private final OutputStream err;
     private final CompletableFuture<Integer> exitCode = new CompletableFuture<>();
+    private volatile @Nullable IOException outputFailure;
 
     PodExecSession(AgentPods.Pod pod, OutputStream out, OutputStream err) {
         this.pod = pod;
@@ -91,8 +95,8 @@ final class PodExecSession implements WebSocket.Listener {
                 socket.sendClose(1000, "");
             }
         } catch (ExecutionException failed) {
-            if (failed.getCause() instanceof InterruptedIOException closed) {
-                throw closed;
+            if (outputFailure != null) {
+                throw outputFailure;
             }
             throw describe(failed);
         } catch (InterruptedException interrupted) {
@@ -139,8 +143,8 @@ final class PodExecSession implements WebSocket.Listener {
                 finish(KubeApiClient.JSON.readTree(bytes));
             }
         } catch (IOException failed) {
-            exitCode.completeExceptionally(
-                    new InterruptedIOException("cannot write the output: " + failed.getMessage()));
+            outputFailure = failed;
+            exitCode.completeExceptionally(failed);
         }
         socket.request();
     }

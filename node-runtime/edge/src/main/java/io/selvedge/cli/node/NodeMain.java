@@ -112,6 +112,11 @@ public final class NodeMain extends CommandGroup {
         }
     }
 
+    /** Returns whether every node has a top-level command with this name. */
+    public static boolean isNodeCommand(String name) {
+        return NODE_COMMANDS.contains(name);
+    }
+
     private static PrintWriter writer(PrintStream to) {
         return new PrintWriter(to, true, Charset.defaultCharset());
     }
@@ -121,7 +126,7 @@ public final class NodeMain extends CommandGroup {
      * the JVM is halted instead: {@code System.exit} searches every jar for a logger, which takes
      * longer than most commands.
      */
-    private static void exit(int code) {
+    public static void exit(int code) {
         System.out.flush();
         System.err.flush();
         boolean alone =

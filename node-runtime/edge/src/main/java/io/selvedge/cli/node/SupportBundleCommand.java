@@ -28,6 +28,7 @@ import java.util.concurrent.Callable;
 import java.util.regex.Pattern;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipOutputStream;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -48,13 +49,13 @@ import picocli.CommandLine.Spec;
                     + " tokens or invitations."
         },
         footer = "  selvedge support-bundle --to edge1.zip")
-final class SupportBundleCommand implements Callable<Integer> {
+public final class SupportBundleCommand implements Callable<Integer> {
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
     private static final int LOG_MAX = 2 << 20;
     private static final Pattern SECRET =
             Pattern.compile(
                     "(?s)-----BEGIN [A-Z ]*PRIVATE KEY-----.*?(-----END [A-Z ]*-----|\\z)"
-                            + "|selvedge-join-[\\w-]+"
+                            + "|selvedge-cluster-[\\w-]{40,}|selvedge-join-[\\w-]+"
                             + "|\\beyJ[\\w-]+\\.[\\w.-]+"
                             + "|(?<=(?i:password)=)[^&\\s\"]+"
                             + "|(?<=://)[^/@\\s:]+:[^/@\\s]+(?=@)");
@@ -75,10 +76,39 @@ final class SupportBundleCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        var bytes = new ByteArrayOutputStream();
         var missing = new ArrayList<String>();
+        var bytes = collect(node.settings(), List.of(), null, missing);
+        if (to.equals("-")) {
+            System.out.write(bytes);
+        } else {
+            AtomicFile.writeSecret(Path.of(to), bytes);
+        }
+        CommandResultPrinter.print(
+                spec.commandLine().getErr(),
+                "wrote a support bundle of %d kB%s"
+                        .formatted(
+                                bytes.length / 1000,
+                                missing.isEmpty()
+                                        ? ""
+                                        : "; could not collect: " + String.join(", ", missing)),
+                "the bundle contains the IP addresses and node names of this"
+                        + " fabric: review it before you share it");
+        return ExitCode.DONE.code();
+    }
+
+    /**
+     * Returns the zipped bundle of a node on this host.
+     *
+     * @param prefix the words that run a program in the node's network namespace
+     * @param log the node's log file, or null to read the systemd journal
+     * @param missing receives the names of the files that could not be collected
+     */
+    public static byte[] collect(
+            NodeSettings settings, List<String> prefix, @Nullable Path log, List<String> missing)
+            throws IOException {
+        var bytes = new ByteArrayOutputStream();
         try (var zip = new ZipOutputStream(bytes)) {
-            for (var source : sources(node.settings()).entrySet()) {
+            for (var source : sources(settings, new CommandRunner(prefix, TIMEOUT), log).entrySet()) {
                 String text;
                 try {
                     text = source.getValue().read();
@@ -90,29 +120,16 @@ final class SupportBundleCommand implements Callable<Integer> {
                 zip.write(redacted(text).getBytes(StandardCharsets.UTF_8));
             }
         }
-        if (to.equals("-")) {
-            bytes.writeTo(System.out);
-        } else {
-            AtomicFile.writeSecret(Path.of(to), bytes.toByteArray());
-        }
-        CommandResultPrinter.print(
-                spec.commandLine().getErr(),
-                "wrote a support bundle of %d kB%s"
-                        .formatted(
-                                bytes.size() / 1000,
-                                missing.isEmpty()
-                                        ? ""
-                                        : "; could not collect: " + String.join(", ", missing)),
-                "the bundle contains the IP addresses and node names of this"
-                        + " fabric: review it before you share it");
-        return ExitCode.DONE.code();
+        return bytes.toByteArray();
     }
 
-    static String redacted(String text) {
+    /** Replaces private keys, tokens, invitations and passwords in a text. */
+    public static String redacted(String text) {
         return SECRET.matcher(text).replaceAll("REDACTED");
     }
 
-    private static SortedMap<String, Source> sources(NodeSettings settings) {
+    private static SortedMap<String, Source> sources(
+            NodeSettings settings, CommandRunner host, @Nullable Path log) {
         var sources = new TreeMap<String, Source>();
         sources.put("version.txt", VersionCommand::line);
         sources.put(
@@ -132,23 +149,26 @@ final class SupportBundleCommand implements Callable<Integer> {
                                                 StandardCharsets.UTF_8)));
         sources.put(
                 "host/kernel.txt",
-                outputOf("cat", "/proc/version", "/proc/loadavg", "/proc/meminfo"));
-        sources.put("host/addresses.txt", outputOf("ip", "-s", "-d", "address"));
-        sources.put("host/routes.txt", outputOf("ip", "route", "show", "table", "all"));
-        sources.put("host/rules.txt", outputOf("ip", "rule"));
-        sources.put("host/rules6.txt", outputOf("ip", "-6", "rule"));
-        sources.put("host/nftables.txt", outputOf("nft", "list", "ruleset"));
+                outputOf(host, "cat", "/proc/version", "/proc/loadavg", "/proc/meminfo"));
+        sources.put("host/addresses.txt", outputOf(host, "ip", "-s", "-d", "address"));
+        sources.put("host/routes.txt", outputOf(host, "ip", "route", "show", "table", "all"));
+        sources.put("host/rules.txt", outputOf(host, "ip", "rule"));
+        sources.put("host/rules6.txt", outputOf(host, "ip", "-6", "rule"));
+        sources.put("host/nftables.txt", outputOf(host, "nft", "list", "ruleset"));
         sources.put(
                 "host/sysctl.txt",
                 outputOf(
+                        host,
                         "sysctl",
                         "-a",
                         "-r",
                         "forward|rp_filter|accept_ra$|conntrack_(max|count)"));
-        sources.put("host/sockets.txt", outputOf("ss", "-tulnp"));
+        sources.put("host/sockets.txt", outputOf(host, "ss", "-tulnp"));
         sources.put(
                 "node.log",
-                outputOf("journalctl", "--unit=selvedge", "--lines=5000", "--no-pager"));
+                log == null
+                        ? outputOf(host, "journalctl", "--unit=selvedge", "--lines=5000", "--no-pager")
+                        : () -> BoundedFileReader.tail(log, LOG_MAX));
         var flights = settings.dataDir().resolve(FlightRecordWriter.DIRECTORY);
         for (var name : Objects.requireNonNullElse(flights.toFile().list(), new String[0])) {
             sources.put(
@@ -162,6 +182,7 @@ final class SupportBundleCommand implements Callable<Integer> {
                 sources.put(
                         name + "/associations.txt",
                         outputOf(
+                                host,
                                 SwanctlCommand.command(daemon, List.of("--list-sas"))
                                         .toArray(String[]::new)));
             }
@@ -169,7 +190,7 @@ final class SupportBundleCommand implements Callable<Integer> {
         return sources;
     }
 
-    private static Source outputOf(String... command) {
-        return () -> new CommandRunner(List.of(), TIMEOUT).run("", command);
+    private static Source outputOf(CommandRunner host, String... command) {
+        return () -> host.run("", command);
     }
 }

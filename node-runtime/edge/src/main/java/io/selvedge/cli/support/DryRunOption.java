@@ -23,6 +23,12 @@ public final class DryRunOption {
             description = "Show what the command would do, and change nothing.")
     private boolean dryRun;
 
+    /** Returns whether a parsed command has this option, and the option is set. */
+    public static boolean isSetIn(CommandSpec command) {
+        var option = command.findOption("--dry-run");
+        return option != null && Boolean.TRUE.equals(option.getValue());
+    }
+
     public boolean isSet() {
         return dryRun;
     }

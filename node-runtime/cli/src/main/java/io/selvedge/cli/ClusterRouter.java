@@ -1,0 +1,218 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.cli;
+
+import io.selvedge.cli.kube.AgentPods;
+import io.selvedge.cli.kube.ClusterArguments;
+import io.selvedge.cli.kube.ForwardedCommand;
+import io.selvedge.cli.kube.HintRewriter;
+import io.selvedge.cli.node.NodeMain;
+import io.selvedge.cli.support.CommandException;
+import io.selvedge.cli.support.CommandFailure;
+import io.selvedge.cli.support.DryRunOption;
+import io.selvedge.cli.support.ExitCode;
+import io.selvedge.intent.IntentKind;
+import io.selvedge.kube.client.KubeApiClient;
+import io.selvedge.node.settings.NodeSettings;
+import java.io.FileDescriptor;
+import java.io.FileOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.PrintWriter;
+import java.nio.charset.Charset;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.ParseResult;
+
+/**
+ * Runs a command whose target is a Kubernetes cluster.
+ *
+ * <p>The command line is always parsed here, so help and usage errors need no cluster. A command
+ * that declares {@code --kubeconfig} runs on the workstation. A command that needs a node's socket
+ * or files, which it shows by declaring only {@code --config}, is forwarded to a pod.
+ */
+final class ClusterRouter {
+    /** The commands for which {@code -n selvedge} selects objects, as it does for kubectl. */
+    private static final List<String> OBJECT_COMMANDS = List.of("get", "describe", "delete");
+
+    private final ClusterArguments given;
+    private final InputStream in;
+    private final OutputStream out;
+    private final OutputStream err;
+    private final CommandLine root;
+    private final CommandSpec command;
+
+    ClusterRouter(String[] args, InputStream in, OutputStream out, OutputStream err) {
+        this.given = ClusterArguments.of(args);
+        this.in = in;
+        this.out = out;
+        this.err = err;
+        root = Selvedge.commandLine(given.cluster().isGiven(), given.words().toArray(String[]::new));
+        command = given.command(root).getCommandSpec();
+    }
+
+    /** Runs a command with the streams of this process, and returns its exit code. */
+    static int execute(String[] args) {
+        // Unlike System.out, this stream reports that its reader has exited.
+        var out = new FileOutputStream(FileDescriptor.out);
+        return new ClusterRouter(args, System.in, out, System.err).execute();
+    }
+
+    /** Runs the command and returns its exit code. */
+    int execute() {
+        root.setErr(writer(hints(err, false))).setOut(writer(out));
+        var local = root.getExecutionStrategy();
+        root.setExecutionStrategy(call -> {
+            var helpCode = CommandLine.executeHelpRequest(call);
+            try {
+                return helpCode != null ? helpCode : run(call, local);
+            } catch (ParameterException | CommandLine.ExecutionException handledByPicocli) {
+                throw handledByPicocli;
+            } catch (IOException | InterruptedException | RuntimeException failed) {
+                // A reader of the output that exits early, such as head, needs no message.
+                return "Broken pipe".equals(failed.getMessage())
+                        ? ExitCode.FAILED.code()
+                        : CommandFailure.print(failed, root.getErr());
+            }
+        });
+        return root.execute(given.with(this::isForCommand).toArray(String[]::new));
+    }
+
+    /** Returns whether picocli gets an option, either to use it or to reject it. */
+    private boolean isForCommand(String option) {
+        return option.equals("--namespace")
+                ? !AgentPods.NAMESPACE.equals(given.value(option))
+                        || OBJECT_COMMANDS.contains(command.name())
+                : command.findOption(option) != null || runsOnWorkstation();
+    }
+
+    private boolean runsOnWorkstation() {
+        return command.findOption("--kubeconfig") != null;
+    }
+
+    private int run(ParseResult call, CommandLine.IExecutionStrategy local)
+            throws IOException, InterruptedException {
+        var parsed = call.asCommandLineList().getLast().getParseResult();
+        var name = command.qualifiedName().replaceFirst("^selvedge ?", "");
+        var node = given.value("--node");
+        for (var option : Selvedge.LOCAL_TARGETS) {
+            if (parsed.hasMatchedOption(option)
+                    && !NodeSettings.DEFAULT_FILE.equals(parsed.matchedOption(option).getValue())) {
+                if (!given.cluster().arguments().isEmpty()) {
+                    throw new CommandException(
+                            ExitCode.USAGE,
+                            "%s and %s select different targets; use only one of them"
+                                    .formatted(option, given.cluster().arguments().getFirst()));
+                }
+                if (node != null && command.findOption("--node") == null) {
+                    throw new CommandException(
+                            ExitCode.USAGE, "--node cannot be used with " + option);
+                }
+                return local.execute(call);
+            }
+        }
+        boolean text =
+                !parsed.hasMatchedOption("--svg")
+                        && !parsed.hasMatchedOption("--dot")
+                        && !String.valueOf(parsed.<Object>matchedOptionValue("--output", "text"))
+                                .matches("json|yaml");
+        if (runsOnWorkstation()) {
+            root.setOut(writer(text ? hints(out, false) : out));
+            return local.execute(call);
+        }
+        if (name.matches(node == null ? "join|node.*" : "join|node")) {
+            throw new CommandException(
+                    ExitCode.USAGE,
+                    "the command '%s' changes a host; run it on that host as root, without kubectl, --kubeconfig or --context"
+                            .formatted(name));
+        }
+        boolean needsNode =
+                name.equals("validate")
+                        ? parsed.matchedArgs().isEmpty()
+                        : ClusterOptionsHelp.isForwarded(command);
+        if (!needsNode && !(node != null && name.matches("version|node .*"))) {
+            return local.execute(call);
+        }
+        return runInCluster(call, name, text);
+    }
+
+    private int runInCluster(ParseResult call, String name, boolean text)
+            throws IOException, InterruptedException {
+        var parsed = call.asCommandLineList().getLast().getParseResult();
+        try (var client = given.cluster().connect();
+                var podOut = hints(out, true);
+                var podErr = hints(err, true)) {
+            var pods = new AgentPods(client);
+            if (name.equals("apply") || name.equals("delete")) {
+                var change = new ClusterManifestChange(client, parsed, writer(podOut), writer(podErr));
+                return name.equals("apply") ? change.apply(in) : change.delete(in);
+            }
+            var pod = pods.onNode(given.value("--node"));
+            var forwarded = ForwardedCommand.of(call, in);
+            boolean dryRun = DryRunOption.isSetIn(command);
+            if (command.userObject() instanceof RevokeCommand revoke
+                    && !dryRun
+                    && !parsed.hasMatchedOption("--yes")) {
+                revoke.confirmIn(client.toString());
+                forwarded.addArgument("--yes");
+            }
+            var invited = name.equals("cluster invite") && !dryRun ? createCluster(client, parsed) : null;
+            int code = ExitCode.FAILED.code();
+            try {
+                code = forwarded.run(pods, pod, text ? podOut : out, podErr);
+                return code;
+            } finally {
+                if (invited != null && code != 0) {
+                    var _ = client.send("DELETE", invited, null);
+                    root.getErr().println("deleted the Cluster object again");
+                }
+            }
+        }
+    }
+
+    /**
+     * Creates the Cluster object for {@code cluster invite} with the user's permissions, which the
+     * authority does not have. Returns its path, or null if nothing was created.
+     */
+    private @Nullable String createCluster(KubeApiClient client, ParseResult parsed)
+            throws IOException {
+        var name = parsed.matchedPositionalValue(0, "");
+        var path = KubeApiClient.path(IntentKind.CLUSTER);
+        if (!name.matches("[a-z0-9][-a-z0-9]*")
+                || !client.send("GET", path + "/" + name, null).isMissingNode()) {
+            return null;
+        }
+        var cluster = KubeApiClient.JSON.createObjectNode();
+        cluster.put("apiVersion", IntentKind.CLUSTER.apiVersion()).put("kind", "Cluster");
+        cluster.putObject("metadata").put("name", name);
+        var _ = client.send("POST", path, cluster);
+        root.getErr().println("created the Cluster object " + name);
+        return path + "/" + name;
+    }
+
+    private HintRewriter hints(OutputStream to, boolean fromPod) {
+        return new HintRewriter(to, this::optionsForHint, fromPod);
+    }
+
+    private Optional<List<String>> optionsForHint(String name) {
+        if (Selvedge.HOST_COMMANDS.contains(name) || !Selvedge.isCommand(name)) {
+            return Optional.empty();
+        }
+        var options = new ArrayList<>(given.cluster().arguments());
+        var node = given.value("--node");
+        if (node != null && NodeMain.isNodeCommand(name)) {
+            options.addAll(List.of("--node", node));
+        }
+        return Optional.of(options);
+    }
+
+    private static PrintWriter writer(OutputStream to) {
+        return new PrintWriter(to, true, Charset.defaultCharset());
+    }
+}

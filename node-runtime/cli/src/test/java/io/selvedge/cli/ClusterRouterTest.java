@@ -1,0 +1,344 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipInputStream;
+import java.util.zip.ZipOutputStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests the commands of a workstation against a fake API server, whose pods run a fake CLI. */
+@Timeout(120)
+class ClusterRouterTest {
+    private static final String PODS = "GET /api/v1/namespaces/selvedge/pods\\?labelSelector=[^,&]*";
+    private static final String FABRICS = "GET /apis/selvedge.io/v1alpha1/fabrics";
+
+    @TempDir Path directory;
+    private FakeExecServer server;
+    private Path kubeconfig;
+
+    private record Result(int code, String out, String err) {}
+
+    @BeforeEach
+    void startServer() throws IOException {
+        server = new FakeExecServer(directory);
+        kubeconfig = directory.resolve("kubeconfig");
+        writeKubeconfig("{ token: static }");
+        var cloud = pod("cloud1", "cloud");
+        var edge = pod("edge1", "edge");
+        server.responses.put(PODS, list(cloud + "," + edge));
+        server.responses.put(PODS + ",.*=cloud", list(cloud));
+        server.responses.put(PODS + "&.*=edge1", list(edge));
+        server.responses.put(
+                FABRICS,
+                list("{'metadata': {'generation': 2}, 'spec': {'workloads': {'image': 'edge:1', 'imagePullSecrets': ['pull']}}}"));
+        program("selvedge", "echo \"$POD: $*\"");
+    }
+
+    @AfterEach
+    void stopServer() throws IOException {
+        server.close();
+    }
+
+    @Test
+    void forwardsToTheAuthorityOrTheSelectedNode() {
+        assertThat(run("-n selvedge why-not a b").out()).isEqualTo("pod-cloud1: why-not a b\n");
+        assertThat(run("get svc -n selvedge").out()).contains("get svc --namespace=selvedge");
+        assertThat(run("--node edge1 swanctl -- --node x").out())
+                .isEqualTo("pod-edge1: swanctl -- --node x\n");
+        assertThat(run("doctor -n other").code()).isEqualTo(2);
+    }
+
+    @Test
+    void passesInputExitCodeAndTerminalWidth() throws IOException {
+        program("selvedge", "cat; echo $SELVEDGE_COLUMNS >&2; exit 4");
+        var input = "a long line\n".repeat(200_000) + "no line break";
+        System.setProperty("selvedge.columns", "77");
+        try {
+            assertThat(run("cluster join -", input).equals(new Result(4, input, "77\n"))).isTrue();
+        } finally {
+            System.clearProperty("selvedge.columns");
+        }
+    }
+
+    @Test
+    void sendsLocalManifestsAndRemovesThemAfterwards() throws IOException {
+        program("selvedge", "pwd >&2; echo \"$*\"; cat -- \"${2#*=}\"/*");
+        var manifests = Files.createDirectory(directory.resolve("new"));
+        Files.writeString(manifests.resolve("a.yaml"), "first\n");
+        Files.writeString(manifests.resolve("b c.json"), "second\n");
+        Files.writeString(manifests.resolve("id.key"), "private\n");
+        var result = run("plan --what-if=" + manifests);
+        assertThat(result.out()).isEqualTo("plan --what-if=new\nfirst\nsecond\n");
+        assertThat(Path.of(result.err().strip())).isAbsolute().doesNotExist();
+    }
+
+    @Test
+    void downloadsAnOutputFileOnlyIfTheCommandSucceeds() throws IOException {
+        var file = directory.resolve("journal.gz");
+        program("selvedge", "echo half >$3; exit 3");
+        assertThat(run("authority export " + file).code()).isEqualTo(3);
+        assertThat(file).doesNotExist();
+        program("selvedge", "echo rows >$3; echo exported");
+        assertThat(run("authority export " + file)).isEqualTo(new Result(0, "", "exported\n"));
+        assertThat(file).hasContent("rows");
+        assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
+                .isEqualTo("rw-------");
+    }
+
+    @Test
+    void streamsOutputAndTerminatesTheCommandWhenTheClientDisconnects() throws Exception {
+        program("selvedge", "echo $$; exec sleep 100");
+        var manifest = Files.writeString(directory.resolve("a.yaml"), "");
+        for (var line : List.of("status -w", "diff " + manifest)) {
+            var pid = new CompletableFuture<Long>();
+            var out =
+                    new ByteArrayOutputStream() {
+                        @Override
+                        public void flush() {
+                            if (size() > 0) {
+                                pid.complete(Long.valueOf(toString(StandardCharsets.UTF_8).strip()));
+                            }
+                        }
+                    };
+            var router = router(line, "", out, OutputStream.nullOutputStream());
+            var client = Thread.ofPlatform().start(router::execute);
+            var process = ProcessHandle.of(pid.get()).orElseThrow();
+            client.interrupt();
+            assertThat(process.onExit()).succeedsWithin(Duration.ofSeconds(30));
+        }
+    }
+
+    @Test
+    void makesSuggestedCommandsValidOnTheWorkstation() throws IOException {
+        program(
+                "selvedge",
+                """
+                cat <<END
+                see 'selvedge status' or run: selvedge get nodes > file
+                run 'selvedge doctor' on edge2, and on the host: selvedge cluster list
+                run: selvedge join INVITATION
+                END""");
+        assertThat(run("--node edge1 doctor").out().replace(kubeconfig.toString(), "K"))
+                .isEqualTo(
+                        """
+                        see 'selvedge --kubeconfig K --node edge1 status' or run: selvedge --kubeconfig K get nodes > file
+                        run 'selvedge doctor' on edge2, and on the host: selvedge cluster list
+                        run: selvedge join INVITATION
+                        """);
+        assertThat(run("doctor -o json").out()).doesNotContain("--kubeconfig");
+    }
+
+    @Test
+    void answersHelpAndMistakesWithoutTheCluster() {
+        assertThat(run("status --help").out()).contains("Usage: selvedge status", "--context");
+        assertThat(run("stauts").err()).contains("did you mean status?");
+        assertThat(run("nodes --colour").code()).isEqualTo(2);
+        assertThat(run("status --config /other.conf").err()).contains("different targets");
+        assertThat(run("node uninstall").err()).contains("run it on that host");
+        assertThat(server.requests).isEmpty();
+    }
+
+    @Test
+    void revokeNeedsConfirmationOnTheWorkstation() {
+        assertThat(run("revoke edge1").err()).contains("add --yes", "edge1 in the context test");
+        assertThat(server.requests).noneMatch(request -> request.contains("/exec"));
+        assertThat(run("revoke edge1 --yes").out()).isEqualTo("pod-cloud1: revoke edge1 --yes\n");
+        assertThat(run("revoke edge1 --dry-run=server").code()).isZero();
+    }
+
+    @Test
+    void explainsWhyTheClusterCannotBeUsed() throws IOException {
+        assertFails("status --context prod", 2, "no context named prod; use --context with one of: test");
+        assertFails("status --node edge7", 3, "no Selvedge pod on the node edge7");
+        server.rejections.put("pod-cloud1", 403);
+        assertFails("status", 4, "pods/exec");
+        server.rejections.put("pod-cloud1", 500);
+        assertFails("status", 3, "cannot reach the container");
+        server.responses.clear();
+        assertFails("status", 5, "Selvedge is not installed");
+        server.close();
+        assertFails("status", 3, server.url());
+        Files.writeString(kubeconfig, "users: [token: secret");
+        assertFails("status", 2, "is not a valid kubeconfig");
+        Files.delete(kubeconfig);
+        assertFails("status", 2, "cannot find a kubeconfig");
+    }
+
+    @Test
+    void usesCredentialPluginThatPrintsMessages() throws IOException {
+        writeKubeconfig(
+                "{ exec: { apiVersion: client.authentication.k8s.io/v1, command: ./login, args: [a b], installHint: get it } }");
+        assertFails("status", 4, "cannot be started; get it");
+        program(
+                "login",
+                "echo warning >&2; [[ $KUBERNETES_EXEC_INFO = *ExecCredential* ]] && echo '{\"status\": {\"token\": \"'$#'\"}}'");
+        assertThat(run("status").code()).isZero();
+        assertThat(server.requests).hasSize(2).allMatch(request -> request.contains("Bearer 1"));
+        program("login", "exit 7");
+        assertFails("status", 4, "exited with 7");
+    }
+
+    @Test
+    void inviteCreatesTheClusterAndDeletesItAfterAFailure() throws IOException {
+        server.responses.put("POST .*/clusters", "{}");
+        assertThat(run("cluster invite --valid 2d shanghai").code()).isZero();
+        assertThat(server.requests).anyMatch(request -> request.matches("POST .*\"shanghai\".*"));
+        assertThat(server.requests).noneMatch(request -> request.startsWith("DELETE"));
+        program("selvedge", "exit 4");
+        assertThat(run("cluster invite shanghai").code()).isEqualTo(4);
+        assertThat(server.requests.getLast()).startsWith("DELETE").contains("/clusters/shanghai");
+    }
+
+    @Test
+    void listsImagesAndStartsNetTool() {
+        assertThat(run("images").out()).containsPattern("edge1 +pod-edge1 +true +edge:1");
+        assertThat(run("net-tool edge7").code()).isEqualTo(5);
+        server.responses.put("GET /api/v1/nodes/edge1", "{}");
+        server.responses.put("POST .*/pods", pod("edge1", "net-tool").replace('\'', '"'));
+        assertThat(run("net-tool edge1 --host").out()).contains("net-tool-edge1 is running");
+        assertThat(server.requests.getLast())
+                .contains("\"hostNetwork\":true", "\"image\":\"edge:1\"", "[{\"name\":\"pull\"}]");
+    }
+
+    @Test
+    void rolloutWaitsForTheOperatorAndReplacesAFailingAuthority() {
+        server.responses.put("GET .*/daemonsets/cloud", "{\"metadata\": {\"generation\": 5}}");
+        var state = "{\"data\": {\"observed\": \"%s\", \"state\": \"all pods are up to date\", \"notes\": \"note\"}}";
+        server.responses.put("GET .*/operator", state.formatted("1/5"));
+        assertFails("rollout 0", 1, "stalled: waiting for the operator");
+        server.responses.put("GET .*/operator", state.formatted("2/5"));
+        assertThat(run("rollout").out()).isEqualTo("all pods are up to date\n  - note\n");
+        server.responses.put(
+                PODS + ",.*=cloud",
+                list("{'metadata': {'name': 'old', 'annotations': {'selvedge.io/hash': '1'}}, 'status': {'initContainerStatuses': [{'state': {'waiting': {'reason': 'ErrImagePull'}}}]}}"));
+        assertThat(run("rollout 0").err()).contains("deleted the outdated pod old", "ErrImagePull");
+    }
+
+    @Test
+    void failedBackupLeavesNoFile() throws IOException {
+        program("selvedge", "echo the journal is locked >&2; exit 3");
+        var backups = Files.createDirectory(directory.resolve("backups"));
+        assertThat(run("backup " + backups.resolve("a.tar")).err())
+                .contains("the journal is locked", "no file was written");
+        assertThat(backups).isEmptyDirectory();
+        assertFails("backup " + kubeconfig, 2, "already exists");
+    }
+
+    @Test
+    void bundleHasTheWholeClusterWithoutSecretsAndListsMissingNodes() throws IOException {
+        program("selvedge", "[ $1 = support-bundle ] && cat %s/node.zip || echo $*".formatted(directory));
+        writeNodeBundle("host/routes.txt");
+        server.rejections.put("pod-edge1", 500);
+        server.responses.put("GET .*/pod-cloud1/log.*", "joined with selvedge-cluster-" + "x".repeat(60));
+        server.responses.put(
+                "GET .*/clusters",
+                list("{'metadata': {'name': 'shanghai', 'annotations': {'kubectl.kubernetes.io/last-applied-configuration': 'hunter2'}}, 'spec': {'token': 'hunter2'}}"));
+        var file = directory.resolve("bundle.zip");
+        assertThat(run("support-bundle --to " + file).err()).contains("could not collect nodes/edge1/");
+        var files = unzip(file);
+        assertThat(files)
+                .containsEntry("nodes/cloud1/host/routes.txt", "content")
+                .containsEntry("authority/status.json", "status -o json\n")
+                .containsEntry("logs/pod-cloud1.log", "joined with REDACTED");
+        assertThat(files.get("kubernetes/clusters.json")).contains("shanghai");
+        assertThat(files.get("not-collected.txt")).startsWith("nodes/edge1/: ").hasLineCount(1);
+        assertThat(files.toString()).doesNotContain("hunter2");
+        assertThat(server.requests).noneMatch(request -> request.contains("/secrets"));
+
+        writeNodeBundle("../../.bashrc");
+        assertThat(run("support-bundle --to " + file).err()).contains("invalid file name");
+        program("selvedge", "exec sleep 100");
+        assertThat(run("support-bundle --timeout 1s --to " + file).err()).contains("not collected in time");
+    }
+
+    private void writeNodeBundle(String name) throws IOException {
+        try (var zip = new ZipOutputStream(Files.newOutputStream(directory.resolve("node.zip")))) {
+            zip.putNextEntry(new ZipEntry(name));
+            zip.write("content".getBytes(StandardCharsets.UTF_8));
+        }
+    }
+
+    private static Map<String, String> unzip(Path file) throws IOException {
+        var files = new TreeMap<String, String>();
+        try (var zip = new ZipInputStream(Files.newInputStream(file))) {
+            for (var entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
+                files.put(entry.getName(), new String(zip.readAllBytes(), StandardCharsets.UTF_8));
+            }
+        }
+        return files;
+    }
+
+    private void assertFails(String line, int code, String message) {
+        var result = run(line);
+        assertThat(result.err()).contains(message).hasLineCount(1);
+        assertThat(result.code()).as(result.err()).isEqualTo(code);
+    }
+
+    private Result run(String line) {
+        return run(line, "");
+    }
+
+    private Result run(String line, String input) {
+        var out = new ByteArrayOutputStream();
+        var err = new ByteArrayOutputStream();
+        int code = router(line, input, out, err).execute();
+        return new Result(code, out.toString(StandardCharsets.UTF_8), err.toString(StandardCharsets.UTF_8));
+    }
+
+    private ClusterRouter router(String line, String input, OutputStream out, OutputStream err) {
+        var args = ("--kubeconfig " + kubeconfig + " " + line).split(" ", -1);
+        assertThat(Selvedge.selectsCluster(args)).isTrue();
+        return new ClusterRouter(
+                args, new ByteArrayInputStream(input.getBytes(StandardCharsets.UTF_8)), out, err);
+    }
+
+    private void program(String name, String script) throws IOException {
+        var file = Files.writeString(directory.resolve(name), "#!/bin/bash\n" + script + "\n");
+        Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwx------"));
+    }
+
+    private void writeKubeconfig(String user) throws IOException {
+        Files.writeString(
+                kubeconfig,
+                """
+                current-context: test
+                contexts: [{ name: test, context: { cluster: test, user: test } }]
+                clusters: [{ name: test, cluster: { server: "%s" } }]
+                users: [{ name: test, user: %s }]
+                """
+                        .formatted(server.url(), user));
+    }
+
+    private static String pod(String node, String component) {
+        return """
+               {'metadata': {'name': 'pod-%s', 'labels': {'app.kubernetes.io/component': '%s'}},
+                'spec': {'nodeName': '%1$s', 'containers': [{'image': '%2$s:1',
+                  'env': [{'name': 'SELVEDGE_INVITATION', 'value': 'hunter2'}]}]},
+                'status': {'phase': 'Running', 'containerStatuses': [{'ready': true}]}}"""
+                .formatted(node, component);
+    }
+
+    private static String list(String items) {
+        return "{'items': [%s]}".formatted(items).replace('\'', '"');
+    }
+}
