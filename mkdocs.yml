@@ -48,6 +48,7 @@ nav:
       - how-to/install-the-cli.md
       - how-to/install-with-helm.md
       - how-to/connect-clusters.md
+      - how-to/use-the-cli.md
       - how-to/operate.md
       - how-to/inspect-objects.md
       - how-to/network-policies.md
