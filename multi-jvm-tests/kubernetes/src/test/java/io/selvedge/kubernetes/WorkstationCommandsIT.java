@@ -19,7 +19,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the commands of a workstation against a real API server that has no kubelets. */
-@Tag("apiserver")
+@Tag("kubernetes")
 class WorkstationCommandsIT {
     @RegisterExtension static final KubernetesServer KUBERNETES = new KubernetesServer();
 
