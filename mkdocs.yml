@@ -47,6 +47,7 @@ nav:
   - How-to guides:
       - how-to/install-the-cli.md
       - how-to/install-with-helm.md
+      - how-to/install-for-production.md
       - how-to/connect-clusters.md
       - how-to/use-the-cli.md
       - how-to/operate.md

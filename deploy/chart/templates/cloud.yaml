@@ -13,7 +13,7 @@
 {{- $settings := printf
   "selvedge.log=%s selvedge.node.reconcile.interval=%s selvedge.node.authority.certificate-lifetime=%dd"
   (ternary "DEBUG" "INFO" (ge (int .Values.connector.logLevel) 4)) .Values.connector.syncPeriod (int .Values.operator.certValidityPeriod) }}
-{{- if .Values.monitoring.podMonitor }}{{ $settings = print $settings " selvedge.node.metrics.cloud-pods=on" }}{{ end }}
+{{- if .Values.monitoring.podMonitor }}{{ $settings = print $settings " selvedge.node.metrics.cloud-port=7951" }}{{ end }}
 {{- $env := $node.env }}
 {{- if .Values.cluster.authorityNode }}
 {{- /* This pod's token has the operator's permissions, so no label may bring it to a connector. */}}

@@ -27,7 +27,7 @@ spec:
     followRedirects: false # the response of an edge is not trusted
     relabelings:
     - { action: keep, sourceLabels: [__meta_kubernetes_node_annotation_selvedge_io_metrics_address], regex: .+ }
-    - { action: replace, sourceLabels: [__meta_kubernetes_node_annotation_selvedge_io_metrics_address], targetLabel: __address__, replacement: "${1}:7950" }
+    - { action: replace, sourceLabels: [__meta_kubernetes_node_annotation_selvedge_io_metrics_address], targetLabel: __address__, replacement: "${1}:7951" }
     - { action: replace, sourceLabels: [__meta_kubernetes_pod_node_name], targetLabel: instance }
     - { action: replace, targetLabel: job, replacement: selvedge }
     - { action: labeldrop, regex: pod } # a node's series continue when its pod is replaced

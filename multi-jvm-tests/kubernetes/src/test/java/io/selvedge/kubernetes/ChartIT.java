@@ -7,12 +7,20 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.selvedge.enrollment.AuthorityDirectory;
+import io.selvedge.enrollment.RootKeyDirectory;
+import io.selvedge.kube.client.KubeApiClient;
+import io.selvedge.kube.client.KubeApiConnectionConfig;
+import io.selvedge.kube.setup.FirstConnectorSetup;
 import io.selvedge.lab.ProcessRunner;
 import io.selvedge.lab.kubernetes.KubernetesBinaries;
+import io.selvedge.model.Role;
+import io.selvedge.node.settings.NodeIdentity;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -21,6 +29,7 @@ import java.util.concurrent.Executors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -141,6 +150,11 @@ class ChartIT {
                     cluster.edgeLabels={is-edge=true}  | add that label to the nodes
                     connector.replicas=2               | connector.replicas must be 1
                     cluster.fabricCIDR=100.71/16a      | which is not a CIDR
+                    profile=production                 | cluster.authorityNode is missing
+                    profile=production,cluster.authorityNode=cloud2 | certificates must expire
+                    profile=production,admission=false | needs the admission policies
+                    cluster.authorityNode=cloud1       | is the connector cloud1
+                    agent.image.digest=0123            | does not match pattern
                     image.tag=20260101                 | want string
                     strongswan.image.tag=5.9.9         | refers to a FabEdge image
                     agent.resources.limits.memory=64M  | too low for a JVM
@@ -151,6 +165,68 @@ class ChartIT {
                 helm("helm4", "template", CHART, REQUIRED_VALUES, CIDR_VALUES, "--set=" + value);
         assertThat(result.code()).isNotZero();
         assertThat(result.err()).contains(expectedError);
+    }
+
+    @Test
+    void enrollsSeparateAuthorityOnceLabelsAreRight(@TempDir Path host) throws Exception {
+        try (var cluster = ControlPlane.start()) {
+            helmOrFail(
+                    "helm4",
+                    "install",
+                    "selvedge",
+                    CHART,
+                    "--kubeconfig=" + cluster.kubeconfig(),
+                    "--create-namespace",
+                    "--values=%s/profiles/production.yaml".formatted(CHART),
+                    "--set=cluster.authorityNode=cloud2,cluster.cniType=flannel",
+                    REQUIRED_VALUES,
+                    CIDR_VALUES);
+            cluster.apply(
+                    """
+                    apiVersion: v1
+                    kind: Node
+                    metadata: { name: cloud1, labels: { node-role.kubernetes.io/connector: "" } }
+                    spec: { podCIDRs: [10.244.0.0/24] }
+                    ---
+                    apiVersion: v1
+                    kind: Node
+                    metadata: { name: cloud2 }
+                    spec: { podCIDRs: [10.244.1.0/24] }
+                    """);
+            var random = new SecureRandom();
+            var root = RootKeyDirectory.create(host.resolve("root"), random);
+            var keys =
+                    AuthorityDirectory.create(host.resolve("keys"), root.signer(), "beijing", random);
+            cluster.kubectl(
+                    "create", "secret", "generic", "authority", "--namespace=selvedge", "--from-file=" + keys.path());
+            var access = new KubeApiConnectionConfig(cluster.kubeconfigOf("selvedge", "cloud"));
+            try (var client = new KubeApiClient(access)) {
+                var config = host.resolve("node.conf");
+                assertThat(new FirstConnectorSetup(client, "cloud1", config, host).advance())
+                        .contains("only cloud2 enrolls");
+                var setup = new FirstConnectorSetup(client, "cloud2", config, host);
+                for (var node : List.of("cloud2", "cloud1")) {
+                    var fix = String.valueOf(setup.advance());
+                    assertThat(fix).contains("kubectl label", node);
+                    cluster.kubectl(fix.replaceFirst(".*'kubectl (.*)'", "$1").split(" ", -1));
+                }
+                assertThat(setup.advance()).isNull();
+            }
+            assertThat(NodeIdentity.load(host.resolve("enrolment")).grant().roles())
+                    .containsExactly(Role.CLOUD);
+            assertThat(cluster.kubectl("get", "secrets", "--namespace=selvedge", "-o", "name"))
+                    .doesNotContain("authority");
+            assertThat(permissions(cluster, "agent")).isEqualTo(permissions(cluster, "unknown"));
+        }
+    }
+
+    private static List<String> permissions(ControlPlane cluster, String account)
+            throws IOException {
+        var user = "--as=system:serviceaccount:selvedge:" + account;
+        return cluster.kubectl("auth", "can-i", "--list", "--namespace=selvedge", user)
+                .lines()
+                .sorted()
+                .toList();
     }
 
     @Test

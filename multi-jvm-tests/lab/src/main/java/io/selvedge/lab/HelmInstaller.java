@@ -34,6 +34,8 @@ public final class HelmInstaller {
             kubectl --namespace selvedge create secret generic authority --from-file=authority
             """;
 
+    private static final String PRODUCTION = "deploy/chart/profiles/production.yaml";
+
     private final LabPaths paths;
     private final Lab lab;
     private final Path directory;
@@ -50,15 +52,20 @@ public final class HelmInstaller {
      */
     void run(ProgressPrinter progress) throws IOException {
         var fabric = OfflineLabEnroller.intent(paths).fabric();
-        var connector = lab.fabric().authority();
+        var connector = connector(fabric);
         linkTools();
         Files.writeString(
                 directory.resolve("values.yaml"),
                 OutputOption.json(Map.of("cluster", values(fabric))));
         var kubernetes = LabKubernetes.of(paths, lab.fabric());
         kubernetes.runKubectl("label", "node", connector, IntentAssembler.CONNECTOR_LABEL + "-");
+        var commands =
+                connector.equals(lab.fabric().authority())
+                        ? COMMANDS
+                        : COMMANDS.replace("connector=", "connector=agent")
+                                .replace("--values", "--values " + PRODUCTION + " --values");
         for (var command :
-                COMMANDS.replace("beijing", fabric.cluster())
+                commands.replace("beijing", fabric.cluster())
                         .replace("cloud1", connector)
                         .lines()
                         .toList()) {
@@ -126,11 +133,21 @@ public final class HelmInstaller {
         }
     }
 
+    /** Returns the connector that runs the authority, or else the first connector. */
+    private String connector(Intent.FabricIntent fabric) {
+        var authority = lab.fabric().authority();
+        var connectors = fabric.connectors().keySet();
+        return connectors.contains(authority) ? authority : connectors.iterator().next();
+    }
+
     private Map<String, Object> values(Intent.FabricIntent fabric) {
-        var connector = lab.fabric().authority();
+        var connector = connector(fabric);
         var values = new LinkedHashMap<String, Object>();
         values.put("name", fabric.cluster());
         values.put("connectorNode", connector);
+        if (!connector.equals(lab.fabric().authority())) {
+            values.put("authorityNode", lab.fabric().authority());
+        }
         values.put(
                 "connectorPublicAddresses",
                 toStrings(fabric.connectors().getOrDefault(connector, List.of())));

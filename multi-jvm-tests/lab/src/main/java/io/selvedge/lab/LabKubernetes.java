@@ -3,21 +3,29 @@
 package io.selvedge.lab;
 
 import io.selvedge.cli.support.ExitCode;
+import io.selvedge.enrollment.AuthorityDirectory;
+import io.selvedge.enrollment.InvitationIssuer;
+import io.selvedge.enrollment.NodeEnrollment;
+import io.selvedge.enrollment.OfflineGrantAwaiter;
 import io.selvedge.intent.manifest.ManifestObject;
 import io.selvedge.lab.kubernetes.ControlPlaneCommands;
 import io.selvedge.lab.kubernetes.ControlPlaneFiles;
 import io.selvedge.lab.kubernetes.KubernetesBinaries;
 import io.selvedge.model.Cidr;
+import io.selvedge.node.settings.NodeIdentity;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -129,6 +137,33 @@ final class LabKubernetes {
             if (!node.equals(lab.fabric().authority())) {
                 Lab.delete(paths.enrollment(node));
             }
+        }
+        var connectors = OfflineLabEnroller.intent(paths).fabric().connectors().keySet();
+        if (!connectors.contains(lab.fabric().authority())) {
+            letConnectorsJoin(lab, connectors);
+        }
+    }
+
+    /**
+     * Makes the operator deploy the connectors, as in the chart's production profile. Their
+     * pre-generated keys are revoked first, because a token cannot replace a connector's keys.
+     */
+    private void letConnectorsJoin(Lab lab, Set<String> connectors) throws IOException {
+        var authority = lab.fabric().authority();
+        Files.writeString(
+                paths.config(authority),
+                "selvedge.node.authority.tokens.private-address = \"%s\"%n"
+                        .formatted(lab.host(authority).address()),
+                StandardOpenOption.APPEND);
+        var enrollment =
+                new NodeEnrollment(
+                        new AuthorityDirectory(paths.authority(authority)),
+                        paths.intent(),
+                        new OfflineGrantAwaiter(paths.journal(authority), new TreeSet<>()));
+        var key = NodeIdentity.load(paths.enrollment(authority)).grant().ikeKey();
+        for (var connector : connectors) {
+            var _ = enrollment.revoke(connector);
+            new InvitationIssuer(enrollment, List.of(), key).readmit(connector, Instant.now());
         }
     }
 

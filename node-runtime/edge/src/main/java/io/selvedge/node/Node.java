@@ -241,8 +241,8 @@ public final class Node implements LivenessCheck, AutoCloseable {
                         () -> hung(statusRegistry),
                         () -> nodeStatus.metrics(probes, settings.enrollment()));
         http.listen(settings.metricsPort());
-        if (settings.all().getBoolean("metrics.cloud-pods")) {
-            http.listenForCloudPods(settings.metricsPort());
+        if (settings.all().getInt("metrics.cloud-port") != 0) {
+            http.listenForCloudPods(NodeSettings.port(settings.all(), "metrics.cloud-port"));
         }
         var status =
                 LineServer.open(

@@ -237,7 +237,7 @@ final class PodTemplates {
                     .forEach(setting -> addSetting(pod, setting));
         }
         if (workloads.servesMetrics()) {
-            addSetting(pod, "selvedge.node.metrics.cloud-pods=on");
+            addSetting(pod, "selvedge.node.metrics.cloud-port=7951");
         }
         return pod;
     }

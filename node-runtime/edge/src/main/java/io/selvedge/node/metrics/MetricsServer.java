@@ -71,15 +71,13 @@ public final class MetricsServer implements AutoCloseable {
         }
     }
 
-    /** Also serves the port to pods in the cloud. Does nothing if the port is 0. */
+    /** Starts serving pods in the cloud, on the given port of the node's pod gateway address. */
     public synchronized void listenForCloudPods(int port) {
-        if (port != 0) {
-            var handler = LineServer.Handler.of(this::answer);
-            cloudPods =
-                    Thread.ofVirtual()
-                            .name("metrics-address")
-                            .start(new CloudPodListener(statusRegistry, port, handler));
-        }
+        var handler = LineServer.Handler.of(this::answer);
+        cloudPods =
+                Thread.ofVirtual()
+                        .name("metrics-address")
+                        .start(new CloudPodListener(statusRegistry, port, handler));
     }
 
     /** Returns whether a line is an HTTP request line. */
