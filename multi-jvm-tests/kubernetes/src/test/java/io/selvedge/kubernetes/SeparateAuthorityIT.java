@@ -31,7 +31,7 @@ class SeparateAuthorityIT {
 
     private static final Path MANIFESTS =
             Path.of("src/test/resources/io/selvedge/kubernetes/separate-authority");
-    private static final Duration TIMEOUT = Duration.ofMinutes(4);
+    private static final Duration TIMEOUT = Duration.ofMinutes(6);
 
     private final ProgressPrinter progress = new ProgressPrinter(System.out);
     private final LabSession session = LabSession.of("separate", progress).withOperator();

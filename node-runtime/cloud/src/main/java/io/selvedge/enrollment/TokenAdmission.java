@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.enrollment;
 
-import io.selvedge.intent.IntentAssembler;
 import io.selvedge.intent.manifest.NodeManifestParser;
 import io.selvedge.join.JoinRejectedException;
 import io.selvedge.join.JoinRequest;
@@ -10,7 +9,6 @@ import io.selvedge.model.Intent;
 import io.selvedge.model.Role;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -59,13 +57,6 @@ public record TokenAdmission(
                             .formatted(token.node()));
         }
 
-        if (node.roles().containsAll(List.of(Role.CLOUD, Role.CONNECTOR))) {
-            throw new JoinRejectedException(
-                    ("%s is a connector that runs the authority, and cloud nodes can join only by"
-                                    + " invitation; run 'selvedge invite %1$s', or label it %s=agent"
-                                    + " if it must not run the authority")
-                            .formatted(node.name(), IntentAssembler.CONNECTOR_LABEL));
-        }
         if (node.roles().contains(Role.CLOUD)) {
             throw new JoinRejectedException(
                     ("%s is not an edge, and cloud nodes can join only by"

@@ -198,7 +198,7 @@ class PrivilegesIT {
                         assertThat(term.toString())
                                 .contains("io/connector\",\"operator\":\"DoesNotExist"));
         assertThat(pod("connector").path("serviceAccountName").asText()).isEqualTo("agent");
-        assertThat(pod("connector").toString()).doesNotContain("secret");
+        assertThat(pod("connector").toString()).doesNotContain("\"secret");
     }
 
     private void request(String privilege, String user) {

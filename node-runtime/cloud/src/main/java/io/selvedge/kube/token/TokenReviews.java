@@ -10,6 +10,7 @@ import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.selvedge.enrollment.BoundServiceAccountToken;
 import io.selvedge.enrollment.TokenSettings;
+import io.selvedge.intent.IntentAssembler;
 import io.selvedge.intent.manifest.NodeManifestParser;
 import io.selvedge.join.JoinRejectedException;
 import io.selvedge.kube.client.KubeApiClient;
@@ -19,6 +20,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Base64;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
@@ -95,6 +97,7 @@ public final class TokenReviews
                 callExclusively(api -> Optional.ofNullable(api.nodes().withName(node).get()))
                         .orElse(null);
         if (found != null
+                && !isManagedConnector(found.getMetadata().getLabels())
                 && Stream.of(NodeManifestParser.EDGE, NodeManifestParser.CLOUD_AGENT)
                         .noneMatch(found.getMetadata().getLabels()::containsKey)) {
             throw new JoinRejectedException(
@@ -105,6 +108,12 @@ public final class TokenReviews
                                     node, NodeManifestParser.EDGE, NodeManifestParser.CLOUD_AGENT));
         }
         return found == null ? null : found.getMetadata().getUid();
+    }
+
+    /** Returns whether the labels belong to a connector that the operator runs as a pod. */
+    private boolean isManagedConnector(Map<String, String> labels) {
+        return settings.privateAddress() != null
+                && NodeManifestParser.AS_AGENT.equals(labels.get(IntentAssembler.CONNECTOR_LABEL));
     }
 
     /**
