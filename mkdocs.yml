@@ -46,6 +46,7 @@ nav:
       - getting-started/
   - How-to guides:
       - how-to/install-the-cli.md
+      - how-to/install.md
       - how-to/install-with-helm.md
       - how-to/install-for-production.md
       - how-to/connect-clusters.md

@@ -9,7 +9,6 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import io.selvedge.cli.Selvedge;
 import io.selvedge.devtools.DevTools;
 import io.selvedge.lab.Await;
-import io.selvedge.lab.HelmInstaller;
 import io.selvedge.lab.JvmCommand;
 import io.selvedge.lab.LabSession;
 import io.selvedge.lab.ProcessRunner;
@@ -32,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
  * <ul>
  *   <li>The lab tutorial is run in order, and its exit codes and output are compared with the page.
  *   <li>The demo page must show the commands that {@link DemoIT} runs.
- *   <li>The Kubernetes page must show the installation commands that {@link HelmIT} runs. Its other
+ *   <li>The Kubernetes page must show the command that {@link InstallIT} tests. Its
  *       {@code selvedge} commands are only parsed, and its other {@code kubectl} and {@code skopeo}
  *       commands are not checked.
  * </ul>
@@ -66,8 +65,10 @@ class GettingStartedIT {
     }
 
     @Test
-    void kubernetesPageShowsTheCommandsOfHelmIT() throws IOException {
-        assertThat(scripts("install-on-kubernetes.md")).contains(HelmInstaller.COMMANDS);
+    void kubernetesPageAndReadmeShowTheInstallCommand() throws IOException {
+        var command = "selvedge install --registry registry.example/selvedge\n";
+        assertThat(scripts("install-on-kubernetes.md")).contains(command);
+        assertThat(LabUnderTest.checkout().resolve("README.md")).content().contains(command);
     }
 
     @Test
@@ -75,7 +76,7 @@ class GettingStartedIT {
         var lines = String.join("", scripts("install-on-kubernetes.md")).lines().toList();
         var commands =
                 lines.stream().filter(line -> line.matches("(kubectl )?selvedge .*")).toList();
-        assertThat(commands).contains("kubectl selvedge doctor");
+        assertThat(commands).contains("selvedge connectivity test");
         for (var command : commands) {
             var arguments = command.replaceFirst("(kubectl )?selvedge ", "").split(" ", -1);
             assertThatCode(() -> Selvedge.commandLine(arguments).parseArgs(arguments))

@@ -42,7 +42,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests the life cycle of a Helm release, from the install commands in the README to uninstalling,
+ * Tests the life cycle of a Helm release, from the commands in the Helm guide to uninstalling,
  * with the real images on real kubelets. FabEdge initially manages edge3. Requires root.
  */
 @Tag("kubernetes")
@@ -81,7 +81,7 @@ class HelmIT {
         progress.print(
                 "FIGURE from helm install to the first healthy edge: %d s"
                         .formatted(Duration.between(start, firstEdge.get()).toSeconds()));
-        assertThat(Files.readString(LabUnderTest.checkout().resolve("README.md")))
+        assertThat(Files.readString(LabUnderTest.checkout().resolve("docs/how-to/install-with-helm.md")))
                 .contains(HelmInstaller.COMMANDS);
         checkImageSizesAndSboms();
         checkLeastPrivilege();

@@ -18,11 +18,11 @@ import java.util.Map;
 
 /**
  * Installs Selvedge with Helm in a lab that has real kubelets, by running the installation commands
- * from the README.
+ * from the Helm guide.
  */
 public final class HelmInstaller {
     /**
-     * The installation commands from the README, written for the example fabric {@code beijing}
+     * The installation commands from the Helm guide, written for the example fabric {@code beijing}
      * with the connector {@code cloud1}.
      */
     public static final String COMMANDS =

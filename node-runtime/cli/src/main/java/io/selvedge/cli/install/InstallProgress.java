@@ -90,7 +90,7 @@ record InstallProgress(boolean isComplete, String summary, List<String> obstacle
         var waiting = new ArrayList<String>();
         var offline = new ArrayList<String>();
         for (var node : facts.nodes()) {
-            if (!clean.contains(KubeApiClient.name(node)) && hasRole(node) && !PreflightChecks.isAwaitingMigration(node)) {
+            if (!clean.contains(KubeApiClient.name(node)) && !PreflightChecks.isAwaitingMigration(node)) {
                 (PreflightChecks.isOffline(node) ? offline : waiting).add(KubeApiClient.name(node));
             }
         }

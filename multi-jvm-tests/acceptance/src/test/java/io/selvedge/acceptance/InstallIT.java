@@ -1,0 +1,137 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.acceptance;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.selvedge.lab.LabSession;
+import io.selvedge.lab.ProcessRunner;
+import io.selvedge.lab.ProgressPrinter;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Tests {@code selvedge install}, {@code upgrade} and {@code uninstall} with the real images on real
+ * kubelets. The test requires root for the lab, but runs the commands as an unprivileged user who
+ * has only a Java runtime, Helm and a kubeconfig.
+ */
+@Tag("kubernetes")
+class InstallIT {
+    private static final Duration TIMEOUT = Duration.ofMinutes(4);
+
+    /** The lab's control plane does not run in pods, so some values cannot be detected. */
+    private static final String INSTALL = "install --registry localhost --cni none --values values.yaml";
+
+    private final ProgressPrinter progress = new ProgressPrinter(System.out);
+    private final LabSession session = LabSession.of("install", progress);
+
+    @TempDir private Path home = Path.of("");
+
+    @AfterEach
+    void down() {
+        if (!Boolean.getBoolean("lab.keep")) {
+            session.down();
+        }
+    }
+
+    @Test
+    void installsUpgradesAndUninstallsWithoutRoot() {
+        session.down();
+        session.withKubelets().up(Path.of("src/test/resources/helm"), (_, _) -> List.of(), TIMEOUT);
+        createWorkstation();
+        checkReleaseOfPlainHelmIsAdoptedAndPurged();
+        checkInterruptedInstallIsCompleted();
+        checkSecondRunChangesNothing();
+        checkConnectivityTest();
+        checkUpgradeRetainsValues();
+        checkReinstallReusesTheAuthority();
+    }
+
+    private void createWorkstation() {
+        sh(
+                """
+                cp -rL %1$s/target/dist %2$s/dist && cp -L bin/helm values.yaml %2$s &&
+                install -D "$KUBECONFIG" %2$s/.kube/config && chown -R 65534:65534 %2$s
+                """.formatted(LabUnderTest.checkout().toAbsolutePath(), home));
+    }
+
+    private void checkReleaseOfPlainHelmIsAdoptedAndPurged() {
+        assertThat(selvedge(INSTALL)).contains("no keys were created", "4 of 4 nodes are healthy");
+        assertThat(home.resolve(".selvedge")).doesNotExist();
+        assertThat(selvedge("uninstall --purge --yes")).doesNotContain("the audit log on");
+        assertThat(sh("kubectl -n selvedge get daemonsets,secrets -o name")).isEmpty();
+    }
+
+    private void checkInterruptedInstallIsCompleted() {
+        sh(
+                """
+                set -m
+                %s >/dev/null 2>&1 &
+                until [ -n "$(kubectl -n selvedge get secrets -l owner=helm -o name)" ]; do kill -0 $! || exit 1; done
+                kill -KILL -- -$!
+                """.formatted(commandLine(INSTALL)));
+        var keys = keys();
+        assertThat(sh("find %s/.selvedge -perm /077".formatted(home))).isEmpty();
+        var start = Instant.now();
+        assertThat(selvedge(INSTALL)).contains("using the keys in", "4 of 4 nodes are healthy");
+        progress.print("FIGURE 'selvedge install' after an interruption: %d s".formatted(Duration.between(start, Instant.now()).toSeconds()));
+        assertThat(keys()).isEqualTo(keys);
+        assertThat(sh("kubectl get fabric beijing -o jsonpath={.status.ready}")).isEqualTo("True");
+    }
+
+    private void checkSecondRunChangesNothing() {
+        var objects = "kubectl -n selvedge get pods,secrets -o jsonpath={..metadata.uid}";
+        var before = sh(objects);
+        assertThat(selvedge("install")).contains("the Helm release is up to date");
+        assertThat(sh(objects)).isEqualTo(before);
+    }
+
+    private void checkConnectivityTest() {
+        selvedge("connectivity test");
+    }
+
+    private void checkUpgradeRetainsValues() {
+        assertThat(selvedge("upgrade --tag next")).contains("4 of 4 nodes are healthy");
+        assertThat(sh("kubectl -n selvedge get pods -l selvedge.io/placement -o jsonpath={.items[*].spec.containers[0].image}").split(" ", -1))
+                .hasSize(4)
+                .allMatch(image -> image.startsWith("localhost/") && image.endsWith(":next"));
+    }
+
+    private void checkReinstallReusesTheAuthority() {
+        var root = "cat /proc/%d/root/etc/selvedge/enrolment/root.pub";
+        var before = sh(root.formatted(session.open().process("edge1").pid().orElseThrow()));
+        assertThat(selvedge("uninstall --yes")).contains("the authority's keys and the audit log on cloud1");
+        assertThat(ProcessRunner.runOrThrow(session.open().netns("edge1").command(List.of("nft", "list", "tables")), "")).doesNotContain("selvedge");
+        sh("mv %1$s/.selvedge %1$s/offline".formatted(home));
+        assertThat(selvedge(INSTALL)).contains("no keys were created", "4 of 4 nodes are healthy");
+        assertThat(sh(root.formatted(session.open().process("edge1").pid().orElseThrow()))).isEqualTo(before);
+    }
+
+    private String keys() {
+        return sh("sha256sum %s/.selvedge/*/*/*".formatted(home));
+    }
+
+    /** Runs a command as the unprivileged user, and returns both of its output streams. */
+    private String selvedge(String arguments) {
+        var result = ProcessRunner.run(session.open().shellCommand(commandLine(arguments) + " 2>&1"), "");
+        progress.print("selvedge %s%n%s".formatted(arguments, result.out()));
+        assertThat(result.code()).as(result.out()).isZero();
+        return result.out();
+    }
+
+    private String commandLine(String arguments) {
+        return ("setpriv --reuid=65534 --regid=65534 --clear-groups env -i --chdir=%1$s HOME=%1$s PATH=%1$s"
+                        + " %2$s/bin/java -cp dist/edge.jar:dist/selvedge.jar io.selvedge.cli.Selvedge %3$s")
+                .formatted(home, System.getProperty("java.home"), arguments);
+    }
+
+    private String sh(String script) {
+        return ProcessRunner.runOrThrow(session.open().shellCommand(script), "");
+    }
+}
