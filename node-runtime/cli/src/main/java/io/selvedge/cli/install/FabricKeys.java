@@ -88,6 +88,15 @@ record FabricKeys(Path directory) {
         }
     }
 
+    /** Returns whether the operator's pods show that the running fabric has another root key. */
+    boolean areUnusedIn(ClusterFacts facts) throws IOException {
+        var own = root();
+        return facts.all("DaemonSet").stream()
+                .filter(set -> ClusterFacts.namespace(set).equals("selvedge"))
+                .flatMap(set -> set.at("/spec/template/spec/containers/0/env").valueStream())
+                .anyMatch(each -> each.path("name").asText().equals("SELVEDGE_ROOT") && !each.path("value").asText(own).equals(own));
+    }
+
     /** Returns the root public key, in hexadecimal. */
     String root() throws IOException {
         return Files.readString(authority().resolve("root.pub")).strip();

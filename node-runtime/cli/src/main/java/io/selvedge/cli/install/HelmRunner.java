@@ -75,8 +75,8 @@ final class HelmRunner implements AutoCloseable {
         runInCluster(arguments, progress);
     }
 
-    void uninstall(Runnable progress) throws IOException, InterruptedException {
-        runInCluster(new ArrayList<>(List.of("uninstall", "selvedge", "--namespace=selvedge")), progress);
+    void uninstall(boolean runHooks, Runnable progress) throws IOException, InterruptedException {
+        runInCluster(new ArrayList<>(List.of("uninstall", "selvedge", "--namespace=selvedge", "--no-hooks=" + !runHooks)), progress);
     }
 
     private List<String> releaseArguments(PackagedChart chart, JsonNode values) throws IOException {
@@ -118,7 +118,8 @@ final class HelmRunner implements AutoCloseable {
         }
         if (process.exitValue() != 0) {
             var message = Files.readString(err).replaceAll("(?m)^Use --debug flag.*", "").replaceFirst("(?m)^Error: ", "").strip();
-            throw new CommandException(ExitCode.FAILED, "'helm %s' failed: %s".formatted(arguments.getFirst(), message));
+            throw new CommandException(ExitCode.FAILED, "'helm %s' failed: %s".formatted(arguments.getFirst(),
+                    message.isEmpty() ? "exit code %d; run the same command again to continue".formatted(process.exitValue()) : message));
         }
         return Files.readString(out);
     }

@@ -239,7 +239,10 @@ public final class InstallCommand implements Callable<Integer> {
     /** Creates or finds the keys before the cluster changes. Returns null if only the cluster has them. */
     private @Nullable FabricKeys prepareKeys(ReleaseSession session, ClusterFacts facts, InstallPlan plan) throws IOException {
         var keys = keyDirectory == null ? FabricKeys.inHome(plan.name(), facts) : new FabricKeys(keyDirectory.toAbsolutePath());
-        if (keys.exist()) {
+        if (keys.exist() && facts.hasFabricRun() && keys.areUnusedIn(facts)) {
+            session.print("warning: the fabric runs with other keys than those in " + keys.directory());
+            return null;
+        } else if (keys.exist()) {
             keys.verify(plan.name(), facts);
             session.print("using the keys in " + keys.directory());
         } else if (FabricKeys.isInCluster(facts) || !session.cluster().get(FabricKeys.SECRET_PATH).isMissingNode()) {

@@ -120,8 +120,18 @@ record InstallProgress(boolean isComplete, String summary, List<String> obstacle
     /** Returns the pods that cannot be created, scheduled or started. */
     static List<String> obstacles(ClusterFacts facts) {
         var obstacles = new ArrayList<String>();
+        // A pod that is being deleted blocks the host port of its successor for a short time.
+        var settling = facts.all("Pod").stream().map(AgentPod::of)
+                .filter(pod -> pod.phase() == AgentPod.Phase.DELETED)
+                .map(AgentPod::node)
+                .collect(Collectors.toSet());
         for (var object : facts.all("Pod")) {
             var pod = AgentPod.of(object);
+            if (PreflightChecks.isOffline(facts.named("Node", pod.node()))
+                    || pod.phase() == AgentPod.Phase.DELETED
+                    || (pod.phase() == AgentPod.Phase.UNPLACED && settling.contains(pod.node()))) {
+                continue;
+            }
             var subject = "pod %s on %s".formatted(pod.name(), pod.node());
             if (ClusterFacts.condition(object, "PodScheduled").path("reason").asText().equals("Unschedulable")) {
                 obstacles.add("%s cannot be scheduled: %s".formatted(subject, message(object, "PodScheduled")));
@@ -129,7 +139,7 @@ record InstallProgress(boolean isComplete, String summary, List<String> obstacle
                 obstacles.add(("%s cannot pull %s: push the image, or correct --registry, --tag or --pull-secret;"
                                 + " see 'kubectl -n selvedge describe pod %s'")
                         .formatted(subject, unavailableImage(object), pod.name()));
-            } else if (!pod.failure().isEmpty() && pod.phase() != AgentPod.Phase.RUNNING && pod.phase() != AgentPod.Phase.DELETED) {
+            } else if (!pod.failure().isEmpty() && pod.phase() != AgentPod.Phase.RUNNING) {
                 obstacles.add("%s is not running: %s".formatted(subject, pod.failure()));
             }
         }
@@ -143,6 +153,11 @@ record InstallProgress(boolean isComplete, String summary, List<String> obstacle
             }
         }
         return obstacles;
+    }
+
+    /** Returns whether the release has never run, because its images cannot be pulled. */
+    static boolean hasNeverStarted(ClusterFacts facts) {
+        return !facts.hasFabricRun() && facts.all("Pod").stream().anyMatch(pod -> !unavailableImage(pod).isEmpty());
     }
 
     /** Returns the first image that the kubelet fails to pull for a pod, or an empty string. */

@@ -71,14 +71,15 @@ public final class UninstallCommand implements Callable<Integer> {
                 if (facts.hasFabricRun()) {
                     cluster.apply(FabricKeys.record(values.text("cluster.name"), node, facts.keyRecord().path("root").asText()));
                 }
-                uninstallRelease(session);
+                // The hooks need the release's images, which may never have been available.
+                uninstallRelease(session, /* runHooks= */ !InstallProgress.hasNeverStarted(cluster.readProgress()));
             }
             cluster.delete(FabricKeys.SECRET_PATH);
             cluster.delete(InstallCluster.NAMESPACED + "secrets/cluster-token");
             var remains = new ArrayList<String>();
             var cleanup = cluster.get(CLEANUP);
             if (deletesAuthority && cleanup.isMissingNode()) {
-                remains.add("no cleanup pods exist, so %s retains its files: run 'rm -r /etc/selvedge /var/lib/selvedge' on that host".formatted(node));
+                remains.add("no cleanup pods exist, so %s retains any files of the authority: run 'rm -r /etc/selvedge /var/lib/selvedge' on that host".formatted(node));
             } else if (deletesAuthority && !FabricKeys.isPurging(cleanup)) {
                 cluster.patch(cleanup, PatchType.STRATEGIC_MERGE, ChartValues.parse(PURGE_PATCH));
             }
@@ -108,10 +109,10 @@ public final class UninstallCommand implements Callable<Integer> {
         return ExitCode.DONE.code();
     }
 
-    private static void uninstallRelease(ReleaseSession session) throws IOException, InterruptedException {
+    private static void uninstallRelease(ReleaseSession session, boolean runHooks) throws IOException, InterruptedException {
         session.print("running Helm to uninstall the release");
         try {
-            session.helm().uninstall(session::printObstacles);
+            session.helm().uninstall(runHooks, session::printObstacles);
         } catch (CommandException failed) {
             if (session.cluster().readRelease().exists()) {
                 throw failed;

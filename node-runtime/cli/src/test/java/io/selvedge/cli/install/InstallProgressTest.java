@@ -45,6 +45,9 @@ class InstallProgressTest {
         cluster.add("Event", "e", "involvedObject: { name: cloud, uid: u }, message: violates PodSecurity");
         assertThat(String.join("\n", progress().obstacles()))
                 .contains("on cloud1 cannot be scheduled: no free ports", "on edge1 cannot pull r/edge:1", "cloud cannot create its pods: violates PodSecurity");
+        assertThat(InstallProgress.hasNeverStarted(cluster.facts())).isFalse();
+        cluster.add("Fabric", "beijing", "spec: {}");
+        assertThat(InstallProgress.hasNeverStarted(cluster.facts())).isTrue();
     }
 
     private void pod(String node, String status) {
