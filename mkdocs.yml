@@ -52,6 +52,7 @@ nav:
       - how-to/connect-clusters.md
       - how-to/use-the-cli.md
       - how-to/operate.md
+      - how-to/use-the-console.md
       - how-to/inspect-objects.md
       - how-to/network-policies.md
       - how-to/test-connectivity.md

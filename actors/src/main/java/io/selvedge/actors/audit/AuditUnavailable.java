@@ -4,7 +4,11 @@ package io.selvedge.actors.audit;
 
 /** Thrown when the audit database is unreachable or returns invalid data. */
 public final class AuditUnavailable extends RuntimeException {
-    public AuditUnavailable(Exception cause) {
+    public AuditUnavailable(String message) {
+        super(message);
+    }
+
+    AuditUnavailable(Exception cause) {
         super("failed to query the audit database: " + cause.getMessage(), cause);
     }
 }

@@ -18,7 +18,7 @@ import java.util.Map;
  * two writers record the same event concurrently, the primary key of the {@code history} table
  * rejects one of them, so no event is recorded twice.
  */
-final class JdbcAuditRecorder {
+public final class JdbcAuditRecorder {
     private static final String HISTORY =
             """
             INSERT INTO history (kind, entity, sequence_number, event, says, happened, tick, node_time,
@@ -45,7 +45,7 @@ final class JdbcAuditRecorder {
         }
     }
 
-    JdbcAuditRecorder(Connection connection) {
+    public JdbcAuditRecorder(Connection connection) {
         this.connection = connection;
     }
 
@@ -55,7 +55,7 @@ final class JdbcAuditRecorder {
      *
      * @throws IllegalArgumentException if an entity's sequence numbers have a gap
      */
-    void record(List<AuditEvent> events) throws SQLException {
+    public void record(List<AuditEvent> events) throws SQLException {
         var fresh = fresh(events);
         positions.clear();
         try (var insert = connection.prepareStatement(HISTORY)) {

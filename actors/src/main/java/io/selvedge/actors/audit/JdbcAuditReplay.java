@@ -40,11 +40,17 @@ public final class JdbcAuditReplay implements AuditReplay {
      */
     private static final Duration RELOAD_INTERVAL = Duration.ofMinutes(5);
 
-    private static final int MAX_PARSED_FACTS = 100_000;
+    /**
+     * The heap that is reserved for each fact. It covers the mirror, the states that readers derive
+     * from it, and the rest of the authority, whose JVM exits if it runs out of memory.
+     */
+    private static final int HEAP_BYTES_PER_FACT = 2_560;
+
     private static final String COLUMNS = "kind, entity, part, begins, fact, ends";
 
     private final DataSource database;
     private final JdbcAuditTrail trail;
+    private final long maxFacts;
 
     /** Caches parsed facts by their JSON, because a node reports equal facts for many tunnels. */
     private final Map<String, AuditFact> parsed = new ConcurrentHashMap<>();
@@ -75,6 +81,11 @@ public final class JdbcAuditReplay implements AuditReplay {
      * @param database a source of connections in auto-commit mode
      */
     public JdbcAuditReplay(DataSource database) {
+        this(database, Runtime.getRuntime().maxMemory() / HEAP_BYTES_PER_FACT);
+    }
+
+    JdbcAuditReplay(DataSource database, long maxFacts) {
+        this.maxFacts = maxFacts;
         this.database = database;
         this.trail = new JdbcAuditTrail(database);
     }
@@ -92,7 +103,7 @@ public final class JdbcAuditReplay implements AuditReplay {
                                                 .abs()
                                                 .compareTo(RELOAD_INTERVAL)
                                         > 0
-                        ? mirror(apply(Map.of(), changesSince(0)), now, now)
+                        ? load(now)
                         : update(known, now);
         mirror = next;
         return next;
@@ -103,12 +114,27 @@ public final class JdbcAuditReplay implements AuditReplay {
                 window < now.toEpochMilli();
                 window *= WINDOW_GROWTH) {
             var changes = changesSince(now.toEpochMilli() - window);
+            requireRoom(changes.count());
             var facts = apply(known.facts(), changes);
             if (changes.matches(facts)) {
                 return facts.equals(known.facts()) ? known : mirror(facts, now, known.loaded());
             }
         }
+        return load(now);
+    }
+
+    private Mirror load(Instant now) {
+        requireRoom(changesSince(RelationalIntervalTree.NEVER).count());
         return mirror(apply(Map.of(), changesSince(0)), now, now);
+    }
+
+    private void requireRoom(long facts) {
+        if (facts > maxFacts) {
+            throw new AuditUnavailable(
+                    ("the fabric's state has more than %d entries, which do not fit into this"
+                                    + " node's heap; set a larger -Xmx in its cloud.jvmoptions")
+                            .formatted(maxFacts));
+        }
     }
 
     private Mirror mirror(Map<Part, DatedFact> facts, Instant now, Instant loaded) {
@@ -156,8 +182,10 @@ public final class JdbcAuditReplay implements AuditReplay {
             if (part.kind().isEmpty()) {
                 checksum[0] = row.getLong(6);
                 checksum[1] = row.getLong(4);
-            } else {
-                facts.put(part, row.getString(5) == null ? null : fact(part, row));
+            } else if (row.getString(5) != null) {
+                facts.put(part, fact(part, row));
+            } else if (millis > 0) {
+                facts.put(part, null);
             }
         });
         return new Changes(facts, checksum[0], checksum[1]);
@@ -174,6 +202,7 @@ public final class JdbcAuditReplay implements AuditReplay {
         forEachRow(JdbcAuditTrail.endedFactsSql(COLUMNS, millis), row -> {
             var part = part(row);
             ended.add(part);
+            requireRoom(ended.size());
             builder.add(fact(part, row));
         });
         valid.forEach((part, fact) -> {
@@ -230,7 +259,7 @@ public final class JdbcAuditReplay implements AuditReplay {
     }
 
     private DatedFact fact(Part part, ResultSet row) throws SQLException {
-        if (parsed.size() > MAX_PARSED_FACTS) {
+        if (parsed.size() > maxFacts) {
             parsed.clear();
         }
         long ends = row.getLong(6);

@@ -34,14 +34,14 @@ import java.util.stream.Stream;
  * Creates audit events for tests and numbers them per entity in creation order. Times are given in
  * minutes after {@link #START}.
  */
-final class AuditEventFactory {
+public final class AuditEventFactory {
     static final Instant START = Instant.parse("2026-11-22T10:00:00Z");
     private static final IntentVersion INTENT_VERSION = new IntentVersion(1, 7);
 
     private final Map<EntityId, Long> sequenceNumbers = new HashMap<>();
     private long reports;
 
-    static Instant minute(double minute) {
+    public static Instant minute(double minute) {
         return START.plusMillis(Math.round(minute * 60_000));
     }
 
@@ -61,7 +61,7 @@ final class AuditEventFactory {
         return declared(node, name, site, Role.EDGE, minute);
     }
 
-    AuditEvent declared(int node, String name, String site, Role role, double minute) {
+    public AuditEvent declared(int node, String name, String site, Role role, double minute) {
         var intent =
                 new NodeIntent(
                         name,
@@ -95,7 +95,7 @@ final class AuditEventFactory {
      * Returns a tunnel report from one end. The authority receives the report one hour after the
      * event.
      */
-    AuditEvent reported(int reporter, int peer, Stage stage, double minute) {
+    public AuditEvent reported(int reporter, int peer, Stage stage, double minute) {
         return reported(reporter, peer, stage, "a rule", minute);
     }
 
@@ -111,7 +111,7 @@ final class AuditEventFactory {
         return reported(reporter, peer, Stage.ESTABLISHED, change.toCause(), minute + 0.5);
     }
 
-    AuditEvent nodeReport(int node, Report report, double minute) {
+    public AuditEvent nodeReport(int node, Report report, double minute) {
         var at = minute(minute);
         var what = new TimestampedReport(at, new HybridTimestamp(at.toEpochMilli(), 0), report);
         var event = new NodeEvent.Reported(new ReportId(1, ++reports), what, minute(minute + 60));

@@ -24,6 +24,7 @@ import picocli.CommandLine.Command;
             ServiceBenchCommand.class,
             DnsBenchCommand.class,
             PolicyBenchCommand.class,
+            ConsoleBenchCommand.class,
             JmhCommand.class
         },
         description =

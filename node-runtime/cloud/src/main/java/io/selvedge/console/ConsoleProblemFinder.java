@@ -113,7 +113,7 @@ final class ConsoleProblemFinder {
                 Severity.CRITICAL,
                 Topic.of("audit"),
                 "The audit log cannot be read, so the states of nodes and tunnels may be outdated",
-                new Advice(
+                Advice.of(
                         message,
                         "Check the authority's database. The network does not depend on it.",
                         "selvedge doctor"),

@@ -30,6 +30,7 @@ final class LiveConsoleState implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(LiveConsoleState.class);
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(400);
+    private static final Duration RETRY_INTERVAL = Duration.ofSeconds(2);
     private static final Duration IDLE_TIMEOUT = Duration.ofMinutes(2);
     private static final Duration FIRST_READ_TIMEOUT = Duration.ofSeconds(5);
 
@@ -131,7 +132,7 @@ final class LiveConsoleState implements AutoCloseable {
             while (isInUse()) {
                 read();
                 latch.countDown();
-                Thread.sleep(POLL_INTERVAL);
+                Thread.sleep(auditFailure == null ? POLL_INTERVAL : RETRY_INTERVAL);
             }
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
@@ -162,10 +163,14 @@ final class LiveConsoleState implements AutoCloseable {
             long revision = last == null ? 1 : last.revision() + (last.status() == status ? 0 : 1);
             audit = new AuditRead(status, revision, sources.clock().instant());
             auditFailure = null;
-        } catch (RuntimeException | OutOfMemoryError failed) {
+        } catch (RuntimeException failed) {
             LOG.debug("failed to read the audit log for the console", failed);
-            auditFailure = Objects.requireNonNullElse(auditFailure, failed.toString());
+            auditFailure = Objects.requireNonNullElse(auditFailure, describe(failed));
         }
+    }
+
+    private static String describe(RuntimeException failure) {
+        return Objects.requireNonNullElse(failure.getMessage(), failure.toString());
     }
 
     private synchronized ConsoleState current() {

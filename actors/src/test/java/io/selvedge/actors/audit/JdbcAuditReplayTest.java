@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.actors.audit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.selvedge.actors.persistence.Journal;
+import io.selvedge.actors.persistence.JournalException;
+import io.selvedge.actors.persistence.TestJournals;
+import io.selvedge.model.HealthChange;
+import io.selvedge.model.Report.Stage;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.time.Instant;
+import java.util.List;
+import java.util.Random;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class JdbcAuditReplayTest {
+    @TempDir private Path directory;
+
+    private final AuditEventFactory factory = new AuditEventFactory();
+
+    @Test
+    void agreesWithTheAuditTrailWhileEventsArriveLateAndOutOfOrder() throws Exception {
+        try (var journal = open()) {
+            var trail = new JdbcAuditTrail(journal.reads());
+            var replay = new JdbcAuditReplay(journal.reads());
+            var now = minute(100);
+            var random = new Random(1);
+            var stages = List.of(Stage.ESTABLISHED, Stage.LOST, Stage.RELAYED, Stage.REMOVED);
+            for (int node = 0; node < 4; node++) {
+                write(journal, factory.declared(node, "n" + node, "site", 0));
+            }
+            for (int round = 0; round < 60; round++) {
+                int node = random.nextInt(3);
+                double time = round % 3 == 0 ? 99.95 + round / 1e4 : 1 + random.nextDouble() * 90;
+                write(
+                        journal,
+                        round % 5 == 4
+                                ? factory.tunnelHealth(node, 3, HealthChange.Level.DOWN, "a" + round, time)
+                                : factory.reported(node, 3, stages.get(random.nextInt(4)), time));
+                assertThat(replay.current(now).at(now)).isEqualTo(trail.status(now));
+                var past = minute(random.nextDouble() * 100);
+                assertThat(replay.statusAt(past)).isEqualTo(trail.statusAt(past));
+            }
+            assertThat(replay.current(now)).isSameAs(replay.current(now.plusSeconds(1)));
+        }
+    }
+
+    @Test
+    void countsChangesAndFindsTheNearestChange() throws Exception {
+        try (var journal = open()) {
+            var replay = new JdbcAuditReplay(journal.reads());
+            write(journal, factory.reported(1, 2, Stage.ESTABLISHED, 1));
+            write(journal, factory.reported(1, 2, Stage.LOST, 12));
+            write(journal, factory.tunnelHealth(2, 1, HealthChange.Level.DOWN, "no reply", 13));
+
+            assertThat(replay.activity(minute(0), 600_000, 3))
+                    .containsExactly(
+                            new AuditReplay.Activity(1, 0),
+                            new AuditReplay.Activity(2, 2),
+                            new AuditReplay.Activity(0, 0));
+            assertThat(replay.changeBefore(minute(12))).isEqualTo(minute(1));
+            assertThat(replay.changeAfter(minute(1))).isEqualTo(minute(12));
+            assertThat(replay.changeBefore(minute(1))).isNull();
+        }
+    }
+
+    @Test
+    void rejectsStateThatDoesNotFitIntoTheHeap() throws Exception {
+        try (var journal = open()) {
+            write(journal, factory.declared(1, "edge1", "", 0));
+            write(journal, factory.declared(2, "edge2", "", 0));
+
+            assertThatThrownBy(() -> new JdbcAuditReplay(journal.reads(), 1).current(minute(1)))
+                    .isInstanceOf(AuditUnavailable.class)
+                    .hasMessageContaining("-Xmx");
+        }
+    }
+
+    private Journal open() throws JournalException {
+        return Journal.open(TestJournals.file(directory), TestJournals.singleNode("c1"));
+    }
+
+    private static Instant minute(double minute) {
+        return AuditEventFactory.minute(minute);
+    }
+
+    private static void write(Journal journal, AuditEvent event) throws SQLException {
+        try (var connection = journal.reads().getConnection()) {
+            new JdbcAuditRecorder(connection).record(List.of(event));
+        }
+    }
+}

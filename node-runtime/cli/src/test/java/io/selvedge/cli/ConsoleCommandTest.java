@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.selvedge.console.ConsoleServer;
+import io.selvedge.node.testing.JsonSchemas;
+import io.selvedge.socket.LineServer;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Path;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class ConsoleCommandTest {
+    private static final String LINK =
+            """
+            {"status": 200, "body": {"node": "cloud1", "port": 7780, "path": "/login?token=abc",
+            "validSeconds": 600, "expires": "2026-11-22T10:10:00Z"}}\
+            """;
+
+    @TempDir private Path directory;
+
+    @Test
+    void printsTheLinkAndTheSshCommandForTheChosenPort() throws IOException {
+        assertThat(run("--port", "9000"))
+                .contains("http://127.0.0.1:9000/login?token=abc", "works once, within 10 minutes")
+                .contains("ssh -N -L 9000:127.0.0.1:7780 ");
+    }
+
+    @Test
+    void jsonMatchesSchema() throws IOException {
+        var json = run("-o", "json");
+
+        assertThat(json).contains("http://127.0.0.1:7780/login?token=abc");
+        assertThat(JsonSchemas.violations("console.schema.json", json)).isEmpty();
+    }
+
+    private String run(String... options) throws IOException {
+        var socket = directory.resolve("node.sock");
+        var handler =
+                LineServer.Handler.of(line -> line.equals(ConsoleServer.LINK_REQUEST) ? LINK : "{}");
+        try (var _ = LineServer.open(socket, handler)) {
+            var arguments =
+                    Stream.concat(
+                                    Stream.of("console", "--no-browser", "--socket", socket.toString()),
+                                    Stream.of(options))
+                            .toArray(String[]::new);
+            var out = new StringWriter();
+            var line = Selvedge.commandLine(arguments).setOut(new PrintWriter(out));
+            assertThat(line.execute(arguments)).isZero();
+            return out.toString();
+        }
+    }
+}

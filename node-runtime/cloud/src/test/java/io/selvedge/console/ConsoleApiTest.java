@@ -1,0 +1,252 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.console;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.selvedge.actors.audit.AuditEventFactory;
+import io.selvedge.model.HealthChange;
+import io.selvedge.model.Report.Stage;
+import io.selvedge.node.diagnostics.DiagnosticsRequest;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.Predicate;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class ConsoleApiTest {
+    @TempDir private Path directory;
+
+    private ConsoleFixture console;
+    private ConsoleFixture.Login login;
+
+    @BeforeEach
+    void start() throws Exception {
+        console = new ConsoleFixture(directory);
+        login = console.login();
+    }
+
+    @AfterEach
+    void stop() throws Exception {
+        console.close();
+    }
+
+    @Test
+    void sumsHealthyFabricBySite() throws IOException {
+        var overview = get("overview");
+
+        assertThat(overview.path("problems")).isEmpty();
+        assertThat(overview.at("/nodes/healthy").asInt()).isEqualTo(4);
+        assertThat(overview.at("/tunnels/direct").asInt()).isEqualTo(4);
+        assertThat(overview.at("/tunnels/lost").asInt(-1)).isZero();
+        assertThat(texts(overview, "sites", "name")).containsExactly("(cloud)", "plant", "shop");
+        assertThat(overview.at("/sites/1/tunnels/direct").asInt()).isEqualTo(1);
+        assertThat(overview.at("/sites/1/uplinks/direct").asInt()).isEqualTo(2);
+        assertThat(texts(overview, "links", "b")).containsExactly("plant", "shop");
+        assertThat(overview.at("/map/tunnels/0").fieldNames())
+                .toIterable()
+                .containsExactlyInAnyOrder(
+                        "a", "b", "aSite", "bSite", "state", "reported", "since", "cause",
+                        "backbone", "ends");
+        assertThat(overview.at("/map/tunnels/0/ends/0/state").asText()).isEqualTo("direct");
+        assertThat(overview.path("now").asText()).isEqualTo(minute(20));
+    }
+
+    @Test
+    void showsCutOffSiteAsOnePartitionWhoseNodesAreUnresponsive() throws Exception {
+        console.report(0, 1, Stage.LOST, 10);
+        console.report(0, 2, Stage.LOST, 10);
+
+        var overview = get("overview");
+
+        assertThat(texts(overview, "problems", "kind")).containsExactly("partition");
+        assertThat(overview.at("/partitions/0/nodes").toString()).isEqualTo("[\"edge1\",\"edge2\"]");
+        assertThat(overview.at("/partitions/0/confirmed").asBoolean(true)).isFalse();
+        var node = get("node?name=edge1");
+        assertThat(node.at("/node/state").asText()).isEqualTo("unresponsive");
+        assertThat(node.at("/node/lastSeen").asText()).isEqualTo(minute(10));
+        assertThat(node.path("problems")).hasSize(1);
+        assertThat(texts(node, "tunnels", "state")).containsExactly("lost", "unknown");
+    }
+
+    @Test
+    void replaysPartitionThatLateReportsHaveConfirmed() throws Exception {
+        for (int edge = 1; edge <= 2; edge++) {
+            for (var end : List.of(0, edge)) {
+                console.report(end, edge - end, Stage.LOST, 10);
+                console.report(end, edge - end, Stage.ESTABLISHED, 15);
+            }
+        }
+        var during = "at=" + minute(12);
+
+        assertThat(get("overview").path("partitions")).isEmpty();
+        assertThat(get("overview?at=" + minute(5)).path("partitions")).isEmpty();
+        assertThat(get("overview?" + during).at("/partitions/0/confirmed").asBoolean()).isTrue();
+        assertThat(get("why-not?from=edge1&to=edge2&" + during).path("broken").isNull()).isTrue();
+        assertThat(get("why-not?from=edge1&to=edge3&" + during).at("/broken/message").asText())
+                .contains("between cloud1 and edge1 was lost");
+        assertThat(texts(get("tunnel?a=edge1&b=cloud1&" + during), "history", "event"))
+                .containsExactly("lost", "lost", "established", "established");
+        assertThat(get("step?" + during).path("next").asText()).isEqualTo(minute(15));
+        assertThat(texts(get("timeline?buckets=3"), "buckets", "problems"))
+                .containsExactly("0", "4", "0");
+        assertThat(console.nodeQueries).allMatch(DiagnosticsRequest.Checks.class::isInstance);
+    }
+
+    @Test
+    void listsProblemsWorstFirstWithRemedies() throws Exception {
+        console.findings =
+                """
+                {"nodes": [{"node": "edge1", "warnings": ["dns: slow upstream; check resolv.conf"]}]}
+                """;
+        console.health(2, HealthChange.Level.DEGRADED, "filter: rules missing; restart nft", 10);
+        console.lastSeen.put("edge3", AuditEventFactory.minute(18));
+        console.health(0, HealthChange.Level.DOWN, "ipsec: the daemon stopped", 10);
+
+        var overview = await(each -> !each.path("checkedAt").isNull());
+
+        assertThat(texts(overview, "problems", "title"))
+                .containsExactly(
+                        "cloud1 is down",
+                        "edge2 is degraded",
+                        "edge3 is unresponsive",
+                        "edge1 has a warning");
+        assertThat(texts(overview, "problems", "remedy"))
+                .contains("Restart nft", "Check resolv.conf")
+                .doesNotContain("");
+    }
+
+    @Test
+    void searchesAndPagesNodes() throws IOException {
+        assertThat(texts(get("nodes?q=PLAN"), "nodes", "name")).containsExactly("edge1", "edge2");
+        var page = get("nodes?q=edge&offset=1&limit=1&site=");
+        assertThat(texts(page, "nodes", "name")).containsExactly("edge2");
+        assertThat(page.path("total").asInt()).isEqualTo(3);
+        assertThat(get("nodes?offset=99").path("nodes")).isEmpty();
+        assertThat(get("tunnels?site=shop").path("total").asInt()).isEqualTo(1);
+    }
+
+    @Test
+    void rejectsInvalidRequestsWithAMessage() throws IOException {
+        for (var view :
+                List.of(
+                        "nodes?limit=501",
+                        "nodes?offset=-1",
+                        "nodes?state=green",
+                        "overview?colour=red",
+                        "overview?at=yesterday",
+                        "overview?at=" + minute(60),
+                        "node",
+                        "why-not?from=edge1",
+                        "why-not?from=default/web&to=edge1&at=" + minute(5),
+                        "resolve?name=a&at=" + minute(5),
+                        "timeline?buckets=0")) {
+            var response = console.get(login.api() + view, login.cookie());
+            assertThat(response.status()).as(view).isEqualTo(400);
+            assertThat(response.json().path("problem").asText()).isNotEmpty();
+        }
+        for (var view : List.of("node?name=edge9", "tunnel?a=edge1&b=edge3", "ping")) {
+            assertThat(console.get(login.api() + view, login.cookie()).status()).isEqualTo(404);
+        }
+    }
+
+    @Test
+    void viewersShareQueriesToNodes() throws Exception {
+        await(each -> !each.path("checkedAt").isNull());
+        for (int second = 0; second < 30; second++) {
+            console.advance(Duration.ofSeconds(1));
+            get("overview");
+        }
+        for (int viewer = 0; viewer < 3; viewer++) {
+            login = console.login();
+            get("why-not?from=default/a%26b&to=edge2");
+            get("resolve?name=web&from=edge1");
+        }
+
+        assertThat(console.nodeQueries)
+                .containsExactly(
+                        new DiagnosticsRequest.Checks(null),
+                        new DiagnosticsRequest.Explain("default/a&b", "edge2", null),
+                        new DiagnosticsRequest.Resolve("web", "A", "edge1"));
+    }
+
+    @Test
+    void showsLastStateAndLiveFactsWhileTheDatabaseIsDown() throws Exception {
+        get("overview");
+        console.journal.close();
+        console.lastSeen.put("edge3", AuditEventFactory.minute(18));
+
+        var overview = await(each -> each.at("/problems/0/kind").asText().equals("audit"));
+
+        assertThat(overview.at("/nodes/healthy").asInt()).isEqualTo(3);
+        assertThat(overview.at("/nodes/unresponsive").asInt()).isEqualTo(1);
+        assertThat(get("node?name=edge1").path("historyProblem").isTextual()).isTrue();
+        get("why-not?from=edge1&to=edge2");
+        assertThat(console.get(login.api() + "overview?at=" + minute(5), login.cookie()).status())
+                .isEqualTo(503);
+    }
+
+    @Test
+    void showsGrantedNodesIfTheDatabaseWasNeverRead() throws Exception {
+        console.journal.close();
+
+        assertThat(texts(get("nodes"), "nodes", "name")).containsExactly("granted");
+    }
+
+    @Test
+    void streamsAtMostOneChangePerSecondUntilTheSessionExpires() throws Exception {
+        long started = System.nanoTime();
+        try (var socket =
+                console.connect("GET " + login.api() + "events", "localhost", login.cookie())) {
+            var events =
+                    new BufferedReader(new InputStreamReader(socket.getInputStream(), UTF_8))
+                            .lines()
+                            .filter(line -> line.matches("event: (change|expired)"))
+                            .iterator();
+            assertThat(events.next()).isEqualTo("event: change");
+
+            console.report(1, 2, Stage.RELAYED, 19);
+
+            assertThat(events.next()).isEqualTo("event: change");
+            assertThat(Duration.ofNanos(System.nanoTime() - started))
+                    .isGreaterThanOrEqualTo(Duration.ofSeconds(1));
+            assertThat(get("overview").at("/tunnels/relayed").asInt()).isEqualTo(1);
+            console.advance(ConsoleSessions.SESSION_LIFETIME);
+            assertThat(events).toIterable().endsWith("event: expired");
+        }
+    }
+
+    private JsonNode get(String view) throws IOException {
+        var response = console.get(login.api() + view, login.cookie());
+        assertThat(response.status()).as(response.body()).isEqualTo(200);
+        return response.json();
+    }
+
+    /** Advances the clock until the overview meets a condition. */
+    private JsonNode await(Predicate<JsonNode> condition) throws Exception {
+        var overview = get("overview");
+        for (int attempt = 0; attempt < 50 && !condition.test(overview); attempt++) {
+            Thread.sleep(200);
+            console.advance(Duration.ofMillis(400));
+            overview = get("overview");
+        }
+        assertThat(condition.test(overview)).as(overview.toString()).isTrue();
+        return overview;
+    }
+
+    private static List<String> texts(JsonNode body, String list, String field) {
+        return body.path(list).valueStream().map(each -> each.path(field).asText()).toList();
+    }
+
+    private static String minute(int minute) {
+        return AuditEventFactory.minute(minute).toString();
+    }
+}

@@ -1,0 +1,193 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.console;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import io.selvedge.actors.audit.AuditEvent;
+import io.selvedge.actors.audit.AuditEventFactory;
+import io.selvedge.actors.audit.FabricStatus;
+import io.selvedge.actors.audit.JdbcAuditRecorder;
+import io.selvedge.actors.audit.JdbcAuditReplay;
+import io.selvedge.actors.audit.JdbcAuditTrail;
+import io.selvedge.actors.persistence.Journal;
+import io.selvedge.actors.persistence.JournalException;
+import io.selvedge.actors.persistence.TestJournals;
+import io.selvedge.api.AuditApi;
+import io.selvedge.api.LiveFabricStatus;
+import io.selvedge.model.HealthChange;
+import io.selvedge.model.Report.Stage;
+import io.selvedge.model.Role;
+import io.selvedge.node.diagnostics.DiagnosticsRequest;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Runs a console on an audit log in H2, with a clock that tests set. The fabric has a connector,
+ * edge1 and edge2 at the site plant, and edge3 at the site shop. Its tunnels are established at
+ * minute 1, and the clock starts at minute 20.
+ */
+final class ConsoleFixture implements AutoCloseable {
+    static final JsonMapper JSON = new JsonMapper();
+
+    final AtomicReference<Instant> now = new AtomicReference<>(AuditEventFactory.minute(20));
+    final Map<String, Instant> lastSeen = new ConcurrentHashMap<>();
+    final List<String> rejections = new CopyOnWriteArrayList<>();
+    final List<DiagnosticsRequest> nodeQueries = new CopyOnWriteArrayList<>();
+    final AuditEventFactory events = new AuditEventFactory();
+    final Journal journal;
+    final ConsoleServer server;
+    volatile String findings = "{}";
+    int port;
+
+    record Response(int status, Map<String, String> headers, String body) {
+        String header(String name) {
+            return headers.getOrDefault(name, "");
+        }
+
+        JsonNode json() throws IOException {
+            return JSON.readTree(body);
+        }
+    }
+
+    /** The path prefix of a session's API, and the header with its cookie. */
+    record Login(String api, String cookie) {}
+
+    ConsoleFixture(Path directory) throws JournalException, SQLException {
+        journal = Journal.open(TestJournals.file(directory), TestJournals.singleNode("cloud1"));
+        write(events.declared(0, "cloud1", "", Role.CONNECTOR, 0));
+        for (int edge = 1; edge <= 3; edge++) {
+            write(events.declared(edge, "edge" + edge, edge < 3 ? "plant" : "shop", Role.EDGE, 0));
+            health(edge, HealthChange.Level.HEALTHY, "no problem is known", 1);
+            report(0, edge, Stage.ESTABLISHED, 1);
+            report(edge, 0, Stage.ESTABLISHED, 1);
+        }
+        health(0, HealthChange.Level.HEALTHY, "no problem is known", 1);
+        report(1, 2, Stage.ESTABLISHED, 1);
+        report(2, 1, Stage.ESTABLISHED, 1);
+        Supplier<LiveFabricStatus> live = () -> new LiveFabricStatus(lastSeen, rejections, null);
+        var api = new AuditApi(new JdbcAuditTrail(journal.reads()), now::get, live, this::diagnose);
+        var granted =
+                new FabricStatus.Node(
+                        "granted",
+                        "granted",
+                        Instant.EPOCH,
+                        List.of("edge"),
+                        "",
+                        "",
+                        "",
+                        List.of(),
+                        null,
+                        List.of(),
+                        null,
+                        null);
+        server =
+                new ConsoleServer(
+                        new ConsoleSources(
+                                "beijing",
+                                "cloud1",
+                                new JdbcAuditReplay(journal.reads()),
+                                live,
+                                api::line,
+                                this::diagnose,
+                                () -> List.of(granted),
+                                now::get),
+                        0);
+    }
+
+    private String diagnose(DiagnosticsRequest request) {
+        if (!(request instanceof DiagnosticsRequest.Clusters)) {
+            nodeQueries.add(request);
+        }
+        return "{\"status\":200,\"body\":%s}"
+                .formatted(request instanceof DiagnosticsRequest.Checks ? findings : "{}");
+    }
+
+    void report(int reporter, int peer, Stage stage, double minute) throws SQLException {
+        write(events.reported(reporter, peer, stage, minute));
+    }
+
+    void health(int node, HealthChange.Level level, String cause, double minute)
+            throws SQLException {
+        write(events.nodeReport(node, new HealthChange(level, 0, cause).toNodeReport(), minute));
+    }
+
+    private void write(AuditEvent event) throws SQLException {
+        try (var connection = journal.reads().getConnection()) {
+            new JdbcAuditRecorder(connection).record(List.of(event));
+        }
+    }
+
+    void advance(Duration time) {
+        now.updateAndGet(before -> before.plus(time));
+    }
+
+    /** Returns the path of a new one-time link. */
+    String link() throws IOException {
+        var link = JSON.readTree(server.newLink(false)).path("body");
+        port = link.path("port").asInt();
+        return link.path("path").asText();
+    }
+
+    Login login() throws IOException {
+        var response = get(link());
+        return new Login(
+                "/api/%s/".formatted(response.header("location").replace("/?session=", "")),
+                "Cookie: " + response.header("set-cookie").split(";", -1)[0]);
+    }
+
+    Response get(String target, String... headers) throws IOException {
+        return send("GET " + target, "127.0.0.1:" + port, headers);
+    }
+
+    /** Sends a request exactly as it is given, which an HTTP client would not do. */
+    Response send(String request, String host, String... headers) throws IOException {
+        try (var socket = connect(request, host, headers)) {
+            var parts =
+                    new String(socket.getInputStream().readAllBytes(), UTF_8).split("\r\n\r\n", 2);
+            var lines = parts[0].lines().toList();
+            return new Response(
+                    Integer.parseInt(lines.getFirst().split(" ", -1)[1]),
+                    lines.stream()
+                            .skip(1)
+                            .map(line -> line.split(": ", 2))
+                            .collect(
+                                    Collectors.toMap(
+                                            pair -> pair[0].toLowerCase(Locale.ROOT),
+                                            pair -> pair[1])),
+                    parts[1]);
+        }
+    }
+
+    Socket connect(String request, String host, String... headers) throws IOException {
+        var socket = new Socket(InetAddress.getLoopbackAddress(), port);
+        socket.setSoTimeout(30_000);
+        var text = new StringBuilder(request + " HTTP/1.0\r\n");
+        Stream.concat(Stream.of(host.isEmpty() ? "Accept: */*" : "Host: " + host), Stream.of(headers))
+                .forEach(line -> text.append(line).append("\r\n"));
+        socket.getOutputStream().write((text + "\r\n").getBytes(UTF_8));
+        return socket;
+    }
+
+    @Override
+    public void close() throws JournalException {
+        server.close();
+        journal.close();
+    }
+}
