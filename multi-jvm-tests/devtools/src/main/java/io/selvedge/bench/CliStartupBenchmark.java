@@ -40,6 +40,7 @@ record CliStartupBenchmark(GitCheckout current) implements Benchmark {
             var config = directory.resolve("node.conf");
             try (var _ = LineServer.open(socket, LineServer.Handler.of(_ -> STATUS_RESPONSE))) {
                 Files.writeString(config, CONFIG.formatted(directory, enroll(), manifests()));
+                Files.createDirectory(directory.resolve("records"));
                 var node = "--config=" + config;
                 return List.of(
                         time("version", () -> build.selvedge("version")),
@@ -50,6 +51,7 @@ record CliStartupBenchmark(GitCheckout current) implements Benchmark {
                         time("stauts", () -> mistype(build)));
             } finally {
                 Files.deleteIfExists(config);
+                Files.deleteIfExists(directory.resolve("records"));
                 Files.deleteIfExists(socket);
                 Files.delete(directory);
             }
