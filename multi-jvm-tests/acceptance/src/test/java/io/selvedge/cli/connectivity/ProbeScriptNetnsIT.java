@@ -71,7 +71,7 @@ class ProbeScriptNetnsIT {
                         "b ok",
                         "c fail Connection refused",
                         "d fail 0 of 32 bytes were echoed",
-                        "e fail no response within 3 s",
+                        "e fail no response within 4 s",
                         "f ok",
                         "g fail the server responded",
                         "h fail the server responded",

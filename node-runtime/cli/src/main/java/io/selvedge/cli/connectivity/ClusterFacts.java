@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The state of one cluster, from which a connectivity test is planned.
@@ -76,6 +77,7 @@ record ClusterFacts(
      * Combines the output of {@code selvedge status -o json} with the cluster's objects.
      *
      * @param images the image of the Selvedge pod on each node
+     * @param image the image for all test pods, or null to use the image of each node
      * @param remote whether this is the second cluster of the test
      */
     static ClusterFacts of(
@@ -83,6 +85,7 @@ record ClusterFacts(
             JsonNode fabric,
             List<? extends JsonNode> nodes,
             Map<String, String> images,
+            @Nullable String image,
             boolean remote) {
         var cluster = KubeApiClient.name(fabric);
         var spec = fabric.path("spec");
@@ -103,6 +106,9 @@ record ClusterFacts(
             var name = node.path("name").asText();
             var object = objects.get(name);
             var obstacle = object == null ? "it has no Node object" : obstacle(object);
+            if (obstacle.isEmpty() && !node.hasNonNull("health") && !images.containsKey(name)) {
+                obstacle = "Selvedge has never run on it";
+            }
             if (object == null || !obstacle.isEmpty()) {
                 unavailable.put(name, obstacle);
                 continue;
@@ -120,7 +126,9 @@ record ClusterFacts(
                             communities.getOrDefault(name, Set.of()),
                             edge && access.equals("false"),
                             node.path("tcpFallback").asBoolean(),
-                            images.getOrDefault(name, spec.at("/workloads/image").asText())));
+                            image != null
+                                    ? image
+                                    : images.getOrDefault(name, spec.at("/workloads/image").asText())));
         }
         hosts.sort(Comparator.comparing(Host::name));
         var policyDefault = fabric.at("/metadata/annotations/selvedge.io~1network-policy").asText();

@@ -149,20 +149,14 @@ public final class ConnectivityCommand extends CommandGroup {
             }
             var objects = client.list("/api/v1/nodes");
             var images = new HashMap<String, String>();
-            if (image == null) {
-                for (var pod : agents.all()) {
-                    if (pod.isRunning()) {
-                        images.put(pod.node(), pod.json().at("/spec/containers/0/image").asText());
-                    }
-                }
-            } else {
-                for (var node : objects) {
-                    images.put(KubeApiClient.name(node), image);
+            for (var pod : agents.all()) {
+                if (pod.isRunning() || !images.containsKey(pod.node())) {
+                    images.put(pod.node(), pod.json().at("/spec/containers/0/image").asText());
                 }
             }
             return new ConnectivityRun.Target(
                     client,
-                    ClusterFacts.of(KubeApiClient.JSON.readTree(status.out()), fabric, objects, images, remote));
+                    ClusterFacts.of(KubeApiClient.JSON.readTree(status.out()), fabric, objects, images, image, remote));
         }
 
         private void progress(String line) {

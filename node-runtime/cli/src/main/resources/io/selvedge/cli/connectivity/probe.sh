@@ -23,18 +23,23 @@ serve() {
   RES_OPTIONS=attempts:0 exec xinetd -dontfork -f "$config"
 }
 
-exchange() { # PROTOCOL HOST PORT BYTES SECONDS: sends random text, and expects the same text in return
-  local sent=$SRANDOM$SRANDOM received
+# PROTOCOL HOST PORT BYTES ATTEMPTS SECONDS: sends random text, and expects the same text in return.
+exchange() {
+  local sent=$SRANDOM$SRANDOM received i
   while [ ${#sent} -lt "$4" ]; do sent+=$sent; done
   sent=${sent:0:$4-1}
   exec 3<>"/dev/$1/$2/$3" || return
-  cat <<<"$sent" >&3 & # cat writes a datagram with one system call
-  read -r -N "$4" -t "$5" received <&3
-  [ "$received" = "$sent"$'\n' ] || { echo "${#received} of $4 bytes were echoed"; return 1; }
+  for ((i = 0; i < $5; i++)); do
+    cat <<<"$sent" >&3 # cat writes a datagram with one system call
+    read -r -N "$4" -t "$6" received <&3
+    [ "$received" != "$sent"$'\n' ] || return 0
+  done
+  echo "${#received} of $4 bytes were echoed"
+  return 1
 }
 
-tcp() { exchange tcp "$1" "$2" 32 2; }
-udp() { exchange udp "$1" "$2" 32 2; }
+tcp() { exchange tcp "$1" "$2" 32 1 2; }
+udp() { exchange udp "$1" "$2" "${3-32}" 4 0.5; } # retransmits, because xinetd discards datagrams that arrive while it is busy
 
 bulk() { # HOST PORT: echoes 256 KiB. The blocks are small enough for a pipe, because Bash cannot write temporary files here.
   local block=$SRANDOM$SRANDOM received i
@@ -49,17 +54,21 @@ bulk() { # HOST PORT: echoes 256 KiB. The blocks are small enough for a pipe, be
   done
 }
 
-# HOST PORT: echoes a datagram that fills the MTU. Linux sets Don't Fragment on it. If a router reports a smaller
-# MTU, the next attempt uses that MTU, so only a path that drops large packets without a report fails.
-mtu() {
-  local route size headers=28
-  [[ $1 != *:* ]] || headers=48
+path_mtu() { # HOST: prints the MTU that the kernel currently uses, up to the size that xinetd can echo
+  local route
   route=$(ip route get "$1") || return
   [[ $route =~ \ mtu\ (lock\ )?([0-9]+) ]] || { [[ $route =~ \ dev\ ([^ ]+) ]] && [[ $(ip link show dev "${BASH_REMATCH[1]}") =~ ( )mtu\ ([0-9]+) ]]; } || return
-  size=${BASH_REMATCH[2]}
-  [ "$size" -le 2000 ] || size=2000 # the largest datagram that xinetd echoes has 2048 bytes
-  exchange udp "$1" "$2" $((size - headers)) 2 >/dev/null || { echo "packets of $size bytes are lost"; return 1; }
-  echo "$size bytes"
+  echo $((BASH_REMATCH[2] < 2000 ? BASH_REMATCH[2] : 2000))
+}
+
+# HOST PORT: echoes a datagram that fills the MTU. Linux sets Don't Fragment on it. If a router reports a smaller
+# MTU, Linux adapts the next datagram, so only a path that drops large packets without a report fails.
+mtu() {
+  local size headers=28
+  [[ $1 != *:* ]] || headers=48
+  size=$(path_mtu "$1") || return
+  udp "$1" "$2" $((size - headers)) >/dev/null 2>&1 || { echo "packets of $size bytes are lost"; return 1; }
+  echo "$(path_mtu "$1") bytes"
 }
 
 dns() { # NAME ADDRESS: expects the address among the answers
@@ -74,7 +83,7 @@ dns() { # NAME ADDRESS: expects the address among the answers
 }
 
 attempt() { # OPERATION HOST ARGUMENT: sets $detail. A child process runs the operation, because Bash has no connect timeout.
-  local limit=3 status
+  local limit=4 status
   [[ $1 != bulk && $1 != dns ]] || limit=20
   detail=$(timeout $limit bash -c '"$@"' probe "$@" 2>&1)
   status=$?
@@ -109,7 +118,7 @@ run() { # SECONDS ID EXPECTATION OPERATION HOST ARGUMENT
 probe() { # runs the open probes first, so that the pod's network is known to work before the other probes start
   local file=$1 seconds=$2 each
   shift 2
-  export -f exchange tcp udp bulk mtu dns
+  export -f exchange tcp udp bulk path_mtu mtu dns
   set -f
   {
     for each; do [[ $each != *" open "* ]] || run "$seconds" $each & done

@@ -33,6 +33,7 @@ class ConnectivityPlannerTest {
 
         Fixture node(String name, String site, String... roles) {
             var node = status.withArray("nodes").addObject().put("name", name).put("site", site);
+            node.putObject("health").put("state", "healthy");
             List.of(roles).forEach(node.putArray("roles")::add);
             var object = ProbeObjects.named("v1", "Node", name);
             object.withArray("/status/conditions").addObject().put("type", "Ready").put("status", "True");
@@ -61,7 +62,7 @@ class ConnectivityPlannerTest {
         }
 
         ClusterFacts facts(boolean remote) {
-            return ClusterFacts.of(status, fabric, nodes, Map.of(), remote);
+            return ClusterFacts.of(status, fabric, nodes, Map.of(), null, remote);
         }
 
         ConnectivityPlan plan(String... named) {
@@ -160,8 +161,9 @@ class ConnectivityPlannerTest {
     }
 
     @Test
-    void excludesNodesThatAreNotReady() {
-        var cluster = new Fixture("beijing").edge("e1", "");
+    void excludesNodesThatAreNotReadyOrDoNotRunSelvedge() {
+        var cluster = new Fixture("beijing").node("master", "", "agent").edge("e1", "");
+        cluster.status.withObject("/nodes/1").putNull("health");
         cluster.nodes.getLast().remove("status");
 
         assertThat(describe(cluster.plan())).containsExactly("same-cloud-node cloud1 cloud1");
