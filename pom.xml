@@ -80,6 +80,7 @@
     <junit.version>6.1.3</junit.version>
     <!-- Version 1.10 prints an unsolicited message in every test run. -->
     <jqwik.version>1.9.3</jqwik.version>
+    <selenium.version>4.53.0</selenium.version>
     <jazzer.version>0.30.0</jazzer.version>
     <dnsjava.version>3.6.5</dnsjava.version>
     <assertj.version>3.27.7</assertj.version>

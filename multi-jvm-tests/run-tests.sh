@@ -106,6 +106,9 @@ if is_in lab "${groups[@]}" || is_in kubernetes "${groups[@]}"; then
   packages+=(unbound prometheus ipset tayga "${kubelet_packages[@]}")
   selection+=("-Dlab.archives=cli node cloud questions")
 fi
+if is_in lab "${groups[@]}"; then # for ConsoleIT
+  packages+=(chromium chromium-driver fonts-inter)
+fi
 install_packages
 
 # Only --full compiles Kubernetes. The binaries are fetched while Maven compiles; tests that lack them are reported as not run.

@@ -33,6 +33,19 @@
     </dependency>
     <dependency><groupId>com.networknt</groupId><artifactId>json-schema-validator</artifactId><scope>test</scope></dependency>
     <dependency>
+      <!-- ConsoleIT drives Debian's Chromium, so it needs no driver downloads, tracing or proxy classes. -->
+      <groupId>org.seleniumhq.selenium</groupId>
+      <artifactId>selenium-chrome-driver</artifactId>
+      <version>${selenium.version}</version>
+      <scope>test</scope>
+      <exclusions>
+        <exclusion><groupId>org.seleniumhq.selenium</groupId><artifactId>selenium-manager</artifactId></exclusion>
+        <exclusion><groupId>io.opentelemetry</groupId><artifactId>*</artifactId></exclusion>
+        <exclusion><groupId>net.bytebuddy</groupId><artifactId>*</artifactId></exclusion>
+        <exclusion><groupId>org.jetbrains</groupId><artifactId>annotations</artifactId></exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
       <!-- Only orders the build: this module builds the images. -->
       <groupId>io.selvedge</groupId>
       <artifactId>deploy</artifactId>

@@ -4,7 +4,7 @@
 import { html } from '../lib/preact.js';
 import { formatDuration, useElapsed } from '../lib/time.js';
 import { Icon, Status, capitalize, toneOf } from '../parts/status.js';
-import { BOX_HEIGHT, layOut } from './layout.js';
+import { BOX_HEIGHT, BOX_WIDTH, layOut } from './layout.js';
 
 /** The smallest scale at which the text is legible. A wider diagram scrolls. */
 const MIN_SCALE = 0.72;
@@ -13,27 +13,25 @@ const MARKED_STATES = ['lost', 'degraded', 'relayed', 'unknown'];
 
 /** Shortens a name in the middle, because names often differ only at their end. */
 function fit(name, width) {
-  const length = Math.floor(width / 7.4);
+  const length = Math.floor(width / 7.6);
   return name.length <= length ? name : `${name.slice(0, Math.ceil(length / 2) - 1)}…${name.slice(-Math.floor(length / 2))}`;
 }
 
 function Box({ box }) {
   const elapsed = useElapsed(box.since);
-  const age = Number.isNaN(elapsed) ? '' : formatDuration(elapsed);
+  const duration = formatDuration(elapsed);
+  const age = Number.isNaN(elapsed) ? '' : box.state === 'unresponsive' ? `seen ${duration} ago` : `for ${duration}`;
   const tone = toneOf(box.state);
-  const state = box.state ? capitalize(box.state) : box.note;
-  const compact = box.width < 120;
   return html`<a class="box ${tone} ${box.selected ? 'selected' : ''} ${box.dimmed ? 'dimmed' : ''}" href=${box.href}
     aria-label=${[box.name, box.state, box.partition != null && 'partitioned', box.note].filter(Boolean).join(', ')}
     aria-current=${box.selected ? 'true' : undefined}>
-    <title>${box.name}${box.note && ` (${box.note})`}: ${state} ${age}</title>
+    <title>${box.name}${box.note && ` (${box.note})`}</title>
     <g transform="translate(${box.x} ${box.y})">
-      <rect class="ring" x="-4" y="-4" width=${box.width + 8} height=${BOX_HEIGHT + 8} rx="13" />
-      <rect class="shape" width=${box.width} height=${BOX_HEIGHT} rx="9" />
-      ${box.state && html`<${Icon} name=${tone} x="9" y="11" />`}
-      <text class="name" x=${box.state ? 30 : 10} y="24">${fit(box.name, box.width - (box.state ? 34 : 14))}</text>
-      <text class="state" x="10" y="45">${state}</text>
-      ${!(compact && state?.length > 9) && html`<text class="since" x=${box.width - 9} y="45">${age}</text>`}
+      <rect class="ring" x="-4" y="-4" width=${BOX_WIDTH + 8} height=${BOX_HEIGHT + 8} rx="13" />
+      <rect class="shape" width=${BOX_WIDTH} height=${BOX_HEIGHT} rx="9" />
+      <text class="name" x="10" y="21">${fit(box.name, BOX_WIDTH - 16)}</text>
+      ${box.state && html`<${Icon} name=${tone} x="9" y="28" /><text class="state" x="29" y="40">${capitalize(box.state)}</text>`}
+      <text class="since" x=${box.state ? 29 : 10} y=${box.state ? 57 : 40}>${age || box.note}</text>
     </g>
   </a>`;
 }
@@ -56,16 +54,18 @@ export function Diagram({ label, scene }) {
   return html`<div class="scroll canvas">
     <svg class="diagram" role="group" aria-label=${label} viewBox="0 0 ${width} ${height}"
       style=${{ minWidth: `${width * MIN_SCALE}px`, maxWidth: `${width * MAX_SCALE}px` }}>
-      <g>${partitions.map(({ id, x, y, width, height }) => html`<g key=${id} class="frame partition">
-        <rect x=${x} y=${y} width=${width} height=${height} rx="18" />
-        <${Icon} name="partition" x=${x + 12} y=${y + height - 26} />
-        <text x=${x + 34} y=${y + height - 14}>${width > 260 ? 'Partition: cut off from the cloud' : 'Partition'}</text>
-      </g>`)}</g>
       <g>${groups.map(({ id, x, y, width, height }) =>
         html`<rect key=${id} class="group" x=${x} y=${y} width=${width} height=${height} rx="13" />`)}</g>
+      <g>${partitions.map(({ id, x, y, width, height }) =>
+        html`<rect key=${id} class="frame partition" x=${x} y=${y} width=${width} height=${height} rx="19" />`)}</g>
       <g>${lines.map((line) => html`<${Line} key="${line.a}|${line.b}" line=${line} />`)}</g>
       <g>${groups.map(({ id, name, x, y, width }) =>
-        html`<text key=${id} class="group-name" x=${x + 15} y=${y + 22}>${fit(name, width - 24)}</text>`)}</g>
+        html`<text key=${id} class="group-name" x=${x + 13} y=${y + 20}>${fit(name, width - 24)}</text>`)}</g>
+      <g>${partitions.map(({ id, x, y, width }) => html`<g key=${id} class="label partition" transform="translate(${x + width / 2} ${y})">
+        <title>These nodes are cut off from the cloud, but had working tunnels to each other</title>
+        <rect x="-47" y="-11" width="94" height="22" rx="11" /><${Icon} name="partition" x="-38" y="-8" />
+        <text x="-17" y="4.5">Partition</text>
+      </g>`)}</g>
       <g>${boxes.map((box) => html`<${Box} key=${box.id} box=${box} />`)}</g>
     </svg>
   </div>`;

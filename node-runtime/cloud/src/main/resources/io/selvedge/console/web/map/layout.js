@@ -7,34 +7,36 @@
  * the middle, and lines within a row are arcs on its outer side.
  */
 
-export const BOX_HEIGHT = 58;
-const BOX_GAP = 14;
+export const BOX_HEIGHT = 68;
+export const BOX_WIDTH = 118;
+const BOX_GAP = 12;
 const GROUP_GAP = 36;
-const GROUP_PADDING = 14;
-const GROUP_HEADER = 34;
+const GROUP_PADDING = 12;
+const GROUP_HEADER = 30;
 const GROUP_HEIGHT = GROUP_HEADER + BOX_HEIGHT + GROUP_PADDING;
-const ROW_GAP = 130;
-const MARGIN = 28;
+const FRAME_PADDING = 9;
+const ROW_GAP = 112;
+const MARGIN = 22;
 
 const collator = new Intl.Collator('en', { numeric: true });
 /** Orders objects by name, with `edge2` before `edge10`. */
 export const byName = (first, second) => collator.compare(first.name, second.name);
 
-const arcDepth = (distance) => Math.min(130, 26 + distance * 0.15);
+const arcDepth = (distance) => 28 + 120 * (1 - Math.exp(-distance / 640));
 
 /**
  * @typedef {{id: string, name: string, group: string, upper: boolean}} Box
  * @typedef {{a: string, b: string}} Line a connection between the boxes with these ids
  */
 
-function layOutRow(boxes, boxWidth) {
+function layOutRow(boxes) {
   const members = Map.groupBy(boxes.toSorted(byName), (box) => box.group);
-  const groups = [...members].map(([name, list]) => ({ name, last: Boolean(list[0].remote), boxes: list }));
+  const groups = [...members].map(([name, list]) => ({ name, last: Boolean(list[0].remote) || name === '(no site)', boxes: list }));
   groups.sort((first, second) => first.last - second.last || byName(first, second));
   let width = -GROUP_GAP;
   for (const group of groups) {
     group.x = width + GROUP_GAP;
-    group.width = group.boxes.length * (boxWidth + BOX_GAP) - BOX_GAP + 2 * GROUP_PADDING;
+    group.width = group.boxes.length * (BOX_WIDTH + BOX_GAP) - BOX_GAP + 2 * GROUP_PADDING;
     width = group.x + group.width;
   }
   return { groups, width: Math.max(0, width) };
@@ -42,17 +44,16 @@ function layOutRow(boxes, boxWidth) {
 
 /** Returns the size of the diagram, its groups and boxes with coordinates, and its lines with curves. */
 export function layOut(boxes, lines) {
-  const boxWidth = boxes.filter((box) => !box.upper).length > 5 ? 104 : 132;
-  const rows = [true, false].map((upper) => layOutRow(boxes.filter((box) => box.upper === upper), boxWidth));
+  const rows = [true, false].map((upper) => layOutRow(boxes.filter((box) => box.upper === upper)));
   const width = Math.max(...rows.map((row) => row.width)) + 2 * MARGIN;
   const top = MARGIN + (boxes.filter((box) => box.upper).length > 1 ? arcDepth(rows[0].width) - GROUP_HEADER : 0);
   const rowTops = [top, top + GROUP_HEIGHT + ROW_GAP];
   const groups = rows.flatMap((row, index) => row.groups.map((group) => (
     { ...group, id: `${index} ${group.name}`, x: group.x + (width - row.width) / 2, y: rowTops[index], height: GROUP_HEIGHT })));
   const placed = groups.flatMap((group) => group.boxes.map((box, index) => (
-    { ...box, x: group.x + GROUP_PADDING + index * (boxWidth + BOX_GAP), y: group.y + GROUP_HEADER, width: boxWidth })));
-  const height = rowTops[1] + GROUP_HEIGHT + arcDepth(rows[1].width - boxWidth) + MARGIN;
-  return { width, height, groups, boxes: placed, lines: routeLines(placed, lines), partitions: partitionsOf(placed, height) };
+    { ...box, x: group.x + GROUP_PADDING + index * (BOX_WIDTH + BOX_GAP), y: group.y + GROUP_HEADER, width: BOX_WIDTH })));
+  const height = rowTops[1] + GROUP_HEIGHT + arcDepth(Math.max(0, rows[1].width - BOX_WIDTH)) + 6;
+  return { width, height, groups, boxes: placed, lines: routeLines(placed, lines), partitions: partitionsOf(placed) };
 }
 
 function routeLines(boxes, lines) {
@@ -85,15 +86,15 @@ function routeLines(boxes, lines) {
 }
 
 /** Returns a frame around each run of adjacent boxes that are in the same partition. */
-function partitionsOf(boxes, height) {
+function partitionsOf(boxes) {
   const frames = [];
   boxes.forEach((box, index) => {
     if (box.partition == null || box.upper) return;
-    const margin = (other) => (other?.group === box.group ? BOX_GAP / 2 : GROUP_PADDING + 10);
+    const margin = (other) => (other?.group === box.group ? BOX_GAP / 2 : GROUP_PADDING + FRAME_PADDING);
     const previous = boxes[index - 1];
     if (previous?.partition !== box.partition || previous.upper) {
-      const y = box.y - GROUP_HEADER - 10;
-      frames.push({ id: box.id, partition: box.partition, x: box.x - margin(previous), y, height: height - y - 8 });
+      const y = box.y - GROUP_HEADER - FRAME_PADDING;
+      frames.push({ id: box.id, x: box.x - margin(previous), y, height: GROUP_HEIGHT + 2 * FRAME_PADDING });
     }
     frames.at(-1).width = box.x + box.width + margin(boxes[index + 1]) - frames.at(-1).x;
   });

@@ -7,7 +7,7 @@ import { NODE_STATES, TUNNEL_STATES, plural, worstOf } from '../parts/status.js'
 /** The most boxes in one row of a diagram. */
 const MAX_ROW = 10;
 /** The most peers that are drawn around a selection. */
-const MAX_PEERS = 7;
+const MAX_PEERS = 6;
 
 const isCloud = (node) => !node.roles.includes('edge');
 const severity = (state) => TUNNEL_STATES.indexOf(state);
@@ -48,7 +48,8 @@ export function fabricScene({ map, clusters, servedBy }, { node, site }, matches
     const href = linkWith({ view: 'table' });
     const local = boxes.some((box) => box.id === cluster.connector) ? cluster.connector : connector;
     boxes.push({ id, name, state, since, href, group: 'Other clusters', upper: true, remote: true, note: 'cluster' });
-    lines.push({ a: local, b: id, state: { down: 'lost', unused: 'pending' }[state] ?? state, title: `${name}: ${state}`, href });
+    const path = { down: 'lost', unused: 'pending' }[state] ?? state;
+    lines.push({ a: local, b: id, state: path, title: `${name}: ${state}`, href, dimmed: focus && !focus.has(local) });
   }
   return { boxes, lines };
 }
@@ -60,7 +61,9 @@ export function nodeScene({ sites }, { node, tunnels }) {
     const [name, group] = tunnel.a === node.name ? [tunnel.b, tunnel.bSite] : [tunnel.a, tunnel.aSite];
     return { id: name, name, group, upper: cloudSites.has(group), note: 'Peer', href: linkWith({ node: name, site: group }) };
   });
-  return { boxes: [nodeBox(node, node.name), ...limitRows(peers)], lines: tunnels.map(tunnelLine) };
+  // A frame would suggest that the peers are outside the partition, which is not known here.
+  const own = { ...nodeBox(node, node.name), partition: null, ...(node.partition != null && { state: 'partitioned', since: node.since }) };
+  return { boxes: [own, ...limitRows(peers)], lines: tunnels.map(tunnelLine) };
 }
 
 /** Returns a site with its worst connections to other sites. Each line sums up the tunnels between two sites. */
@@ -68,7 +71,7 @@ export function siteScene({ sites, links }, site) {
   const byName = new Map(sites.map((each) => [each.name, each]));
   const box = (each) => ({
     id: each.name, name: each.name, group: each.region || (each.cloud ? 'Cloud' : 'Sites'), upper: each.cloud,
-    state: siteState(each), note: plural(each.nodeCount, 'node'), partition: each.partitioned ? each.name : null,
+    state: each.partitioned ? 'partitioned' : siteState(each), note: plural(each.nodeCount, 'node'),
     selected: each === site, href: linkWith({ site: each === site ? null : each.name, node: null, offset: null }),
   });
   const lines = links.filter(({ a, b }) => a === site.name || b === site.name).map(({ a, b, tunnels }) => ({

@@ -11,7 +11,7 @@ import { siteState } from './scenes.js';
 
 /** Above this number of sites, each site is a small square instead of a labeled tile. */
 const MAX_LABELED_SITES = 150;
-const MAX_SQUARES = 2000;
+const MAX_SQUARES = 1000;
 const SYMBOLS = { good: '', warning: '!', bad: '×', unknown: '?', relay: '∧', partition: '//', neutral: '–' };
 
 /** Shows links in a grid that has one tab stop. The arrow keys move within the grid. */
@@ -53,21 +53,27 @@ function siteSquare(site, attributes) {
     >${SYMBOLS[toneOf(state)]}</a>`;
 }
 
-/** Shows sites by region. The cloud sites come first. */
-export function SiteGrid({ sites }) {
+/** Shows sites by region, with the cloud sites first. With `affectedOnly`, healthy sites are hidden. */
+export function SiteGrid({ sites: all, affectedOnly }) {
+  const affected = all.filter((site) => headlineOf(site)[0] !== 'healthy');
+  const sites = affectedOnly ? affected : all;
   const labeled = sites.length <= MAX_LABELED_SITES;
   const offset = labeled ? 0 : offsetOf('siteOffset');
   const regions = [...Map.groupBy(sites.slice(offset, offset + MAX_SQUARES), (site) => (site.cloud ? null : site.region ?? ''))]
     .map(([name, members]) => ({ cloud: name === null, name: name ?? 'Cloud', members: members.sort(byName) }))
     .sort((first, second) => second.cloud - first.cloud || byName(first, second));
-  return html`${regions.map(({ cloud, name, members }) => html`<section class="region" key="${cloud} ${name}">
+  const filter = (show, label) => html`<a href=${linkWith({ show, siteOffset: null })}
+    aria-current=${affectedOnly === Boolean(show) ? 'true' : undefined}>${label}</a>`;
+  return html`<div class="region filter">
+      <div class="segments">${filter(null, 'All sites')}${filter('affected', `Affected (${formatCount(affected.length)})`)}</div>
+      ${!labeled && html`<span class="muted">× down or lost, ! degraded, ? unresponsive, ∧ relayed, // partitioned, empty if healthy</span>`}
+    </div>
+    ${regions.map(({ cloud, name, members }) => html`<section class="region" key="${cloud} ${name}">
       <h3>${name || 'Edge sites'} <span class="muted">${plural(members.length, 'site')}</span></h3>
       <${Grid} label=${name || 'Edge sites'} items=${members} kind=${labeled || cloud ? 'tiles' : 'squares'}
         tile=${labeled || cloud ? siteTile : siteSquare} />
     </section>`)}
-    ${!labeled && html`<p class="region muted">
-      Each square is a site: × down or lost, ! degraded, ? unresponsive, ∧ relayed, // partitioned, empty if healthy.
-    </p><${Pager} total=${sites.length} size=${MAX_SQUARES} param="siteOffset" />`}`;
+    ${!labeled && html`<${Pager} total=${sites.length} size=${MAX_SQUARES} param="siteOffset" />`}`;
 }
 
 export function NodeGrid({ nodes, selected }) {

@@ -51,10 +51,12 @@ export function Loaded({ request, waiting = 'Loading…', children }) {
     ${data && html`<div class="stack" aria-busy=${loading}>${children(data)}</div>`}`;
 }
 
-/** Shows a message, with the parts between backticks as code. */
+/** Splits a message into text at the even indexes, and quoted commands at the odd indexes. */
+const splitCommands = (text) => String(text ?? '').split(/['`]((?:selvedge|kubectl|helm|systemctl|journalctl) [^'`]+)['`]/);
+
+/** Shows a message, with the commands that it quotes as code. */
 export function Prose({ text }) {
-  // A message may start with a name, which must remain as it is.
-  return String(text ?? '').split('`').map((part, index) => (index % 2 ? html`<code>${part}</code>` : part));
+  return splitCommands(text).map((part, index) => (index % 2 ? html`<code>${part}</code>` : part));
 }
 
 /** Shows a command with a button that copies it. */
@@ -81,7 +83,7 @@ export function Command({ text }) {
 
 /** Shows a fix, and the commands that it mentions. */
 export function Remedy({ text, command }) {
-  const mentioned = String(text ?? '').split('`').filter((part, index) => index % 2 && part.includes(' '));
+  const mentioned = splitCommands(text).filter((_, index) => index % 2);
   const commands = [...new Set([...mentioned, command].filter(Boolean))];
   if (!text && !command) return null;
   return html`<div class="remedy">

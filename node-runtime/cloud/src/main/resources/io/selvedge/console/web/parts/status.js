@@ -10,7 +10,7 @@ const ICONS = {
   good: `${CIRCLE}M5.3 8.2l1.9 1.9l3.5-3.9`,
   warning: 'M8 2L14.5 13.5H1.5ZM8 6.5v3M8 11.5v.01',
   bad: 'M5.4 1.75h5.2l3.65 3.65v5.2l-3.65 3.65H5.4L1.75 10.6V5.4ZM5.8 5.8l4.4 4.4M10.2 5.8l-4.4 4.4',
-  unknown: `${CIRCLE}M6.2 6.4a1.85 1.85 0 1 1 2.7 1.6q-.9.400-.9 1.1M8 11.3v.01`,
+  unknown: `${CIRCLE}M6.2 6.4a1.85 1.85 0 1 1 2.7 1.6q-.9.4-.9 1.1M8 11.3v.01`,
   neutral: `${CIRCLE}M5.5 8h5`,
   relay: 'M2 12L8 4l6 8M10.5 11.7L14 12l.6-3.4',
   partition: 'M1.5 8H5M11 8h3.5M7.5 3.5l-1.5 9M10 3.5l-1.5 9',
@@ -43,7 +43,7 @@ export const toneOf = (state) => TONES.get(state) ?? 'neutral';
 /** Returns the first of the states that has a positive count. */
 export const worstOf = (counts, states) => states.find((state) => counts[state] > 0);
 
-export const formatCount = (count) => count.toLocaleString('en');
+export const formatCount = new Intl.NumberFormat('en').format;
 export const plural = (count, noun) => `${formatCount(count)} ${noun}${count === 1 ? '' : 's'}`;
 export const capitalize = (text) => text.charAt(0).toUpperCase() + text.slice(1);
 

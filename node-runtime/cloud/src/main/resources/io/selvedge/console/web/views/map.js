@@ -33,11 +33,11 @@ function LargeMap({ overview, params, site, selected, nodes }) {
   const scene = selected ? nodeScene(overview, selected) : site && siteScene(overview, site);
   const omitted = scene ? scene.lines.length - scene.boxes.length + 1 : 0;
   return html`
-    ${scene && html`<${Diagram} label="Paths of the selection" scene=${scene} /><${Legend} />`}
+    ${scene && html`<div class="selection"><${Diagram} label="Paths of the selection" scene=${scene} /></div><${Legend} />`}
     ${omitted > 0 && html`<p class="region muted">
       The worst paths are drawn. <a href=${linkWith({ view: 'table', offset: null })}>The table lists all tunnels.</a>
     </p>`}
-    ${!scene && sites.length > 0 && html`<${SiteGrid} sites=${sites} />`}
+    ${!scene && sites.length > 0 && html`<${SiteGrid} sites=${sites} affectedOnly=${params.show === 'affected'} />`}
     ${(params.site || params.q) && html`<${Loaded} request=${nodes}>${(data) => html`<section class="region">
       <h3>${params.q ? 'Matching nodes' : 'Nodes'} <span class="muted">${plural(data.total, 'node')}</span></h3>
       <${NodeGrid} nodes=${data.nodes} selected=${params.node} />

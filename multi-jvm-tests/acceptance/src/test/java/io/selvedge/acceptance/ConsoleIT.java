@@ -1,0 +1,391 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.acceptance;
+
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.jr.ob.JSON;
+import io.selvedge.lab.Await;
+import io.selvedge.lab.NetworkPartition;
+import io.selvedge.lab.ServiceManifest;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.io.TempDir;
+import org.openqa.selenium.Keys;
+
+/**
+ * Tests the web console in Chromium against the demo lab. The site {@code plant-a} is cut off, and
+ * the traffic between edge3 and edge4 is relayed. The tests write screenshots to {@code
+ * target/console}. Requires root.
+ */
+@Tag("lab")
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+class ConsoleIT {
+    private static final String LAB = "console";
+    private static final Path SCREENSHOTS = Path.of("target/console");
+    private static final NetworkPartition SITE_CUT = NetworkPartition.of("plant-a", null);
+    private static final String PARTITION = ".diagram .frame.partition";
+
+    @SuppressWarnings("NullAway.Init") // initialized by up() before any test runs
+    private static LabUnderTest fabric;
+
+    @SuppressWarnings("NullAway.Init") // initialized by up() before any test runs
+    private static Browser browser;
+
+    @TempDir private static Path directory = Path.of("");
+
+    private static String origin = "";
+    private static String usedLink = "";
+    private static String serviceAddress = "";
+    private static Instant beforePartition = Instant.EPOCH;
+
+    @BeforeAll
+    static void up() throws IOException, InterruptedException {
+        fabric = LabUnderTest.up(LAB);
+        serviceAddress = requireNonNull(fabric.lab().serviceAddress(77));
+        new ServiceManifest("till", serviceAddress, "", "", List.of("edge1-a", "edge4-a"))
+                .apply(fabric.lab());
+        fabric.awaitStable();
+        fabric.awaitAkkaCluster();
+        usedLink = newLink();
+        origin = "http://" + URI.create(usedLink).getAuthority();
+        browser = new Browser(SCREENSHOTS);
+        browser.driver().get(usedLink);
+        browser.awaitText("main", "No known problems");
+        browser.screenshot("no-problems");
+        open("map");
+        browser.awaitCount(".box.good", 5);
+        browser.awaitCount(".diagram .line:not(.direct)", 0);
+        browser.screenshot("map-healthy");
+        beforePartition = Instant.now().truncatedTo(ChronoUnit.MILLIS);
+        // The slider needs a few steps between the healthy fabric and the faults.
+        Await.sleep(Duration.ofSeconds(5));
+
+        fabric.lab().cut(NetworkPartition.of("edge3", "edge4"));
+        fabric.lab().cut(SITE_CUT);
+        // The open page must follow without being reloaded.
+        browser.awaitCount(PARTITION, 1);
+        browser.awaitText(".line.relayed", "edge3 – edge4");
+        browser.awaitText(".line.lost", "edge1 – edge4");
+    }
+
+    @AfterEach
+    void checkLogsOfBrowser() {
+        assertThat(browser.takeErrors()).isEmpty();
+        assertThat(browser.takeRequestedUrls())
+                .isNotEmpty()
+                .allMatch(url -> url.startsWith(origin + "/") || url.startsWith("data:"));
+    }
+
+    @AfterAll
+    static void down() {
+        try (var _ = fabric;
+                var _ = browser) {
+            System.out.println("the screenshots are in " + SCREENSHOTS.toAbsolutePath());
+        }
+    }
+
+    @Test
+    @Order(1)
+    void listsPartitionFirstWithRemedy() throws IOException {
+        open("problems");
+        browser.awaitText(".problems li:first-child h3", "plant-a are cut off from the cloud");
+        assertThat(browser.texts(".problems li:first-child").getFirst())
+                .contains("Critical", "Fix", "selvedge history edge1")
+                .containsPattern("for \\d+[sm]");
+        browser.screenshot("problems");
+
+        browser.click(".problems li:first-child .command button");
+        browser.awaitText(".command button", "Copied");
+        open("nodes");
+        browser.click("input[type=search]");
+        browser.driver().switchTo().activeElement().sendKeys(Keys.CONTROL, "v");
+        browser.await("the pasted command", () -> browser.url().endsWith("selvedge+history+edge1"));
+    }
+
+    @Test
+    @Order(2)
+    void showsPartitionOnMapAndInTable() throws IOException {
+        open("map");
+        browser.awaitCount(PARTITION, 1);
+        assertThat(browser.texts(".box.unknown .name")).containsExactly("edge1", "edge2");
+        browser.awaitText(".line.lost", "cloud1 – edge1");
+        browser.awaitText(".line.direct", "cloud1 – edge3");
+        browser.screenshot("map");
+        int paths = browser.texts(".diagram .line").size();
+
+        browser.click(".top button");
+        browser.screenshot("map-dark");
+        browser.click(".top button");
+
+        browser.click("input[type=search]");
+        browser.press("plant-b");
+        browser.awaitCount(".box.dimmed", 4);
+        assertThat(browser.texts(".box:not(.dimmed) .name")).containsExactly("edge3");
+
+        open("map?view=table");
+        browser.awaitCount("[aria-label=Tunnels] tbody tr", paths);
+        browser.awaitText(row("Partitions"), "edge1, edge2");
+        browser.awaitText(row("Tunnels"), "Relayed");
+        browser.screenshot("map-table");
+    }
+
+    @Test
+    @Order(3)
+    void showsHistoryOfNodeAndTunnel() throws IOException {
+        open("nodes");
+        browser.awaitCount(row("Nodes"), 5);
+        browser.screenshot("nodes");
+        browser.click("a[href='#/nodes/edge1']");
+        browser.awaitText(".facts", "Unresponsive");
+        browser.awaitText(".facts", "last seen");
+        browser.awaitText(row("History"), "Granted");
+        browser.screenshot("node");
+
+        open("tunnels/edge3/edge4");
+        browser.awaitText(".facts", "Relayed");
+        browser.awaitText(row("History"), "Established");
+        browser.awaitText(row("History"), "Relayed");
+        browser.screenshot("tunnel");
+    }
+
+    @Test
+    @Order(4)
+    void explainsReachability() throws IOException {
+        open("why-not");
+        browser.click("input[name=from]");
+        browser.press("edge3", Keys.TAB, "edge1", Keys.ENTER);
+        browser.awaitText(".verdict", "edge3 cannot reach edge1");
+        assertThat(browser.url()).endsWith("#/why-not?from=edge3&to=edge1");
+        assertThat(browser.texts(".verdict").getFirst()).contains("Community", "Answered");
+
+        open("why-not?from=edge4&to=edge1");
+        browser.awaitText(".verdict", "edge4 cannot reach edge1");
+        browser.screenshot("why-not");
+
+        open("why-not?from=edge3&to=edge4");
+        browser.awaitText(".verdict", "edge3 can reach edge4");
+
+        open("why-not?from=edge4&to=edge1&at=" + beforePartition);
+        browser.awaitText(".verdict", "edge4 could reach edge1");
+    }
+
+    @Test
+    @Order(5)
+    void showsServicesAndDnsAsOneNodeSeesThem() throws IOException {
+        open("services?from=edge4");
+        browser.click(row("Services") + " td:first-child a");
+        browser.awaitText("h2", "default/till as edge4 sees it");
+        assertThat(browser.texts(row("Endpoints")))
+                .filteredOn(endpoint -> endpoint.contains("Chosen"))
+                .singleElement()
+                .asString()
+                .contains("edge4-a");
+        browser.awaitText(row("Endpoints"), "edge1-a");
+        browser.screenshot("services");
+
+        browser.click(row("Services") + " td:last-child a");
+        browser.awaitText(row("Records"), serviceAddress);
+        browser.screenshot("dns");
+    }
+
+    @Test
+    @Order(6)
+    void restoresSelectionAndTimeFromUrl() {
+        open("map?at=" + beforePartition);
+        browser.click(box("edge3"));
+        browser.awaitText("aside h2", "edge3");
+        browser.click("aside a.button");
+        browser.awaitText("h1", "edge3");
+        assertThat(browser.url()).contains("#/nodes/edge3?at=");
+
+        browser.driver().navigate().back();
+        browser.awaitText("aside h2", "edge3");
+        browser.driver().navigate().refresh();
+        browser.awaitText(".box.selected", "edge3");
+        browser.awaitText(".freshness", "Replay of");
+        browser.awaitCount(".box.good", 5);
+        browser.driver().navigate().back();
+        browser.awaitCount(".box.selected", 0);
+        browser.driver().navigate().forward();
+        browser.awaitText(".box.selected", "edge3");
+    }
+
+    @Test
+    @Order(7)
+    void replaysPartitionWithoutMovingNodes() throws IOException {
+        open("map");
+        browser.awaitCount(PARTITION, 1);
+        var positions = positionsOfNodes();
+
+        browser.tabTo("input[type=range]");
+        browser.press(Keys.HOME);
+        browser.awaitText(".freshness", "Replay of");
+        browser.awaitCount(PARTITION, 0);
+
+        open("map?at=" + beforePartition);
+        browser.awaitCount(".box.good", 5);
+        assertThat(positionsOfNodes()).isEqualTo(positions);
+        browser.screenshot("replay");
+        browser.click("[aria-label='Next change']");
+        assertThat(replayedTime()).isAfter(beforePartition);
+        browser.click("[aria-label='Previous change']");
+        assertThat(replayedTime()).isBefore(beforePartition.plusSeconds(5));
+
+        browser.click("[aria-label=Play]");
+        browser.awaitText(".freshness", "Live");
+        browser.awaitCount(PARTITION, 1);
+
+        browser.click("[aria-label='Previous change']");
+        browser.awaitText(".freshness", "Replay of");
+        browser.click(".timeline > button");
+        browser.awaitText(".freshness", "Live");
+        assertThat(browser.url()).endsWith("#/map");
+    }
+
+    @Test
+    @Order(8)
+    void fitsNarrowWindow() throws IOException {
+        browser.resize(500);
+        try {
+            for (var view : List.of("problems", "map", "nodes/edge4", "services")) {
+                open(view);
+                browser.awaitText("main .card h2", "");
+                browser.screenshot("narrow-" + view.replace('/', '-'));
+                assertThat(
+                                browser.script(
+                                        "return [...document.querySelectorAll('html, main')]"
+                                                + ".some(e => e.scrollWidth > e.clientWidth)"))
+                        .as("%s scrolls sideways", view)
+                        .isEqualTo(false);
+            }
+        } finally {
+            browser.resize(1280);
+        }
+    }
+
+    @Test
+    @Order(9)
+    void rendersNoMessageAsHtml() {
+        open("nodes/%3Cmark%3Enode");
+        browser.awaitText("main [role=alert]", "<mark>node");
+        assertThat(browser.texts("mark")).isEmpty();
+        open("problems");
+        assertThat(browser.takeErrors()).allMatch(error -> error.contains("status of 40"));
+    }
+
+    @Test
+    @Order(10)
+    void rejectsBrowserWithoutSession() throws IOException {
+        open("problems");
+        var key = browser.script("return localStorage.getItem('selvedge-session')");
+        assertThat(key).isNotNull();
+        try (var other = new Browser(SCREENSHOTS)) {
+            other.driver().get(origin + "/#/map");
+            other.awaitText("h1", "Sign in to the console");
+            other.screenshot("sign-in");
+            other.driver().get(usedLink);
+            other.awaitText("h1", "This link is no longer valid");
+            // The key of a session is useless without its cookie.
+            other.driver().get(origin + "/?session=" + key);
+            other.awaitText("h1", "Your session has ended");
+            assertThat(other.texts("body").getFirst()).doesNotContain("edge1");
+        }
+    }
+
+    @Test
+    @Order(11)
+    void worksByKeyboardAndRetainsFocusWhilePartitionHeals() throws IOException {
+        open("problems");
+        browser.tabTo("nav a[href='#/map']");
+        browser.press(Keys.ENTER);
+        browser.awaitCount(PARTITION, 1);
+        browser.tabTo(box("edge4"));
+        browser.press(Keys.ENTER);
+        browser.awaitText("aside h2", "edge4");
+        assertThat(browser.hasFocus(box("edge4") + ":focus-visible")).isTrue();
+        browser.awaitText("aside li:first-child", "Lost");
+        browser.screenshot("keyboard");
+
+        // The list is sorted worst first, so this link moves when its tunnel recovers.
+        var link = "aside a[href='#/tunnels/edge1/edge4']";
+        browser.tabTo(link);
+        fabric.lab().heal(SITE_CUT);
+        browser.awaitCount(PARTITION, 0);
+        browser.awaitText(".line.direct", "edge1 – edge4");
+        browser.awaitText("aside li:first-child", "edge3");
+        assertThat(browser.hasFocus(link + ":focus-visible")).isTrue();
+        browser.press(Keys.ENTER);
+        browser.awaitText("h1", "edge1 – edge4");
+    }
+
+    @Test
+    @Order(12)
+    void reportsLostConnectionAndThenEndedSession() throws IOException, InterruptedException {
+        open("map");
+        browser.awaitCount(".box", 5);
+        fabric.lab().process("cloud1").kill();
+        browser.awaitText(".freshness", "Disconnected");
+        assertThat(browser.texts(".box")).hasSize(5);
+        browser.screenshot("disconnected");
+
+        fabric.lab().process("cloud1").start();
+        fabric.lab().healAll();
+        fabric.awaitStable();
+        var link = newLink();
+        browser.awaitText("h1", "Your session has ended");
+        browser.driver().get(link);
+        browser.awaitText(".freshness", "Live");
+        assertThat(browser.takeErrors()).allMatch(error -> error.contains(origin + "/api/"));
+    }
+
+    /** Loads a view as a bookmark would, so that nothing remains of the previous view. */
+    private static void open(String view) {
+        browser.driver().get(origin + "/#/" + view);
+        browser.driver().navigate().refresh();
+        browser.awaitCount("h1", 1);
+    }
+
+    private static String newLink() throws IOException, InterruptedException {
+        var command =
+                ForkedSelvedge.start(
+                        directory.resolve("link.json"), "console", "--lab", LAB, "-o", "json");
+        assertThat(command.process().waitFor(2, TimeUnit.MINUTES)).isTrue();
+        assertThat(command.process().exitValue()).as(command.readOutput()).isZero();
+        return String.valueOf(JSON.std.mapFrom(command.readOutput()).get("url"));
+    }
+
+    private static Instant replayedTime() {
+        return Instant.parse(browser.url().replaceFirst(".*[?&]at=([^&]*).*", "$1"));
+    }
+
+    private static String positionsOfNodes() {
+        return String.valueOf(
+                browser.script(
+                        "return [...document.querySelectorAll('.box > g')]"
+                                + ".map(box => box.getAttribute('transform'))"));
+    }
+
+    private static String box(String node) {
+        return ".box[aria-label^='%s,']".formatted(node);
+    }
+
+    private static String row(String table) {
+        return "table[aria-label=%s] tbody tr".formatted(table);
+    }
+}
