@@ -3,6 +3,7 @@
 package io.selvedge.acceptance;
 
 import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.lab.Await;
 import java.io.File;
@@ -143,8 +144,11 @@ final class Browser implements AutoCloseable {
         }
     }
 
+    /** Saves a screenshot, and fails if the page shows a missing value. */
     void screenshot(String name) throws IOException {
         Files.write(screenshots.resolve(name + ".png"), driver.getScreenshotAs(OutputType.BYTES));
+        assertThat(texts("body").getFirst())
+                .doesNotContainPattern("\\b(undefined|null|NaN)\\b|\\[object ");
     }
 
     /** Returns the warnings and errors that pages have logged since the last call. */

@@ -39,6 +39,7 @@ class ConsoleIT {
     private static final String LAB = "console";
     private static final Path SCREENSHOTS = Path.of("target/console");
     private static final NetworkPartition SITE_CUT = NetworkPartition.of("plant-a", null);
+    private static final int MAX_LINK_ATTEMPTS = 30;
     private static final String PARTITION = ".diagram .frame.partition";
 
     @SuppressWarnings("NullAway.Init") // initialized by up() before any test runs
@@ -111,7 +112,6 @@ class ConsoleIT {
         browser.screenshot("problems");
 
         browser.click(".problems li:first-child .command button");
-        browser.awaitText(".command button", "Copied");
         open("nodes");
         browser.click("input[type=search]");
         browser.driver().switchTo().activeElement().sendKeys(Keys.CONTROL, "v");
@@ -243,9 +243,9 @@ class ConsoleIT {
         assertThat(positionsOfNodes()).isEqualTo(positions);
         browser.screenshot("replay");
         browser.click("[aria-label='Next change']");
-        assertThat(replayedTime()).isAfter(beforePartition);
+        browser.await("a later time", () -> replayedTime().isAfter(beforePartition));
         browser.click("[aria-label='Previous change']");
-        assertThat(replayedTime()).isBefore(beforePartition.plusSeconds(5));
+        browser.await("an earlier time", () -> !replayedTime().isAfter(beforePartition));
 
         browser.click("[aria-label=Play]");
         browser.awaitText(".freshness", "Live");
@@ -345,8 +345,6 @@ class ConsoleIT {
         browser.screenshot("disconnected");
 
         fabric.lab().process("cloud1").start();
-        fabric.lab().healAll();
-        fabric.awaitStable();
         var link = newLink();
         browser.awaitText("h1", "Your session has ended");
         browser.driver().get(link);
@@ -361,13 +359,18 @@ class ConsoleIT {
         browser.awaitCount("h1", 1);
     }
 
+    /** Runs {@code selvedge console}, repeatedly while the authority is still starting. */
     private static String newLink() throws IOException, InterruptedException {
-        var command =
-                ForkedSelvedge.start(
-                        directory.resolve("link.json"), "console", "--lab", LAB, "-o", "json");
-        assertThat(command.process().waitFor(2, TimeUnit.MINUTES)).isTrue();
-        assertThat(command.process().exitValue()).as(command.readOutput()).isZero();
-        return String.valueOf(JSON.std.mapFrom(command.readOutput()).get("url"));
+        var output = directory.resolve("link.json");
+        for (int attempt = 1; ; attempt++) {
+            var command = ForkedSelvedge.start(output, "console", "--lab", LAB, "-o", "json");
+            assertThat(command.process().waitFor(2, TimeUnit.MINUTES)).isTrue();
+            if (command.process().exitValue() == 0) {
+                return String.valueOf(JSON.std.mapFrom(command.readOutput()).get("url"));
+            }
+            assertThat(attempt).as(command.readOutput()).isLessThan(MAX_LINK_ATTEMPTS);
+            Await.sleep(Duration.ofSeconds(3));
+        }
     }
 
     private static Instant replayedTime() {

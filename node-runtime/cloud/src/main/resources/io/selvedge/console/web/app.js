@@ -45,11 +45,11 @@ function Freshness({ at }) {
 /** Warns that the page no longer shows the current state. */
 function Warning({ at }) {
   const state = connection.use();
-  const stale = useElapsed(liveAsOf.use()) > STALE_MILLIS && !at;
+  const stale = useElapsed(liveAsOf.use()) > STALE_MILLIS && !at && state !== 'connecting';
   return html`<div class="warnings" role="alert">
     ${state === 'disconnected' ? html`<${Notice} tone="bad">
-        <b>The connection to the cloud node is lost.</b> This page shows the last data that it received, and
-        ${' '}reconnects automatically. Check that <code>selvedge console</code> or your SSH tunnel is still running.
+        <b>The connection is lost, so this data is not current.</b> Reconnecting… If the problem persists, check your SSH
+        ${' '}tunnel or run <code>selvedge console</code> again.
       <//>`
       : stale && html`<${Notice}>
         <b>This data is out of date.</b> The cloud node has not read the audit recently. Run <code>selvedge doctor</code> to find the cause.
@@ -87,6 +87,7 @@ function Console() {
     main.current.scrollTo(0, 0);
     if (!document.activeElement.closest('footer, main')) main.current.focus();
   }, [page]);
+  useEffect(() => void main.current.scrollTo(0, 0), [params.site]);
   const problems = overview.data?.problemCount;
   const tab = path[0] === 'tunnels' ? 'map' : path[0];
   return html`

@@ -35,7 +35,7 @@ const increment = (store) => store.set(store.get() + 1);
 const hasSession = () => !['expired', 'anonymous'].includes(connection.get());
 
 /** Returns the JSON of a response. Throws an error with a `status`, which is 0 without a response. */
-async function get(url) {
+export async function get(url) {
   let response, body;
   try {
     response = await fetch(`/api/${key}/${url}`, { signal: AbortSignal.timeout(REQUEST_TIMEOUT_MILLIS) });
@@ -57,7 +57,8 @@ async function get(url) {
  * not flicker; give the component a `key` if the previous data would mislead.
  *
  * @param {?string} path the endpoint, or null to read nothing
- * @returns {{data?: object, error?: Error, loading: boolean, reload: () => void}}
+ * @returns {{data?: object, error?: Error, loading: boolean, changed: boolean, reload: () => void}}
+ *     `changed` is true while the data belongs to previous parameters
  */
 export function useRequest(path, params, revision = 0) {
   const url = path && path + query(params);
@@ -70,8 +71,9 @@ export function useRequest(path, params, revision = 0) {
     return () => (queue.next = null);
   }, [url, revision, attempt]);
   const reload = () => setAttempt(attempt + 1);
-  if (!url) return { loading: false, reload };
-  return { data: state.data, error: state.error, loading: state.url !== url || state.attempt !== attempt, reload };
+  if (!url) return { loading: false, changed: false, reload };
+  const changed = state.url !== url;
+  return { data: state.data, error: state.error, loading: changed || state.attempt !== attempt, changed, reload };
 }
 
 async function drain(queue, setState) {
@@ -144,7 +146,10 @@ async function recover() {
 /** Starts to follow changes. A hidden tab closes its stream, because browsers allow few connections. */
 export function followChanges() {
   connect();
-  document.addEventListener('visibilitychange', connect);
+  document.addEventListener('visibilitychange', () => {
+    if (connection.get() === 'live') connection.set('connecting');
+    connect();
+  });
   setInterval(() => document.hidden || increment(slowRevision), REPLAY_REFRESH_MILLIS);
   // A login in another tab also renews this tab, which then continues with its own URL.
   addEventListener('storage', (event) => event.key === KEY_ITEM && location.reload());

@@ -49,7 +49,10 @@ export function FabricDetails({ overview: { nodes, tunnels, problems, problemCou
     note=${problemCount > 0 && html`<a href=${linkTo(['problems'])}>Show fixes</a>`}>
     <ul class="rows stacked">${problems.slice(0, MAX_PROBLEMS).map((problem) => html`<li key=${problem.id}>
       <a href=${linkOf(problem)}>${problem.title}</a>
-      <span><${Status} state=${problem.severity} /> <${Age} time=${problem.since} lasting /></span>
+      <p class="muted" title=${problem.detail}>${problem.detail}</p>
+      <span>
+        <${Status} state=${problem.severity} /> <${Age} time=${problem.since ?? problem.observed} lasting=${Boolean(problem.since)} />
+      </span>
     </li>`)}</ul>
     <${Facts} facts=${{
       Nodes: html`<${Counts} counts=${nodes} states=${NODE_STATES} />`,

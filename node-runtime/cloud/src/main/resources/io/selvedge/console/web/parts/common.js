@@ -8,6 +8,8 @@ import { Age } from '../lib/time.js';
 import { Icon, capitalize, formatCount } from './status.js';
 
 const TYPING_DELAY_MILLIS = 200;
+const COPIED_MILLIS = 3000;
+const CONTROL_CHARACTERS = /[\p{Cc}\p{Cf}]/gu;
 
 /** Shows the heading of a view, and sets the title of the browser tab. */
 export function Heading({ title, parent, children }) {
@@ -59,35 +61,42 @@ export function Prose({ text }) {
   return splitCommands(text).map((part, index) => (index % 2 ? html`<code>${part}</code>` : part));
 }
 
-/** Shows a command with a button that copies it. */
-export function Command({ text }) {
+/** Copies the text of the element `source`, or selects the text if the browser denies access to the clipboard. */
+function CopyButton({ source, title, kind }) {
   const [result, setResult] = useState(null);
-  const code = useRef();
-  // A line break would run the command as soon as it is pasted.
-  const line = text.replace(/[\p{Cc}\p{Cf}]/gu, ' ');
   async function copy() {
     try {
-      await navigator.clipboard.writeText(line);
+      // A line break would run a command as soon as it is pasted.
+      await navigator.clipboard.writeText(source.current.textContent.replace(CONTROL_CHARACTERS, ' '));
       setResult('Copied');
     } catch {
-      getSelection().selectAllChildren(code.current);
+      getSelection().selectAllChildren(source.current);
       setResult('Selected');
     }
-    setTimeout(() => setResult(null), 2000);
+    setTimeout(() => setResult(null), COPIED_MILLIS);
   }
+  return html`<button class=${kind} onClick=${copy} title=${title} aria-live="polite">${result ?? 'Copy'}</button>`;
+}
+
+/** Shows a command with a button that copies it. */
+export function Command({ text }) {
+  const code = useRef();
   return html`<div class="command">
-    <code ref=${code}>${line}</code>
-    <button onClick=${copy} title="Copy the command" aria-live="polite">${result ?? 'Copy'}</button>
+    <code ref=${code}>${text.replace(CONTROL_CHARACTERS, ' ')}</code><${CopyButton} source=${code} title="Copy the command" />
   </div>`;
 }
 
 /** Shows a fix, and the commands that it mentions. */
 export function Remedy({ text, command }) {
+  const sentence = useRef();
   const mentioned = splitCommands(text).filter((_, index) => index % 2);
   const commands = [...new Set([...mentioned, command].filter(Boolean))];
   if (!text && !command) return null;
   return html`<div class="remedy">
-    ${text && html`<p><b>Fix</b> <${Prose} text=${text} /></p>`}
+    ${text && html`<p>
+      <b>Fix:</b> <span ref=${sentence}><${Prose} text=${text} /></span>
+      ${!commands.length && html` <${CopyButton} source=${sentence} title="Copy the fix" kind="link" />`}
+    </p>`}
     ${commands.map((line) => html`<${Command} key=${line} text=${line} />`)}
   </div>`;
 }

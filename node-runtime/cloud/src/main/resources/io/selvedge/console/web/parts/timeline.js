@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 /** @file The time slider, which replays the audit. */
 import { html, useEffect, useRef, useState } from '../lib/preact.js';
-import { slowRevision, useRequest } from '../lib/api.js';
-import { route, update } from '../lib/router.js';
+import { get, slowRevision, useRequest } from '../lib/api.js';
+import { query, route, update } from '../lib/router.js';
 import { formatTime, serverTime } from '../lib/time.js';
 import { Icon } from './status.js';
 
@@ -49,8 +49,8 @@ export function Timeline({ busy }) {
   const from = Date.parse(data?.from);
   const timeOf = (position) => Math.min(from + position * data.bucketMillis, Date.parse(data.to));
   const changes = buckets.flatMap((bucket, index) => (bucket.events ? [timeOf(index + 1)] : []));
-  const earlier = at === null ? changes.at(-2) ?? changes.at(-1) : changes.findLast((time) => time < at);
-  const previous = earlier ?? (from > Date.parse(data?.first) ? from - 1 : null);
+  const hasPrevious = Date.parse(data?.first) < (at ?? Infinity);
+  // Playing advances by bars of the histogram, because a large fabric has too many single changes.
   const next = at === null ? null : changes.find((time) => time > at) ?? (period.to ? Date.parse(period.to) : null);
   const show = (time, replace = false) => update({ at: time === null ? null : iso(time) }, { replace });
 
@@ -61,9 +61,19 @@ export function Timeline({ busy }) {
     return () => clearTimeout(timer);
   }, [playing, busy, at, next]);
 
-  function step(time) {
+  function jump(time) {
     setPlaying(false);
     show(time);
+  }
+
+  /** Moves to the previous or next change in the audit. The live view follows the last change. */
+  async function step(direction) {
+    setPlaying(false);
+    const before = route.get();
+    const found = await get(`step${query({ at: params.at })}`).catch(() => null);
+    if (!found || route.get() !== before) return;
+    if (found[direction]) show(Date.parse(found[direction]));
+    else if (direction === 'next') show(null);
   }
 
   function togglePlay() {
@@ -93,9 +103,9 @@ export function Timeline({ busy }) {
     aria-disabled=${!enabled} onClick=${() => enabled && action()}><${Icon} name=${icon} /></button>`;
   return html`<footer class="timeline ${at === null ? '' : 'replaying'}" aria-label="Replay">
     <div class="transport">
-      ${button('Previous change', 'previous', previous !== null, () => step(previous))}
+      ${button('Previous change', 'previous', hasPrevious, () => step('previous'))}
       ${button(playing ? 'Pause' : 'Play', playing ? 'pause' : 'play', at !== null || changes.length > 0, togglePlay)}
-      ${button('Next change', 'next', at !== null, () => step(next))}
+      ${button('Next change', 'next', at !== null, () => step('next'))}
     </div>
     <div class="track">
       <${Histogram} buckets=${buckets} />
@@ -103,8 +113,8 @@ export function Timeline({ busy }) {
         value=${dragged ?? position} disabled=${!buckets.length} onInput=${slide} />
       <div class="scale">
         <span>${data?.from ? formatTime(from) : 'No history yet'}</span>
-        <span class="key">Changes above the line, failures below</span>
-        <output>${label}</output>
+        ${at === null ? html`<span class="key">Changes above the line, failures below</span>` : html`<b class="key">${label}</b>`}
+        <span>${period.to ? formatTime(period.to) : 'Now'}</span>
       </div>
     </div>
     <select aria-label="Period of the slider" value=${SPANS.has(params.span) ? params.span : ''}
@@ -112,6 +122,6 @@ export function Timeline({ busy }) {
       <option value="">All history</option>
       ${[...SPANS.keys()].map((span) => html`<option value=${span}>${span}</option>`)}
     </select>
-    <button class=${at === null ? '' : 'primary'} aria-disabled=${at === null} onClick=${() => step(null)}>Back to live</button>
+    <button class=${at === null ? '' : 'primary'} aria-disabled=${at === null} onClick=${() => jump(null)}>Back to live</button>
   </footer>`;
 }

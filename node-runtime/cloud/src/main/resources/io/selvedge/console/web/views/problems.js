@@ -15,7 +15,7 @@ export function ProblemList({ problems }) {
       <div class="severity"><${Status} state=${problem.severity} /><${Age} time=${problem.since} lasting /></div>
       <div class="body">
         <h3>${problem.title}</h3>
-        ${problem.detail && html`<p><${Prose} text=${problem.detail} /></p>`}
+        ${problem.detail && html`<p><${Prose} text=${problem.detail.replace(/(?<![.!?])$/, '.')} /></p>`}
         <${Remedy} text=${problem.remedy} command=${problem.command} />
         <div class="links">
           ${node && !peer && html`<a href=${linkTo(['nodes', node])}>Open the node</a>`}

@@ -40,7 +40,7 @@ function Answer({ request, at, from, complete, children }) {
       The audit does not record the answers of a node. <a href=${linkWith({ at: null })}>Ask ${from} now</a>
     <//>`;
   }
-  return html`<${Loaded} request=${request.loading ? { loading: true } : request} waiting="Asking ${from}…">${children}<//>`;
+  return html`<${Loaded} request=${request.changed ? { loading: true } : request} waiting="Asking ${from}…">${children}<//>`;
 }
 
 export function ServicesView({ params: { at, from, name, q }, overview }) {

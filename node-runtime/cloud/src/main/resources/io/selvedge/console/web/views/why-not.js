@@ -12,6 +12,8 @@ const STEP_NAMES = new Map(Object.entries({
   grant: 'Node admission', admission: 'Cluster admission', profile: 'Cluster profile', ike: 'IPsec session', filter: 'Firewall',
 }));
 
+const stepName = ({ link }) => STEP_NAMES.get(link) ?? capitalize(link);
+
 /** Returns the overall result. The destination is reported as reachable only if every step was checked. */
 function verdictOf({ from, to, broken, paths, pending, recorded }, policies) {
   const verdicts = policies.map((policy) => policy.verdict);
@@ -58,7 +60,8 @@ function Explanation({ request, at }) {
         ${at ? html`<span class="muted">As recorded for ${formatTime(at)}, without network policies</span>`
           : html`<span aria-live="off"><${AnswerAge} request=${request} /></span>`}
       </header>
-      ${data.broken && html`<p><${Prose} text=${data.broken.message} /></p><${Remedy} text=${data.broken.fix} />`}
+      ${data.broken && html`<p><b>${stepName(data.broken)}:</b> <${Prose} text=${data.broken.message} /></p>
+        <${Remedy} text=${data.broken.fix} />`}
       ${data.service && html`<p class="muted">
         Service ${data.service.name}, port ${data.service.port}, has ${plural(data.service.backends, 'backend')}.
       </p>`}
@@ -66,9 +69,7 @@ function Explanation({ request, at }) {
     ${data.pending?.length > 0 && html`<${Notice} tone="unknown">No answer yet from ${data.pending.join(', ')}.<//>`}
     <div class="columns">${data.paths.map((path) => html`<${Card} title="${path.from} → ${path.to}">
       ${path.problem && html`<${Notice} tone="unknown"><${Prose} text=${path.problem} /><//>`}
-      <ol class="steps">${path.links.map((link) => html`<${Step} ...${link}
-        name=${STEP_NAMES.get(link.link) ?? capitalize(link.link)}
-        note=${(link.from !== path.from || link.to !== path.to) && `${link.from} → ${link.to}`} />`)}</ol>
+      <ol class="steps">${path.links.map((link) => html`<${Step} ...${link} name=${stepName(link)} />`)}</ol>
     <//>`)}</div>
     ${policies.map((policy) => html`<${Policy} policy=${policy} />`)}`;
 }
@@ -82,7 +83,7 @@ export function WhyNotView({ params: { at, from, to } }) {
       ${from && to && html`<a class="button" href=${linkWith({ from: to, to: from })}>Swap</a>`}
     <//>
     ${from && to
-      ? html`<${Loaded} request=${request.loading && !at ? { loading: true } : request} waiting="Asking the nodes…">
+      ? html`<${Loaded} request=${request.changed && !at ? { loading: true } : request} waiting="Asking the nodes…">
           ${() => html`<${Explanation} request=${request} at=${request.data.recorded && at} />`}
         <//>`
       : html`<${Empty} title="Enter a source and a destination">
