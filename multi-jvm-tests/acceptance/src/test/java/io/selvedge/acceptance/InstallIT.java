@@ -93,7 +93,33 @@ class InstallIT {
     }
 
     private void checkConnectivityTest() {
-        selvedge("connectivity test");
+        assertThat(selvedge("connectivity test --junit-file connectivity.xml"))
+                .containsPattern("connector-edge +edge1 +cloud1( +passed){4} +- +passed")
+                .containsPattern("no-community +edge3 +edge1( +-){4} +passed")
+                .contains("skipped relayed");
+        assertThat(home.resolve("connectivity.xml")).content().contains("failures=\"0\"");
+
+        // Only the port of the test's servers is blocked, so the fabric still looks healthy.
+        var edge2 = session.open().netns("edge2");
+        edge2.nft(
+                """
+                table inet broken {
+                  chain forward {
+                    type filter hook forward priority -10;
+                    ip saddr 10.244.1.0/24 tcp dport 8080 drop
+                  }
+                }
+                """);
+        var command = commandLine("connectivity test --test pod");
+        var broken = ProcessRunner.run(session.open().shellCommand(command), "");
+        edge2.nft("delete table inet broken");
+        assertThat(broken.code()).as(broken.out()).isEqualTo(1);
+        assertThat(broken.out())
+                .containsPattern("edge1 +edge2 +FAILED")
+                .containsPattern("edge2 +edge1 +passed")
+                .contains("why-not edge1 edge2");
+        assertThat(sh("kubectl get pods -A --field-selector spec.serviceAccountName=probe -o name"))
+                .isEmpty();
     }
 
     private void checkUpgradeRetainsValues() {
