@@ -34,7 +34,7 @@ final class PreflightChecks {
      *
      * @param helm the version of Helm, or an empty string if Helm is not installed; null if unused
      * @param denied the actions that the user may not perform; null if they were not checked
-     * @param clusterDns the setting {@code clusterDNS} of each edge whose kubelet responded
+     * @param clusterDns the DNS servers for the pods of each edge whose kubelet responded
      */
     record Probes(@Nullable String helm, @Nullable List<String> denied, Map<String, List<String>> clusterDns) {}
 
