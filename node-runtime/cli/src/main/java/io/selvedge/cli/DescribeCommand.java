@@ -175,7 +175,9 @@ final class DescribeCommand implements Callable<Integer> {
                                     check.text("reason").equals("tunnels")
                                             ? List.of(check.text("cause"))
                                             : List.<String>of(),
-                                    check.texts("warnings"))
+                                    check.texts("warnings").stream()
+                                            .map(each -> "warning: " + each)
+                                            .toList())
                             .flatMap(List::stream)
                             .forEach(each -> problems.add(node + ": " + each));
                 }
@@ -251,7 +253,10 @@ final class DescribeCommand implements Callable<Integer> {
         }
         text.append(description.problems().isEmpty() ? "\nProblems: none found\n" : "\nProblems:\n");
         description.problems().forEach(each -> text.append("! ").append(each).append('\n'));
-        var events = HistoryCommand.table(description.events()).toCompactString();
+        var events =
+                HistoryCommand.table(description.events())
+                        .optional("EVENT", "CAUSE")
+                        .toCompactString();
         return text + (events.isEmpty() ? "\nEvents: none\n" : "\nEvents:\n" + events);
     }
 

@@ -50,7 +50,8 @@ record ListedObject(
             case "Node" -> {
                 cells.put("HEALTH", child(live, "health").text("state"));
                 cells.put("ROLES", live.list("roles"));
-                cells.put("SITE", live.text("site"));
+                // A node without a site label forms its own site.
+                cells.put("SITE", live.text(live.text("site").isEmpty() ? "name" : "site"));
                 cells.put("POD CIDRS", live.list("podCidrs"));
                 cells.put("COMMUNITIES", live.list("communities"));
                 cells.put("FABRIC ADDRESS", live.text("fabricAddress"));

@@ -47,7 +47,7 @@ final class StatusCommand extends PointInTimeQueryCommand {
      * other nodes, in milliseconds. The limit is shorter than the client timeout. If one node is
      * unresponsive, the client therefore still receives the results of the other nodes.
      */
-    static final String CHECK_DEADLINE_MILLIS = "2500";
+    static final String CHECK_DEADLINE_MILLIS = "4500";
 
     private static final JsonFieldReader EMPTY = new JsonFieldReader(Map.of());
     private static final String UNHEALTHY_WARNING =

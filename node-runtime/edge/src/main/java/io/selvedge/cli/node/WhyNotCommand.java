@@ -40,10 +40,13 @@ public final class WhyNotCommand extends AbstractPathCommand {
 
     @Override
     String text(JsonFieldReader answer) {
-        var text = new StringBuilder(policyText(answer));
         var broken = answer.object("broken");
+        // The first line is the verdict, so a broken path comes before the policies.
+        boolean pathIsBroken = broken != null && !broken.text("link").equals("policy");
+        var text = new StringBuilder(pathIsBroken ? "" : policyText(answer));
         boolean hasPolicy = answer.object("policy") != null;
         if (hasPolicy
+                && !pathIsBroken
                 && answer.objects("paths").stream()
                         .allMatch(path ->
                                 path.objects("links").isEmpty()
@@ -92,6 +95,6 @@ public final class WhyNotCommand extends AbstractPathCommand {
                                 : "");
             }
         }
-        return text.toString();
+        return text + (pathIsBroken ? policyText(answer) : "");
     }
 }

@@ -41,11 +41,6 @@ public final class OutputOption {
         return format == Format.json || format == Format.yaml;
     }
 
-    /** Returns whether the format is JSON. To choose text or not, use {@link #isStructured}. */
-    public boolean isJson() {
-        return format == Format.json;
-    }
-
     /**
      * Prints either the text or the document, depending on the selected format. The text must end
      * with a newline, and is wrapped to the width of the terminal.
@@ -63,7 +58,9 @@ public final class OutputOption {
 
     /** Formats one item of a stream in a structured format: a JSON line or a YAML document. */
     public String streamItem(JsonFieldReader item) throws IOException {
-        return isJson() ? item.line() + "\n" : "---\n" + YamlText.of(item.fields());
+        return format == Format.json
+                ? item.line() + "\n"
+                : "---\n" + YamlText.of(item.fields());
     }
 
     /** Returns the text between two complete results of a command that keeps running. */
