@@ -59,7 +59,7 @@ final class ConsoleApi implements AutoCloseable {
         // The authority has few database connections, so each kind of query may use only one.
         this.past = new SharedResults<>(clock, Duration.ofSeconds(3), 2, 1);
         this.histories = new SharedResults<>(clock, Duration.ofSeconds(1), 32, 1);
-        this.scans = new SharedResults<>(clock, Duration.ofSeconds(5), 32, 1);
+        this.scans = new SharedResults<>(clock, Duration.ofSeconds(5), 20, 32, 1);
         this.nodeQueries = new SharedResults<>(clock, Duration.ofSeconds(3), 32, 4);
         this.live =
                 new LiveConsoleState(

@@ -21,6 +21,7 @@ final class SharedResults<V> {
 
     private final InstantSource clock;
     private final Duration lifetime;
+    private final int costFactor;
     private final int capacity;
     private final Semaphore running;
     private final LinkedHashMap<Object, Result<V>> results = new LinkedHashMap<>();
@@ -31,6 +32,17 @@ final class SharedResults<V> {
     }
 
     SharedResults(InstantSource clock, Duration lifetime, int capacity, int maxRunning) {
+        this(clock, lifetime, 0, capacity, maxRunning);
+    }
+
+    /**
+     * Creates a store in which the results of slow queries remain valid for longer.
+     *
+     * @param costFactor the multiple of a query's duration that is added to the lifetime
+     */
+    SharedResults(
+            InstantSource clock, Duration lifetime, int costFactor, int capacity, int maxRunning) {
+        this.costFactor = costFactor;
         this.clock = clock;
         this.lifetime = lifetime;
         this.capacity = capacity;
@@ -79,7 +91,11 @@ final class SharedResults<V> {
             }
             try {
                 validFor = lifetime;
-                result.value.complete(query.get());
+                var started = clock.instant();
+                var value = query.get();
+                var cost = Duration.between(started, clock.instant());
+                validFor = lifetime.plus(cost.multipliedBy(costFactor));
+                result.value.complete(value);
             } finally {
                 running.release();
             }
