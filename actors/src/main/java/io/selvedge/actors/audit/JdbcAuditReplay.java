@@ -69,7 +69,7 @@ public final class JdbcAuditReplay implements AuditReplay {
                     && all.values().stream().mapToLong(Changes::checksum).sum() == startSum;
         }
 
-        /** Returns the low bits of the start time, whose sum cannot overflow in the database. */
+        /** Returns a remainder of the start time, whose sum cannot overflow in the database. */
         private static long checksum(DatedFact fact) {
             return fact.since().toEpochMilli() % Integer.MAX_VALUE;
         }
@@ -125,7 +125,13 @@ public final class JdbcAuditReplay implements AuditReplay {
 
     private Mirror load(Instant now) {
         requireRoom(changesSince(RelationalIntervalTree.NEVER).count());
-        return mirror(apply(Map.of(), changesSince(0)), now, now);
+        var facts = new HashMap<Part, DatedFact>();
+        var sql = "SELECT %s FROM standing WHERE fork = %d";
+        streamRows(sql.formatted(COLUMNS, RelationalIntervalTree.OPEN), row -> {
+            var part = part(row);
+            facts.put(part, fact(part, row));
+        });
+        return mirror(facts, now, now);
     }
 
     private void requireRoom(long facts) {
@@ -182,10 +188,8 @@ public final class JdbcAuditReplay implements AuditReplay {
             if (part.kind().isEmpty()) {
                 checksum[0] = row.getLong(6);
                 checksum[1] = row.getLong(4);
-            } else if (row.getString(5) != null) {
-                facts.put(part, fact(part, row));
-            } else if (millis > 0) {
-                facts.put(part, null);
+            } else {
+                facts.put(part, row.getString(5) == null ? null : fact(part, row));
             }
         });
         return new Changes(facts, checksum[0], checksum[1]);
@@ -199,7 +203,7 @@ public final class JdbcAuditReplay implements AuditReplay {
         var builder = new FabricStatusBuilder();
         // The mirror may still contain a fact that has ended since the last update.
         var ended = new HashSet<Part>();
-        forEachRow(JdbcAuditTrail.endedFactsSql(COLUMNS, millis), row -> {
+        streamRows(JdbcAuditTrail.endedFactsSql(COLUMNS, millis), row -> {
             var part = part(row);
             ended.add(part);
             requireRoom(ended.size());
@@ -268,6 +272,27 @@ public final class JdbcAuditReplay implements AuditReplay {
                 Instant.ofEpochMilli(row.getLong(4)),
                 parsed.computeIfAbsent(row.getString(5), AuditJson::fact),
                 ends == RelationalIntervalTree.NEVER ? null : Instant.ofEpochMilli(ends));
+    }
+
+    /** Reads a large result, which H2 would copy to a temporary file unless it runs lazily. */
+    private void streamRows(String sql, JdbcAuditTrail.RowConsumer consumer) {
+        try (var connection = database.getConnection();
+                var statement = connection.createStatement()) {
+            if (connection.getMetaData().getDatabaseProductName().equals("H2")) {
+                statement.execute("SET LAZY_QUERY_EXECUTION TRUE");
+                try (var rows = statement.executeQuery(sql)) {
+                    while (rows.next()) {
+                        consumer.accept(rows);
+                    }
+                    return;
+                } finally {
+                    statement.execute("SET LAZY_QUERY_EXECUTION FALSE");
+                }
+            }
+        } catch (SQLException failed) {
+            throw new AuditUnavailable(failed);
+        }
+        forEachRow(sql, consumer);
     }
 
     private void forEachRow(String sql, JdbcAuditTrail.RowConsumer consumer) {

@@ -180,7 +180,9 @@ final class ConsoleHandler implements HttpHandler {
                 .flatMap(header -> Stream.of(header.split(";", -1)))
                 .map(String::strip)
                 .filter(cookie -> cookie.startsWith(COOKIE))
-                .anyMatch(cookie -> sessions.authenticate(key, cookie.substring(COOKIE.length())));
+                // A client may quote the value (RFC 6265).
+                .map(cookie -> cookie.substring(COOKIE.length()).replace("\"", ""))
+                .anyMatch(cookie -> sessions.authenticate(key, cookie));
     }
 
     /** Sends server-sent events until the session expires or the viewer disconnects. */
