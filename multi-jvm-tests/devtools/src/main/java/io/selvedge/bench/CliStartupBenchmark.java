@@ -19,14 +19,6 @@ import java.util.List;
  * @param current the checkout that creates the files, which are the same for every build
  */
 record CliStartupBenchmark(GitCheckout current) implements Benchmark {
-    private static final String CONFIG =
-            """
-            selvedge.node {
-              name = cloud1, data-dir = "%1$s", enrolment = "%2$s/enrolled/cloud1"
-              intent { folder = "%3$s", registrations = "%2$s/authority/registrations", state = "%2$s/authority" }
-            }
-            """;
-
     private static final String STATUS_RESPONSE =
             """
             {"status":200,"body":{"at":"2026-01-01T00:00:00Z","nodes":[{"name":"cloud1"}]}}\
@@ -39,7 +31,7 @@ record CliStartupBenchmark(GitCheckout current) implements Benchmark {
             var socket = directory.resolve("node.sock");
             var config = directory.resolve("node.conf");
             try (var _ = LineServer.open(socket, LineServer.Handler.of(_ -> STATUS_RESPONSE))) {
-                Files.writeString(config, CONFIG.formatted(directory, enroll(), manifests()));
+                Files.writeString(config, config(directory));
                 Files.createDirectory(directory.resolve("records"));
                 var node = "--config=" + config;
                 return List.of(
@@ -58,6 +50,17 @@ record CliStartupBenchmark(GitCheckout current) implements Benchmark {
         } catch (IOException failed) {
             throw new LabException("failed to create the stub cloud node: " + failed, failed);
         }
+    }
+
+    private String config(Path dataDir) {
+        return
+            """
+            selvedge.node {
+              name = cloud1, data-dir = "%1$s", enrolment = "%2$s/enrolled/cloud1"
+              intent { folder = "%3$s", registrations = "%2$s/authority/registrations", state = "%2$s/authority" }
+            }
+            """
+                .formatted(dataDir, enroll(), manifests());
     }
 
     private Path manifests() {

@@ -53,7 +53,7 @@ class CommandsPageTest {
                         .toList();
         assertThat(findAll("(?m)^\\| `(selvedge .+?)` \\| \\[", row -> row.group(1)))
                 .isEqualTo(tables);
-        assertThat(findAll("]\\((.+?)\\)", link -> link.group(1)))
+        assertThat(findAll("]\\((.+?)\\)", link -> link.group(1).replaceFirst("#.*", "")))
                 .allSatisfy(link -> assertThat(PAGE.resolveSibling(link)).exists());
     }
 
