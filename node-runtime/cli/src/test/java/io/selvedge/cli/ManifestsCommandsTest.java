@@ -344,8 +344,9 @@ class ManifestsCommandsTest {
 
     private Map<Path, Integer> files() throws IOException {
         var hashes = new TreeMap<Path, Integer>();
-        try (var files = Stream.concat(Files.walk(home), Files.walk(directory))) {
-            for (var file : files.filter(Files::isRegularFile).toList()) {
+        try (var node = Files.walk(home);
+                var own = Files.walk(directory)) {
+            for (var file : Stream.concat(node, own).filter(Files::isRegularFile).toList()) {
                 hashes.put(file, Arrays.hashCode(Files.readAllBytes(file)));
             }
         }

@@ -152,7 +152,8 @@ record PodDirectory(StatusRegistry statusRegistry, ViewAndPlan state) {
             for (var pod : service.spec().pods()) {
                 var id = service.spec().namespace() + "/" + pod.name();
                 if (!pod.name().isEmpty() && matches.test(id)) {
-                    var addresses = Stream.ofNullable(pod.address()).toList();
+                    var address = pod.address();
+                    List<IpAddress> addresses = address == null ? List.of() : List.of(address);
                     found.putIfAbsent(id, new KnownPod(name(pod.node()), addresses));
                 }
             }
