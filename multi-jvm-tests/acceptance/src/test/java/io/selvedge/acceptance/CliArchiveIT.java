@@ -69,7 +69,8 @@ class CliArchiveIT {
     @Test
     void runsAsKubectlPlugin() {
         var plugin = asUser(NO_CLASS_ARCHIVE, unpacked + "/bin/kubectl-selvedge", "--help");
-        assertThat(plugin.out()).contains("kubectl selvedge");
+        assertThat(plugin.code()).isZero();
+        assertThat(plugin.out()).startsWith("Usage: ");
 
         var completion =
                 asUser(NO_CLASS_ARCHIVE, unpacked + "/bin/kubectl_complete-selvedge", "sta");
