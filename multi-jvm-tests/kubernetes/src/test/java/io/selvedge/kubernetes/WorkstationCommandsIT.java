@@ -36,6 +36,10 @@ class WorkstationCommandsIT {
               connectors: [{ node: cloud1, publicAddresses: [203.0.113.9] }]
             ---
             apiVersion: v1
+            kind: Node
+            metadata: { name: cloud1 }
+            ---
+            apiVersion: v1
             kind: Pod
             metadata:
               name: cloud-1
@@ -119,7 +123,6 @@ class WorkstationCommandsIT {
         builder.environment().put("KUBECONFIG", directory.resolve("missing") + ":" + KUBERNETES.get().kubeconfig());
         var process = builder.start();
         var output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        System.err.println("DEBUG " + line + "\n" + output);
         assertThat(process.waitFor()).as(output).isEqualTo(expectedCode);
         return output;
     }

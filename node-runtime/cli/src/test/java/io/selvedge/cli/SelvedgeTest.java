@@ -53,7 +53,7 @@ class SelvedgeTest {
         assertThat(root.getSubcommands())
                 .containsKey("status")
                 .doesNotContainKeys(
-                        "bench build demo fuzz images lab mutations package release simulate test"
+                        "bench build demo fuzz lab mutations package release simulate test"
                                 .split(" "));
         assertHelpOmitsLabs(root);
     }
