@@ -7,6 +7,7 @@ import io.selvedge.cli.support.ExitCode;
 import picocli.CommandLine.Option;
 
 /** A picocli mixin with {@code --yes}, which asks the user before a step that cannot be undone. */
+@SuppressWarnings("SystemConsoleNull") // Since JDK 25, there is no console without a terminal.
 public final class ConfirmationPrompt {
     @Option(
             names = {"-y", "--yes"},
