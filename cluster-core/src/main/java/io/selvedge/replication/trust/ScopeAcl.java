@@ -45,7 +45,8 @@ public record ScopeAcl(boolean all, Predicate<Scope> scopes) {
                     other.equals(node)
                             || own.backbone().contains(other)
                             || sharesSiteOrCommunity(own, other, view)
-                            || isConnector(other, view);
+                            || isConnector(other, view)
+                            || isSeparateAuthority(other, view);
         };
     }
 
@@ -66,6 +67,24 @@ public record ScopeAcl(boolean all, Predicate<Scope> scopes) {
     private static boolean lists(String community, Subject node, View view) {
         var record = view.communities().get(community);
         return record != null && record.payload().members().contains(node);
+    }
+
+    /**
+     * Returns whether the node runs the authority although no connector does. Edges need the grant
+     * of such a node to send it reports and to answer its queries. They first receive that grant
+     * when they enroll.
+     */
+    static boolean isSeparateAuthority(Subject node, View view) {
+        var settings = view.settings();
+        return settings != null
+                && hasAuthority(node, view)
+                && settings.payload().connectors().keySet().stream()
+                        .noneMatch(connector -> hasAuthority(connector, view));
+    }
+
+    private static boolean hasAuthority(Subject node, View view) {
+        var grant = view.grant(node);
+        return grant != null && grant.payload().hasAuthority();
     }
 
     private static boolean isConnector(Subject node, View view) {

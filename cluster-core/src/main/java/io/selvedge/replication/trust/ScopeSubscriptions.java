@@ -51,7 +51,8 @@ public record ScopeSubscriptions(boolean all, SortedSet<Scope> scopes) {
             nodes.addAll(own.backbone());
             view.grants()
                     .forEach((candidate, other) -> {
-                        if (other.payload().site().equals(own.site())) {
+                        if (other.payload().site().equals(own.site())
+                                || ScopeAcl.isSeparateAuthority(candidate, view)) {
                             nodes.add(candidate);
                         }
                     });

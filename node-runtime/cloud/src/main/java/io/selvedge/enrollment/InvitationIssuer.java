@@ -182,7 +182,7 @@ public record InvitationIssuer(
         var connectors = intent.fabric().connectors();
         if (!connectors.isEmpty()
                 && connectors.keySet().stream()
-                        .map(intent.nodes()::get)
+                        .map(name -> intent.nodes().get(name))
                         .allMatch(each -> each != null && each.roles().contains(Role.AGENT))) {
             return connectors.values().stream()
                     .flatMap(List::stream)
