@@ -168,9 +168,14 @@ final class FakeExecServer implements AutoCloseable {
                 MessageDigest.getInstance("SHA-1")
                         .digest((key + WEBSOCKET_GUID).getBytes(StandardCharsets.UTF_8));
         out.write(
-                ("HTTP/1.1 101 OK\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n"
-                                + "Sec-WebSocket-Protocol: v4.channel.k8s.io\r\n"
-                                + "Sec-WebSocket-Accept: %s\r\n\r\n")
+                """
+                HTTP/1.1 101 OK\r
+                Upgrade: websocket\r
+                Connection: Upgrade\r
+                Sec-WebSocket-Protocol: v4.channel.k8s.io\r
+                Sec-WebSocket-Accept: %s\r
+                \r
+                """
                         .formatted(Base64.getEncoder().encodeToString(digest))
                         .getBytes(StandardCharsets.UTF_8));
     }
