@@ -39,7 +39,7 @@ function LargeMap({ overview, params, site, selected, nodes }) {
     </p>`}
     ${!scene && sites.length > 0 && html`<${SiteGrid} sites=${sites} affectedOnly=${params.show === 'affected'} />`}
     ${(params.site || params.q) && html`<${Loaded} request=${nodes}>${(data) => html`<section class="region">
-      <h3>${params.q ? 'Matching nodes' : 'Nodes'} <span class="muted">${plural(data.total, 'node')}</span></h3>
+      <h3>${plural(data.total, params.q ? 'matching node' : 'node')}</h3>
       <${NodeGrid} nodes=${data.nodes} selected=${params.node} />
       <${Pager} total=${data.total} size=${NODES_PER_GRID} />
     </section>`}<//>`}
