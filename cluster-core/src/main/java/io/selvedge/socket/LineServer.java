@@ -32,9 +32,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves one-line requests on a Unix socket that only its owner can open, or on a TCP
- * port. The server reads one line, writes the response and closes the connection. For an HTTP
- * request, it uses only the request line.
+ * Serves one-line requests on a Unix socket that only its owner can open, or on a TCP port. The
+ * server reads one line, writes the response and closes the connection. For an HTTP request, it
+ * uses only the request line.
  *
  * <p>A line that is too long or not UTF-8 gets the response {@code {"error": ...}}. Slow clients
  * are disconnected, and clients beyond the concurrency limit wait. Thread-safe.

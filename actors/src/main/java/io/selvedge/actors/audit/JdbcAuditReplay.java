@@ -127,10 +127,12 @@ public final class JdbcAuditReplay implements AuditReplay {
         requireRoom(changesSince(RelationalIntervalTree.NEVER).count());
         var facts = new HashMap<Part, DatedFact>();
         var sql = "SELECT %s FROM standing WHERE fork = %d";
-        streamRows(sql.formatted(COLUMNS, RelationalIntervalTree.OPEN), row -> {
-            var part = part(row);
-            facts.put(part, fact(part, row));
-        });
+        streamRows(
+                sql.formatted(COLUMNS, RelationalIntervalTree.OPEN),
+                row -> {
+                    var part = part(row);
+                    facts.put(part, fact(part, row));
+                });
         return mirror(facts, now, now);
     }
 
@@ -183,15 +185,17 @@ public final class JdbcAuditReplay implements AuditReplay {
                                 .formatted(Integer.MAX_VALUE, RelationalIntervalTree.OPEN));
         var facts = new HashMap<Part, @Nullable DatedFact>();
         var checksum = new long[2];
-        forEachRow(sql, row -> {
-            var part = part(row);
-            if (part.kind().isEmpty()) {
-                checksum[0] = row.getLong(6);
-                checksum[1] = row.getLong(4);
-            } else {
-                facts.put(part, row.getString(5) == null ? null : fact(part, row));
-            }
-        });
+        forEachRow(
+                sql,
+                row -> {
+                    var part = part(row);
+                    if (part.kind().isEmpty()) {
+                        checksum[0] = row.getLong(6);
+                        checksum[1] = row.getLong(4);
+                    } else {
+                        facts.put(part, row.getString(5) == null ? null : fact(part, row));
+                    }
+                });
         return new Changes(facts, checksum[0], checksum[1]);
     }
 
@@ -203,12 +207,14 @@ public final class JdbcAuditReplay implements AuditReplay {
         var builder = new FabricStatusBuilder();
         // The mirror may still contain a fact that has ended since the last update.
         var ended = new HashSet<Part>();
-        streamRows(JdbcAuditTrail.endedFactsSql(COLUMNS, millis), row -> {
-            var part = part(row);
-            ended.add(part);
-            requireRoom(ended.size());
-            builder.add(fact(part, row));
-        });
+        streamRows(
+                JdbcAuditTrail.endedFactsSql(COLUMNS, millis),
+                row -> {
+                    var part = part(row);
+                    ended.add(part);
+                    requireRoom(ended.size());
+                    builder.add(fact(part, row));
+                });
         valid.forEach((part, fact) -> {
             if (!fact.since().isAfter(moment) && !ended.contains(part)) {
                 builder.add(fact);

@@ -40,7 +40,8 @@ class JdbcAuditReplayTest {
                 write(
                         journal,
                         round % 5 == 4
-                                ? factory.tunnelHealth(node, 3, HealthChange.Level.DOWN, "a" + round, time)
+                                ? factory.tunnelHealth(
+                                        node, 3, HealthChange.Level.DOWN, "a" + round, time)
                                 : factory.reported(node, 3, stages.get(random.nextInt(4)), time));
                 assertThat(replay.current(now).at(now)).isEqualTo(trail.status(now));
                 var past = minute(random.nextDouble() * 100);

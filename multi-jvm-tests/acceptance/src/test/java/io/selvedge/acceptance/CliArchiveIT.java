@@ -102,7 +102,8 @@ class CliArchiveIT {
     @Test
     void explainsOldJava() throws IOException {
         var old = directory.resolve("old");
-        Files.copy(Path.of("/bin/true"), Files.createDirectories(old.resolve("bin")).resolve("java"));
+        Files.copy(
+                Path.of("/bin/true"), Files.createDirectories(old.resolve("bin")).resolve("java"));
         Files.writeString(old.resolve("release"), "JAVA_VERSION=\"21.0.4\"\n");
 
         var result = asUser("JAVA_HOME=" + old, "PATH=/nonexistent", unpacked + "/bin/selvedge");
@@ -114,7 +115,8 @@ class CliArchiveIT {
     @Test
     void findsJavaThroughScriptOfVersionManager() throws IOException {
         var shims = Files.createDirectory(directory.resolve("shims"));
-        Files.writeString(shims.resolve("java"), "#!/bin/sh\nexec '" + runtime + "/bin/java' \"$@\"");
+        Files.writeString(
+                shims.resolve("java"), "#!/bin/sh\nexec '" + runtime + "/bin/java' \"$@\"");
         asRoot("chmod", "755", shims + "/java");
 
         var result =
@@ -133,8 +135,14 @@ class CliArchiveIT {
         var selvedge = unpacked + "/bin/selvedge";
         var first = asUser(selvedge, "version");
         assertThat(first.err()).isEmpty();
-        var find = new String[] {"find", home + "/.cache/selvedge/cli", "-maxdepth", "1", "-type", "f"};
-        Await.require(Duration.ofMinutes(2), "no class archive was recorded", () -> !asRoot(find).isEmpty());
+        var find =
+                new String[] {
+                    "find", home + "/.cache/selvedge/cli", "-maxdepth", "1", "-type", "f"
+                };
+        Await.require(
+                Duration.ofMinutes(2),
+                "no class archive was recorded",
+                () -> !asRoot(find).isEmpty());
 
         var log = home.resolve("classes.log");
         asUser("_JAVA_OPTIONS='-Xlog:class+load:file=" + log + "'", selvedge, "version");

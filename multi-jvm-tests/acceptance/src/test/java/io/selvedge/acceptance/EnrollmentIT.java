@@ -136,14 +136,16 @@ class EnrollmentIT {
                 .contains("this host joined as node edge3 of fabric harbour (roles: edge,");
         assertThat(join(invitations.getFirst(), ExitCode.REFUSED)).contains("was already used");
 
-        assertThat(cloud("revoke", "--yes", "edge4")).contains("any pending invitation was canceled");
+        assertThat(cloud("revoke", "--yes", "edge4"))
+                .contains("any pending invitation was canceled");
         assertThat(inviteCommand.process().waitFor())
                 .as(inviteCommand.readOutput())
                 .isEqualTo(ExitCode.FAILED.code());
         assertThat(inviteCommand.readOutput())
                 .contains("edge3 joined with key", "edge4 did not join");
         var key = inviteCommand.readOutput().replaceAll("(?s).*joined with key (\\w+).*", "$1");
-        assertThat(cloud("revoke", "--yes", key)).contains("revoked key %s of edge3".formatted(key));
+        assertThat(cloud("revoke", "--yes", key))
+                .contains("revoked key %s of edge3".formatted(key));
         assertThat(cloud("nodes"))
                 .containsPattern("edge3 +revoked")
                 .containsPattern("edge4 +declared");

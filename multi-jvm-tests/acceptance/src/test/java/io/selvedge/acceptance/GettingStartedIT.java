@@ -31,8 +31,8 @@ import org.junit.jupiter.api.io.TempDir;
  * <ul>
  *   <li>The lab tutorial is run in order, and its exit codes and output are compared with the page.
  *   <li>The demo page must show the commands that {@link DemoIT} runs.
- *   <li>The Kubernetes page must show the command that {@link InstallIT} tests. Its
- *       {@code selvedge} commands are only parsed, and its other {@code kubectl} and {@code skopeo}
+ *   <li>The Kubernetes page must show the command that {@link InstallIT} tests. Its {@code
+ *       selvedge} commands are only parsed, and its other {@code kubectl} and {@code skopeo}
  *       commands are not checked.
  * </ul>
  */

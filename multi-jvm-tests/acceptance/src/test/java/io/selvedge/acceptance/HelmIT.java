@@ -42,8 +42,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests the life cycle of a Helm release, from the commands in the Helm guide to uninstalling,
- * with the real images on real kubelets. FabEdge initially manages edge3. Requires root.
+ * Tests the life cycle of a Helm release, from the commands in the Helm guide to uninstalling, with
+ * the real images on real kubelets. FabEdge initially manages edge3. Requires root.
  */
 @Tag("kubernetes")
 class HelmIT {
@@ -81,7 +81,10 @@ class HelmIT {
         progress.print(
                 "FIGURE from helm install to the first healthy edge: %d s"
                         .formatted(Duration.between(start, firstEdge.get()).toSeconds()));
-        assertThat(Files.readString(LabUnderTest.checkout().resolve("docs/how-to/install-with-helm.md")))
+        assertThat(
+                        Files.readString(
+                                LabUnderTest.checkout()
+                                        .resolve("docs/how-to/install-with-helm.md")))
                 .contains(HelmInstaller.COMMANDS);
         checkImageSizesAndSboms();
         checkLeastPrivilege();
@@ -193,7 +196,9 @@ class HelmIT {
                                 "kubectl selvedge support-bundle --timeout 1m --to - >bundle.zip && unzip -p bundle.zip"
                                         + " nodes/cloud1/host/nftables.txt kubernetes/fabrics.json not-collected.txt"))
                 .contains("table inet selvedge", "\"kind\" : \"Fabric\"", "nodes/edge1/: ");
-        assertThat(sh("kubectl get communities -o yaml | kubectl selvedge -n selvedge diff - && echo previewed"))
+        assertThat(
+                        sh(
+                                "kubectl get communities -o yaml | kubectl selvedge -n selvedge diff - && echo previewed"))
                 .contains("previewed");
         assertThat(
                         sh(

@@ -17,16 +17,17 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests {@code selvedge install}, {@code upgrade} and {@code uninstall} with the real images on real
- * kubelets. The test requires root for the lab, but runs the commands as an unprivileged user who
- * has only a Java runtime, Helm and a kubeconfig.
+ * Tests {@code selvedge install}, {@code upgrade} and {@code uninstall} with the real images on
+ * real kubelets. The test requires root for the lab, but runs the commands as an unprivileged user
+ * who has only a Java runtime, Helm and a kubeconfig.
  */
 @Tag("kubernetes")
 class InstallIT {
     private static final Duration TIMEOUT = Duration.ofMinutes(4);
 
     /** The lab's control plane does not run in pods, so some values cannot be detected. */
-    private static final String INSTALL = "install --registry localhost --cni none --values values.yaml";
+    private static final String INSTALL =
+            "install --registry localhost --cni none --values values.yaml";
 
     private final ProgressPrinter progress = new ProgressPrinter(System.out);
     private final LabSession session = LabSession.of("install", progress);
@@ -58,7 +59,8 @@ class InstallIT {
                 """
                 cp -rL %1$s/target/dist %2$s/dist && cp -L bin/helm values.yaml %2$s &&
                 install -D "$KUBECONFIG" %2$s/.kube/config && chown -R 65534:65534 %2$s
-                """.formatted(LabUnderTest.checkout().toAbsolutePath(), home));
+                """
+                        .formatted(LabUnderTest.checkout().toAbsolutePath(), home));
     }
 
     private void checkReleaseOfPlainHelmIsAdoptedAndPurged() {
@@ -75,12 +77,15 @@ class InstallIT {
                 %s >/dev/null 2>&1 &
                 until [ -n "$(kubectl -n selvedge get secrets -l owner=helm -o name)" ]; do kill -0 $! || exit 1; done
                 kill -KILL -- -$!
-                """.formatted(commandLine(INSTALL)));
+                """
+                        .formatted(commandLine(INSTALL)));
         var keys = keys();
         assertThat(sh("find %s/.selvedge -perm /077".formatted(home))).isEmpty();
         var start = Instant.now();
         assertThat(selvedge(INSTALL)).contains("using the keys in", "4 of 4 nodes are healthy");
-        progress.print("FIGURE 'selvedge install' after an interruption: %d s".formatted(Duration.between(start, Instant.now()).toSeconds()));
+        progress.print(
+                "FIGURE 'selvedge install' after an interruption: %d s"
+                        .formatted(Duration.between(start, Instant.now()).toSeconds()));
         assertThat(keys()).isEqualTo(keys);
         assertThat(sh("kubectl get fabric beijing -o jsonpath={.status.ready}")).isEqualTo("True");
     }
@@ -124,7 +129,9 @@ class InstallIT {
 
     private void checkUpgradeRetainsValues() {
         assertThat(selvedge("upgrade --tag next")).contains("4 of 4 nodes are healthy");
-        assertThat(sh("kubectl -n selvedge get pods -l selvedge.io/placement -o jsonpath={.items[*].spec.containers[0].image}").split(" ", -1))
+        assertThat(
+                        sh("kubectl -n selvedge get pods -l selvedge.io/placement -o jsonpath={.items[*].spec.containers[0].image}")
+                                .split(" ", -1))
                 .hasSize(4)
                 .allMatch(image -> image.startsWith("localhost/") && image.endsWith(":next"));
     }
@@ -132,11 +139,19 @@ class InstallIT {
     private void checkReinstallReusesTheAuthority() {
         var root = "cat /proc/%d/root/etc/selvedge/enrolment/root.pub";
         var before = sh(root.formatted(session.open().process("edge1").pid().orElseThrow()));
-        assertThat(selvedge("uninstall --yes")).contains("the authority's keys and the audit log on cloud1");
-        assertThat(ProcessRunner.runOrThrow(session.open().netns("edge1").command(List.of("nft", "list", "tables")), "")).doesNotContain("selvedge");
+        assertThat(selvedge("uninstall --yes"))
+                .contains("the authority's keys and the audit log on cloud1");
+        assertThat(
+                        ProcessRunner.runOrThrow(
+                                session.open()
+                                        .netns("edge1")
+                                        .command(List.of("nft", "list", "tables")),
+                                ""))
+                .doesNotContain("selvedge");
         sh("mv %1$s/.selvedge %1$s/offline".formatted(home));
         assertThat(selvedge(INSTALL)).contains("no keys were created", "4 of 4 nodes are healthy");
-        assertThat(sh(root.formatted(session.open().process("edge1").pid().orElseThrow()))).isEqualTo(before);
+        assertThat(sh(root.formatted(session.open().process("edge1").pid().orElseThrow())))
+                .isEqualTo(before);
     }
 
     private String keys() {
@@ -145,7 +160,9 @@ class InstallIT {
 
     /** Runs a command as the unprivileged user, and returns both of its output streams. */
     private String selvedge(String arguments) {
-        var result = ProcessRunner.run(session.open().shellCommand(commandLine(arguments) + " 2>&1"), "");
+        var result =
+                ProcessRunner.run(
+                        session.open().shellCommand(commandLine(arguments) + " 2>&1"), "");
         progress.print("selvedge %s%n%s".formatted(arguments, result.out()));
         assertThat(result.code()).as(result.out()).isZero();
         return result.out();

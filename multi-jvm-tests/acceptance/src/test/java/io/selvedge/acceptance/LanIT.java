@@ -85,7 +85,8 @@ class LanIT {
         communityPings.forEach(Pinger::close);
 
         fabric.lab().cut(NetworkPartition.of("edge5", null));
-        assertThat(selvedge("revoke", "--yes", "edge5")).containsPattern("revoked key \\w+ of edge5");
+        assertThat(selvedge("revoke", "--yes", "edge5"))
+                .containsPattern("revoked key \\w+ of edge5");
         assertThat(Await.until(TIMEOUT, () -> peersOf("edge5").isEmpty())).isTrue();
         fabric.lab().healAll();
         var pings = List.of(fabric.ping("edge5", "edge1"), fabric.ping("edge4", "edge5"));

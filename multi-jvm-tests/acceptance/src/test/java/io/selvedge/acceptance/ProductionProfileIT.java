@@ -67,7 +67,8 @@ class ProductionProfileIT {
     }
 
     private void checkConnectorHasNoKeyOrToken() {
-        var list = "bash -c 'shopt -s globstar; echo /etc/selvedge/** /var/{lib/selvedge,run/secrets}/**'";
+        var list =
+                "bash -c 'shopt -s globstar; echo /etc/selvedge/** /var/{lib/selvedge,run/secrets}/**'";
         assertThat(sh(IN_CONNECTOR + list))
                 .contains("root.pub", "secrets/selvedge/token")
                 .doesNotContain("authority.key", "ca.key", "kubernetes.io");
@@ -81,10 +82,10 @@ class ProductionProfileIT {
                 .contains("cannot set or clear cluster.authorityNode");
         sh(UPGRADE + "--set image.tag=next");
         sh("kubectl selvedge rollout");
-        assertThat(sh(
-                                "kubectl -n selvedge get pods -l selvedge.io/placement"
+        assertThat(
+                        sh("kubectl -n selvedge get pods -l selvedge.io/placement"
                                         + " -o jsonpath={..spec.containers[0].image}")
-                        .split(" ", -1))
+                                .split(" ", -1))
                 .hasSize(3)
                 .allMatch(image -> image.endsWith(":next"));
         assertThat(lab().awaitHealthy(TIMEOUT)).isTrue();

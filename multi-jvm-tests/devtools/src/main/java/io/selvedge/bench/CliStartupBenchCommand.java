@@ -11,7 +11,8 @@ import picocli.CommandLine.Command;
  */
 @Command(
         name = "start",
-        description = "Measure CLI startup time, using commands that only read and a mistyped command.",
+        description =
+                "Measure CLI startup time, using commands that only read and a mistyped command.",
         footer = "  selvedge bench start --against HEAD~1 --rounds 20")
 final class CliStartupBenchCommand extends AbstractBenchCommand {
     @Override

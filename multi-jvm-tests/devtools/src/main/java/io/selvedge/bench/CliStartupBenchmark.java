@@ -36,7 +36,9 @@ record CliStartupBenchmark(GitCheckout current) implements Benchmark {
                 var node = "--config=" + config;
                 return List.of(
                         time("version", () -> build.selvedge("version")),
-                        time("status", () -> build.selvedge("status", "--socket", socket.toString())),
+                        time(
+                                "status",
+                                () -> build.selvedge("status", "--socket", socket.toString())),
                         time("get", () -> build.selvedge("get", node)),
                         time("get nodes", () -> build.selvedge("get", "nodes", node)),
                         time("nodes", () -> build.selvedge("nodes", node)),
@@ -53,13 +55,12 @@ record CliStartupBenchmark(GitCheckout current) implements Benchmark {
     }
 
     private String config(Path dataDir) {
-        return
-            """
-            selvedge.node {
-              name = cloud1, data-dir = "%1$s", enrolment = "%2$s/enrolled/cloud1"
-              intent { folder = "%3$s", registrations = "%2$s/authority/registrations", state = "%2$s/authority" }
-            }
-            """
+        return """
+        selvedge.node {
+          name = cloud1, data-dir = "%1$s", enrolment = "%2$s/enrolled/cloud1"
+          intent { folder = "%3$s", registrations = "%2$s/authority/registrations", state = "%2$s/authority" }
+        }
+        """
                 .formatted(dataDir, enroll(), manifests());
     }
 
@@ -77,7 +78,11 @@ record CliStartupBenchmark(GitCheckout current) implements Benchmark {
         }
         if (Files.notExists(authority)) {
             current.selvedge(
-                    "enroll", "authority", "--fabric=beijing", "--root=" + root, "--to=" + authority);
+                    "enroll",
+                    "authority",
+                    "--fabric=beijing",
+                    "--root=" + root,
+                    "--to=" + authority);
         }
         if (Files.notExists(home.resolve("enrolled/cloud1"))) {
             current.selvedge(

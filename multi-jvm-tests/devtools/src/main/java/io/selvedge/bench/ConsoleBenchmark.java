@@ -125,7 +125,9 @@ final class ConsoleBenchmark implements Benchmark {
                             i ->
                                     get(
                                             client,
-                                            api + "overview?at=" + now.minus(step.multipliedBy(i + 1)))));
+                                            api
+                                                    + "overview?at="
+                                                    + now.minus(step.multipliedBy(i + 1)))));
             double stepCpu = cpuTime().minus(cpuBefore).toMillis() / 1e3 / STEPS;
             results.add(seconds("sliderCpu", "CPU time of a step, with the client", stepCpu));
             results.add(median("timeline", "timeline", 1, _ -> get(client, api + "timeline")));
@@ -150,14 +152,19 @@ final class ConsoleBenchmark implements Benchmark {
                 client.send(request(api + "events"), HttpResponse.BodyHandlers.ofLines()).body()) {
             var events = lines.filter(line -> line.startsWith("event: ")).iterator();
             var _ = events.next();
-            return median("change", "change in the audit log until shown", CHANGES, edge -> {
-                long started = System.nanoTime();
-                log.disconnect(edge, Instant.now());
-                while (!events.next().endsWith("change")
-                        || get(client, api + "overview").at("/nodes/unresponsive").asInt() <= edge) {
-                    requireProgress(started);
-                }
-            });
+            return median(
+                    "change",
+                    "change in the audit log until shown",
+                    CHANGES,
+                    edge -> {
+                        long started = System.nanoTime();
+                        log.disconnect(edge, Instant.now());
+                        while (!events.next().endsWith("change")
+                                || get(client, api + "overview").at("/nodes/unresponsive").asInt()
+                                        <= edge) {
+                            requireProgress(started);
+                        }
+                    });
         }
     }
 

@@ -91,7 +91,9 @@ final class LabOption extends LabSelector {
     }
 
     private boolean isSelected() {
-        return isGiven() || !lab().equals(LabSession.DEFAULT) || LabSession.isUp(LabSession.DEFAULT);
+        return isGiven()
+                || !lab().equals(LabSession.DEFAULT)
+                || LabSession.isUp(LabSession.DEFAULT);
     }
 
     private String lab() {

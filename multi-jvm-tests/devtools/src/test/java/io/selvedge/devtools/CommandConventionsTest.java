@@ -47,7 +47,8 @@ class CommandConventionsTest {
         var developerCommands = "lab demo build test simulate bench fuzz mutations package release";
         return Stream.of(Selvedge.commandLine(), NodeMain.commandLine(LazySubcommands.NONE))
                 .flatMap(root -> root.getSubcommands().values().stream())
-                .filter(line -> !List.of(developerCommands.split(" ")).contains(line.getCommandName()))
+                .filter(line ->
+                        !List.of(developerCommands.split(" ")).contains(line.getCommandName()))
                 .flatMap(CommandsTest::withSubcommands)
                 .filter(line -> !(line.getCommand() instanceof CommandGroup))
                 .map(CommandLine::getCommandSpec)

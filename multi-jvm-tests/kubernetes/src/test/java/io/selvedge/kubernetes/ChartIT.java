@@ -196,9 +196,15 @@ class ChartIT {
             var random = new SecureRandom();
             var root = RootKeyDirectory.create(host.resolve("root"), random);
             var keys =
-                    AuthorityDirectory.create(host.resolve("keys"), root.signer(), "beijing", random);
+                    AuthorityDirectory.create(
+                            host.resolve("keys"), root.signer(), "beijing", random);
             cluster.kubectl(
-                    "create", "secret", "generic", "authority", "--namespace=selvedge", "--from-file=" + keys.path());
+                    "create",
+                    "secret",
+                    "generic",
+                    "authority",
+                    "--namespace=selvedge",
+                    "--from-file=" + keys.path());
             var access = new KubeApiConnectionConfig(cluster.kubeconfigOf("selvedge", "cloud"));
             try (var client = new KubeApiClient(access)) {
                 var config = host.resolve("node.conf");

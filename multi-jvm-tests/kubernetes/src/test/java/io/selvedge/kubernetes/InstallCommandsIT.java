@@ -30,7 +30,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests {@code selvedge install}, {@code upgrade} and {@code uninstall} with a real API server and
- * the real Helm 3 and Helm 4. The test writes the status that kubelets and the operator would write.
+ * the real Helm 3 and Helm 4. The test writes the status that kubelets and the operator would
+ * write.
  */
 @Tag("kubernetes")
 class InstallCommandsIT {
@@ -93,7 +94,9 @@ class InstallCommandsIT {
     /** A command that runs in the background. */
     private record Invocation(CompletableFuture<Integer> exit, StringWriter out, StringWriter err) {
         Invocation expect(int code) throws Exception {
-            assertThat(exit.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).as("%s%s", err, out).isEqualTo(code);
+            assertThat(exit.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS))
+                    .as("%s%s", err, out)
+                    .isEqualTo(code);
             System.out.print(err + "" + out);
             return this;
         }
@@ -121,15 +124,29 @@ class InstallCommandsIT {
 
     private record Workstation(ControlPlane cluster, String helm, Path keys) {
         void checkNothingChangesBeforeTheChecksPass() throws Exception {
-            var dryRun = install("--dry-run", "--skip-check=cni", "--set=cluster.zone=no").expect(0);
+            var dryRun =
+                    install("--dry-run", "--skip-check=cni", "--set=cluster.zone=no").expect(0);
             assertThat(dryRun.out().toString())
                     .startsWith("agent:\n")
-                    .contains("name: \"beijing\"", "zone: \"no\"", "serviceClusterIPRange: [\"10.96.0.0/16\"]", "placement: \"Pods\"");
-            assertThat(dryRun.err().toString()).contains("kubectl label --overwrite node cloud2 node-role.kubernetes.io/cloud-agent=");
-            assertThat(install().expect(1).err().toString()).contains("kubectl -n kube-system patch daemonset kube-flannel-ds");
-            assertThat(install("--patch-daemonsets", "--set=cluster.nmae=x").expect(1).err().toString()).contains("nmae");
+                    .contains(
+                            "name: \"beijing\"",
+                            "zone: \"no\"",
+                            "serviceClusterIPRange: [\"10.96.0.0/16\"]",
+                            "placement: \"Pods\"");
+            assertThat(dryRun.err().toString())
+                    .contains(
+                            "kubectl label --overwrite node cloud2 node-role.kubernetes.io/cloud-agent=");
+            assertThat(install().expect(1).err().toString())
+                    .contains("kubectl -n kube-system patch daemonset kube-flannel-ds");
+            assertThat(
+                            install("--patch-daemonsets", "--set=cluster.nmae=x")
+                                    .expect(1)
+                                    .err()
+                                    .toString())
+                    .contains("nmae");
             assertThat(keys).doesNotExist();
-            assertThat(cluster.kubectl("get", "nodes", "--show-labels")).doesNotContain("node-role");
+            assertThat(cluster.kubectl("get", "nodes", "--show-labels"))
+                    .doesNotContain("node-role");
             assertThat(cluster.kubectl("get", "crds", "-o", "name")).isEmpty();
         }
 
@@ -138,31 +155,44 @@ class InstallCommandsIT {
             first.awaitMessage("running Helm");
             killHelmAt("pending-install");
             first.expect(1);
-            assertThat(Files.getPosixFilePermissions(keys)).isEqualTo(PosixFilePermissions.fromString("rwx------"));
-            assertThat(Files.getPosixFilePermissions(keys.resolve("root/root.key"))).isEqualTo(PosixFilePermissions.fromString("rw-------"));
+            assertThat(Files.getPosixFilePermissions(keys))
+                    .isEqualTo(PosixFilePermissions.fromString("rwx------"));
+            assertThat(Files.getPosixFilePermissions(keys.resolve("root/root.key")))
+                    .isEqualTo(PosixFilePermissions.fromString("rw-------"));
             var root = Files.readString(keys.resolve("root/root.pub"));
-            kubectl("patch", "daemonset/uninstall", "--type=merge", "--patch={\"metadata\":{\"finalizers\":null}}");
+            kubectl(
+                    "patch",
+                    "daemonset/uninstall",
+                    "--type=merge",
+                    "--patch={\"metadata\":{\"finalizers\":null}}");
 
             var second = install("--set=monitoring.dashboard=true,cluster.zone=north");
             second.awaitMessage("waiting for the authority");
             assertThat(keys.resolve("root/root.pub")).hasContent(root);
-            assertThat(kubectl("get", "secret/authority", "-o", "jsonpath={.data}")).contains("root.pub").doesNotContain("root.key");
-            setStatus("app.kubernetes.io/component=cloud",
+            assertThat(kubectl("get", "secret/authority", "-o", "jsonpath={.data}"))
+                    .contains("root.pub")
+                    .doesNotContain("root.key");
+            setStatus(
+                    "app.kubernetes.io/component=cloud",
                     "initContainerStatuses: [{ name: strongswan, state: { waiting: { reason: ErrImagePull } } }]");
             second.awaitMessage("on cloud1 cannot pull registry.example/selvedge-strongswan");
             becomeHealthy();
-            assertThat(second.expect(0).out().toString()).contains("1 of 1 nodes are healthy", keys.toString(), "cloud2, edge1");
+            assertThat(second.expect(0).out().toString())
+                    .contains("1 of 1 nodes are healthy", keys.toString(), "cloud2, edge1");
 
             kubectl("delete", "secret/authority");
-            assertThat(install().expect(0).err().toString()).contains("the Helm release is up to date");
+            assertThat(install().expect(0).err().toString())
+                    .contains("the Helm release is up to date");
             assertThat(kubectl("get", "secrets", "-o", "name")).hasLineCount(1);
-            assertThat(install("--name=other").expect(2).err().toString()).contains("cannot be renamed");
+            assertThat(install("--name=other").expect(2).err().toString())
+                    .contains("cannot be renamed");
         }
 
         void checkInterruptedUpgrade() throws Exception {
             var first = run("upgrade", "--tag=broken");
             first.awaitMessage("running Helm");
-            await().atMost(TIMEOUT).until(() -> kubectl("get", "pods", "-o", "name").contains("try-images"));
+            await().atMost(TIMEOUT)
+                    .until(() -> kubectl("get", "pods", "-o", "name").contains("try-images"));
             killHelmAt("pending-upgrade");
             first.expect(1);
             kubectl("delete", "pod/try-images", "--force");
@@ -170,18 +200,26 @@ class InstallCommandsIT {
 
             var second = run("upgrade", "--set=cluster.zone=null,cluster.region=east");
             second.awaitMessage("running Helm");
-            await().atMost(TIMEOUT).until(() -> {
-                if (kubectl("get", "pods", "-o", "name").contains("try-images")) {
-                    kubectl("patch", "pod/try-images", "--subresource=status", "--patch=status: { phase: Succeeded }");
-                    return true;
-                }
-                return false;
-            });
+            await().atMost(TIMEOUT)
+                    .until(() -> {
+                        if (kubectl("get", "pods", "-o", "name").contains("try-images")) {
+                            kubectl(
+                                    "patch",
+                                    "pod/try-images",
+                                    "--subresource=status",
+                                    "--patch=status: { phase: Succeeded }");
+                            return true;
+                        }
+                        return false;
+                    });
             second.awaitMessage("waiting for the operator");
             becomeHealthy();
             second.expect(0);
-            assertThat(kubectl("get", "fabric/beijing", "-o", "jsonpath={.spec}")).contains("east", "Pods").doesNotContain("broken", "north");
-            assertThat(kubectl("get", "configmaps", "-l", "grafana_dashboard", "-o", "name")).isNotEmpty();
+            assertThat(kubectl("get", "fabric/beijing", "-o", "jsonpath={.spec}"))
+                    .contains("east", "Pods")
+                    .doesNotContain("broken", "north");
+            assertThat(kubectl("get", "configmaps", "-l", "grafana_dashboard", "-o", "name"))
+                    .isNotEmpty();
             assertThat(cluster.kubectl("get", "crds", "-o", "name")).contains("globalservices");
         }
 
@@ -191,71 +229,160 @@ class InstallCommandsIT {
             setStatus("job-name=clean-nodes", "phase: Succeeded");
             uninstall.awaitMessage("waiting for cloud1");
             kubectl("delete", "pods", "-l", "selvedge.io/placement", "--force");
-            setStatus("app.kubernetes.io/name=selvedge-uninstall", "conditions: [{ type: Ready, status: 'True' }]");
-            assertThat(uninstall.expect(0).out().toString()).contains("the audit log on cloud1", "when they reconnect: cloud2, edge1");
+            setStatus(
+                    "app.kubernetes.io/name=selvedge-uninstall",
+                    "conditions: [{ type: Ready, status: 'True' }]");
+            assertThat(uninstall.expect(0).out().toString())
+                    .contains("the audit log on cloud1", "when they reconnect: cloud2, edge1");
 
             var elsewhere = new Workstation(cluster, helm, keys.resolveSibling("elsewhere"));
-            assertThat(elsewhere.install("--no-wait").expect(0).err().toString()).contains("no keys were created");
+            assertThat(elsewhere.install("--no-wait").expect(0).err().toString())
+                    .contains("no keys were created");
             assertThat(elsewhere.keys()).doesNotExist();
 
             var purge = run("uninstall", "--yes", "--purge", "--no-wait");
             setStatus("job-name=clean-nodes", "phase: Succeeded");
             purge.expect(0);
-            assertThat(kubectl("get", "daemonset/uninstall", "-o", "jsonpath={..initContainers[0].env[?(@.name==\"SELVEDGE_PURGE\")].value}")).isEqualTo("yes");
-            var member = elsewhere.install("--no-wait", "--token-file=" + Files.writeString(keys.resolveSibling("token"), token()));
-            assertThat(member.expect(0).err().toString()).contains("created the keys").doesNotContain(token());
-            assertThat(kubectl("get", "secret/cluster-token", "-o", "go-template={{.data.token | base64decode}}")).isEqualTo(token());
-            assertThat(kubectl("get", "fabric/shanghai", "-o", "yaml")).contains("cluster-token-secret");
+            assertThat(
+                            kubectl(
+                                    "get",
+                                    "daemonset/uninstall",
+                                    "-o",
+                                    "jsonpath={..initContainers[0].env[?(@.name==\"SELVEDGE_PURGE\")].value}"))
+                    .isEqualTo("yes");
+            var member =
+                    elsewhere.install(
+                            "--no-wait",
+                            "--token-file="
+                                    + Files.writeString(keys.resolveSibling("token"), token()));
+            assertThat(member.expect(0).err().toString())
+                    .contains("created the keys")
+                    .doesNotContain(token());
+            assertThat(
+                            kubectl(
+                                    "get",
+                                    "secret/cluster-token",
+                                    "-o",
+                                    "go-template={{.data.token | base64decode}}"))
+                    .isEqualTo(token());
+            assertThat(kubectl("get", "fabric/shanghai", "-o", "yaml"))
+                    .contains("cluster-token-secret");
         }
 
         private static String token() {
             var bytes = Bytes.of(new byte[32]);
             var key = RecordPublicKey.ofHex("58" + "66".repeat(31));
             var expiry = Instant.parse("2100-01-01T00:00:00Z");
-            return new ClusterToken(new Invitation("shanghai", "hangzhou", List.of("192.0.2.1:7949"), bytes, expiry, key, key, bytes, bytes)).text();
+            return new ClusterToken(
+                            new Invitation(
+                                    "shanghai",
+                                    "hangzhou",
+                                    List.of("192.0.2.1:7949"),
+                                    bytes,
+                                    expiry,
+                                    key,
+                                    key,
+                                    bytes,
+                                    bytes))
+                    .text();
         }
 
         private void becomeHealthy() throws IOException {
-            setStatus("app.kubernetes.io/component=cloud", "initContainerStatuses: null, conditions: [{ type: Ready, status: 'True' }]");
-            kubectl("patch", "fabric/beijing", "--subresource=status", "--type=merge", "--patch=status: { ready: 'False' }");
-            var generations = kubectl("get", "fabric/beijing", "daemonset/cloud", "-o", "jsonpath={.items[*].metadata.generation}");
+            setStatus(
+                    "app.kubernetes.io/component=cloud",
+                    "initContainerStatuses: null, conditions: [{ type: Ready, status: 'True' }]");
+            kubectl(
+                    "patch",
+                    "fabric/beijing",
+                    "--subresource=status",
+                    "--type=merge",
+                    "--patch=status: { ready: 'False' }");
+            var generations =
+                    kubectl(
+                            "get",
+                            "fabric/beijing",
+                            "daemonset/cloud",
+                            "-o",
+                            "jsonpath={.items[*].metadata.generation}");
             cluster.apply(
                     """
                     apiVersion: v1
                     kind: ConfigMap
                     metadata: { name: operator, namespace: selvedge }
                     data: { observed: %s, state: all pods are up to date }
-                    """.formatted(generations.replace(' ', '/')));
+                    """
+                            .formatted(generations.replace(' ', '/')));
         }
 
         private void setStatus(String selector, String fields) throws IOException {
-            var pod = await().atMost(TIMEOUT).until(
-                    () -> kubectl("get", "pods", "-l", selector, "--field-selector=spec.nodeName=cloud1,status.phase!=Succeeded", "-o", "name"),
-                    name -> !name.isBlank());
-            kubectl("patch", pod.strip(), "--subresource=status", "--patch=status: { %s }".formatted(fields));
+            var pod =
+                    await().atMost(TIMEOUT)
+                            .until(
+                                    () ->
+                                            kubectl(
+                                                    "get",
+                                                    "pods",
+                                                    "-l",
+                                                    selector,
+                                                    "--field-selector=spec.nodeName=cloud1,status.phase!=Succeeded",
+                                                    "-o",
+                                                    "name"),
+                                    name -> !name.isBlank());
+            kubectl(
+                    "patch",
+                    pod.strip(),
+                    "--subresource=status",
+                    "--patch=status: { %s }".formatted(fields));
         }
 
         private void killHelmAt(String status) {
-            await().atMost(TIMEOUT).until(() -> !kubectl("get", "secrets", "-l", "status=" + status, "-o", "name").isBlank());
-            ProcessHandle.current().children()
-                    .filter(child -> child.info().commandLine().orElse("").contains("upgrade --install"))
+            await().atMost(TIMEOUT)
+                    .until(() ->
+                            !kubectl("get", "secrets", "-l", "status=" + status, "-o", "name")
+                                    .isBlank());
+            ProcessHandle.current()
+                    .children()
+                    .filter(child ->
+                            child.info().commandLine().orElse("").contains("upgrade --install"))
                     .forEach(ProcessHandle::destroyForcibly);
         }
 
         private String kubectl(String... arguments) throws IOException {
-            return cluster.kubectl(Stream.concat(Stream.of("--namespace=selvedge"), Stream.of(arguments)).toArray(String[]::new));
+            return cluster.kubectl(
+                    Stream.concat(Stream.of("--namespace=selvedge"), Stream.of(arguments))
+                            .toArray(String[]::new));
         }
 
         private Invocation install(String... arguments) {
-            return run(Stream.concat(Stream.of("install", "--registry=registry.example", "--keys=" + keys), Stream.of(arguments)).toArray(String[]::new));
+            return run(
+                    Stream.concat(
+                                    Stream.of(
+                                            "install",
+                                            "--registry=registry.example",
+                                            "--keys=" + keys),
+                                    Stream.of(arguments))
+                            .toArray(String[]::new));
         }
 
         private Invocation run(String... arguments) {
-            var all = Stream.concat(Stream.of(arguments), Stream.of("--kubeconfig=" + cluster.kubeconfig(), "--helm=" + helm)).toArray(String[]::new);
+            var all =
+                    Stream.concat(
+                                    Stream.of(arguments),
+                                    Stream.of(
+                                            "--kubeconfig=" + cluster.kubeconfig(),
+                                            "--helm=" + helm))
+                            .toArray(String[]::new);
             var out = new StringWriter();
             var err = new StringWriter();
-            var line = Selvedge.commandLine(all).setOut(new PrintWriter(out)).setErr(new PrintWriter(err));
-            return new Invocation(CompletableFuture.supplyAsync(() -> line.execute(all), Thread::startVirtualThread), out, err);
+            var line =
+                    Selvedge.commandLine(all)
+                            .setOut(new PrintWriter(out))
+                            .setErr(new PrintWriter(err));
+            return new Invocation(
+                    CompletableFuture.supplyAsync(
+                            () -> line.execute(all), Thread::startVirtualThread),
+                    out,
+                    err);
         }
     }
 }

@@ -69,7 +69,11 @@ class SeparateAuthorityIT {
 
         progress.print("the operator replaces the pods, and only cloud pods can read the metrics");
         lab.runKubectl(
-                "patch", "fabric/beijing", "--type=merge", "-p", "spec: { workloads: { metrics: true } }");
+                "patch",
+                "fabric/beijing",
+                "--type=merge",
+                "-p",
+                "spec: { workloads: { metrics: true } }");
         await().atMost(TIMEOUT)
                 .untilAsserted(() -> {
                     for (var node : List.of("edge1", "cloud1")) {
@@ -112,6 +116,12 @@ class SeparateAuthorityIT {
     private static ProcessRunner.Result get(Lab lab, String from, String address) {
         int port = address.equals("127.0.0.1") ? 7950 : 7951;
         return lab.netns(from)
-                .run("curl", "-sf", "-m5", "--noproxy", "*", "http://%s:%d/metrics".formatted(address, port));
+                .run(
+                        "curl",
+                        "-sf",
+                        "-m5",
+                        "--noproxy",
+                        "*",
+                        "http://%s:%d/metrics".formatted(address, port));
     }
 }

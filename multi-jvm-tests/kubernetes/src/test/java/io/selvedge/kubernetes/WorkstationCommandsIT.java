@@ -67,16 +67,19 @@ class WorkstationCommandsIT {
     static void deploy() throws IOException {
         ChartDeployer.apply(KUBERNETES.get());
         KUBERNETES.get().apply(OBJECTS);
-        kubectl("patch -n selvedge pod cloud-1 --subresource=status -p {\"status\":{\"phase\":\"Running\"}}");
+        kubectl(
+                "patch -n selvedge pod cloud-1 --subresource=status -p {\"status\":{\"phase\":\"Running\"}}");
     }
 
     @Test
     void appliesAndDeletesObjectsWithTheUsersPermissions() throws Exception {
         var file = directory.resolve("objects.yaml");
         Files.writeString(file, MANIFESTS.replace("podSelector", "podSelecter"));
-        assertThat(selvedge(4, "apply -f " + file)).contains("NetworkPolicy/default/db", "podSelecter");
+        assertThat(selvedge(4, "apply -f " + file))
+                .contains("NetworkPolicy/default/db", "podSelecter");
         Files.writeString(file, MANIFESTS);
-        assertThat(selvedge(0, "apply --dry-run -f " + file)).contains("would apply Community/line-1");
+        assertThat(selvedge(0, "apply --dry-run -f " + file))
+                .contains("would apply Community/line-1");
         assertThat(kubectl("get communities -o name")).isBlank();
 
         assertThat(selvedge(0, "apply -f " + file))
@@ -97,8 +100,13 @@ class WorkstationCommandsIT {
     void explainsForbiddenExecAndListsNodesThatCannotBeReached() throws Exception {
         kubectl("create -n selvedge serviceaccount viewer");
         kubectl("create -n selvedge role viewer --verb=list --resource=pods");
-        kubectl("create -n selvedge rolebinding viewer --role=viewer --serviceaccount=selvedge:viewer");
-        assertThat(selvedge(4, "status --kubeconfig " + KUBERNETES.get().kubeconfigOf("selvedge", "viewer")))
+        kubectl(
+                "create -n selvedge rolebinding viewer --role=viewer --serviceaccount=selvedge:viewer");
+        assertThat(
+                        selvedge(
+                                4,
+                                "status --kubeconfig "
+                                        + KUBERNETES.get().kubeconfigOf("selvedge", "viewer")))
                 .contains("permission denied", "pods/exec");
 
         var bundle = directory.resolve("bundle.zip");
@@ -113,14 +121,19 @@ class WorkstationCommandsIT {
     }
 
     /** Runs the CLI in a new JVM, whose default kubeconfig is the administrator's. */
-    private String selvedge(int expectedCode, String line) throws IOException, InterruptedException {
+    private String selvedge(int expectedCode, String line)
+            throws IOException, InterruptedException {
         var command = new ArrayList<String>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         command.addAll(List.of("-XX:TieredStopAtLevel=1", "-Dselvedge.program=kubectl-selvedge"));
-        command.addAll(List.of("-cp", System.getProperty("java.class.path"), Selvedge.class.getName()));
+        command.addAll(
+                List.of("-cp", System.getProperty("java.class.path"), Selvedge.class.getName()));
         command.addAll(List.of(line.split(" ", -1)));
         var builder = new ProcessBuilder(command).redirectErrorStream(true);
-        builder.environment().put("KUBECONFIG", directory.resolve("missing") + ":" + KUBERNETES.get().kubeconfig());
+        builder.environment()
+                .put(
+                        "KUBECONFIG",
+                        directory.resolve("missing") + ":" + KUBERNETES.get().kubeconfig());
         var process = builder.start();
         var output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         assertThat(process.waitFor()).as(output).isEqualTo(expectedCode);

@@ -7,7 +7,6 @@ import io.selvedge.cli.support.JsonFieldReader;
 import io.selvedge.console.ConsoleServer;
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.net.Socket;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -12,7 +12,8 @@ import java.util.regex.Pattern;
 /** The files and the network namespace of a lab node, from which its support bundle is made. */
 public final class LabNodeFiles {
     private static final Pattern CONFIG =
-            Pattern.compile(".*/selvedge-lab/([a-z0-9]+)(?:/cluster-([^/]+))?/nodes/([^/]+)/node\\.conf");
+            Pattern.compile(
+                    ".*/selvedge-lab/([a-z0-9]+)(?:/cluster-([^/]+))?/nodes/([^/]+)/node\\.conf");
 
     private final LabPaths paths;
     private final String node;
@@ -34,8 +35,8 @@ public final class LabNodeFiles {
     }
 
     /**
-     * Returns the configuration files of a lab's nodes by name. In a lab with several clusters, each
-     * name starts with the cluster's name and a dot.
+     * Returns the configuration files of a lab's nodes by name. In a lab with several clusters,
+     * each name starts with the cluster's name and a dot.
      */
     public static Map<String, Path> configs(String lab) {
         var whole = new LabPaths(lab);

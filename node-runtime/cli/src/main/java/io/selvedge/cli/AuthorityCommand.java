@@ -64,8 +64,7 @@ final class AuthorityCommand extends CommandGroup {
         var location = options.location();
         if (dryRun.isSet()) {
             return dryRun.report(
-                    out(),
-                    "would export journal %s to %s".formatted(location.journal(), file));
+                    out(), "would export journal %s to %s".formatted(location.journal(), file));
         }
         var passphrase = key.passphrase();
         long rows = location.export(file, passphrase);

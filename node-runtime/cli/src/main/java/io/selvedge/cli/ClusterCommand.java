@@ -500,7 +500,9 @@ final class ClusterCommand extends CommandGroup {
                         "only the host can remove another cluster; run this command on "
                                 + host.name());
             } else if (dryRun.isSet() && isRemovable(inventory(location, enrollment).get(name))) {
-                preview("would end the membership of cluster %s and cancel its token".formatted(name));
+                preview(
+                        "would end the membership of cluster %s and cancel its token"
+                                .formatted(name));
             } else if (!dryRun.isSet()
                     && new ClusterInvitations(enrollment.authority()).remove(name)) {
                 print(
@@ -555,7 +557,9 @@ final class ClusterCommand extends CommandGroup {
                 NodeEnrollment enrollment, UnaryOperator<ClusterSetState> change)
                 throws IOException {
             var store = enrollment.authority().clusterSet();
-            return dryRun.isSet() ? change.apply(store.read().state()) : store.update(change::apply);
+            return dryRun.isSet()
+                    ? change.apply(store.read().state())
+                    : store.update(change::apply);
         }
 
         @Override
@@ -574,36 +578,40 @@ final class ClusterCommand extends CommandGroup {
             var cluster = name;
             if (self.equals(cluster)) {
                 var current = enrollment.effectiveIntent().fabric().clusterCidrs();
-                update(enrollment, state -> {
-                    if (current.containsAll(state.hostedCidrs())) {
-                        throw new CommandException(
-                                ExitCode.NOT_FOUND,
-                                "%s has given up no pod CIDRs as a host; on a cluster that has left, omit the name"
-                                        .formatted(self));
-                    }
-                    return state.withHostedCidrs(current);
-                });
+                update(
+                        enrollment,
+                        state -> {
+                            if (current.containsAll(state.hostedCidrs())) {
+                                throw new CommandException(
+                                        ExitCode.NOT_FOUND,
+                                        "%s has given up no pod CIDRs as a host; on a cluster that has left, omit the name"
+                                                .formatted(self));
+                            }
+                            return state.withHostedCidrs(current);
+                        });
                 print(self, self, Stage.JOINED, "released the earlier pod CIDRs of " + self);
                 return;
             }
             if (cluster != null) {
                 var released =
-                        update(enrollment, state -> {
-                            var member = state.members().get(cluster);
-                            if (member == null) {
-                                throw new CommandException(
-                                        ExitCode.NOT_FOUND,
-                                        "cluster %s has never joined this cluster; on a cluster that has left, omit the name"
-                                                .formatted(cluster));
-                            }
-                            if (!member.removed() && member.retainedCidrs().isEmpty()) {
-                                throw new CommandException(
-                                        ExitCode.REFUSED,
-                                        "cluster %s is still a member, and has given up no pod CIDRs; first run 'selvedge cluster remove %s'"
-                                                .formatted(cluster, cluster));
-                            }
-                            return state.with(member.withCidrsReleased());
-                        });
+                        update(
+                                enrollment,
+                                state -> {
+                                    var member = state.members().get(cluster);
+                                    if (member == null) {
+                                        throw new CommandException(
+                                                ExitCode.NOT_FOUND,
+                                                "cluster %s has never joined this cluster; on a cluster that has left, omit the name"
+                                                        .formatted(cluster));
+                                    }
+                                    if (!member.removed() && member.retainedCidrs().isEmpty()) {
+                                        throw new CommandException(
+                                                ExitCode.REFUSED,
+                                                "cluster %s is still a member, and has given up no pod CIDRs; first run 'selvedge cluster remove %s'"
+                                                        .formatted(cluster, cluster));
+                                    }
+                                    return state.with(member.withCidrsReleased());
+                                });
                 var member = Objects.requireNonNull(released.members().get(cluster));
                 print(
                         cluster,

@@ -62,16 +62,20 @@ final class ClusterManifestChange {
     /** An object to write, with the API path of its collection. */
     private record Target(IntentKind kind, String collection, ObjectNode json) {
         String path() {
-            return collection + "/" + URLEncoder.encode(KubeApiClient.name(json), StandardCharsets.UTF_8);
+            return collection
+                    + "/"
+                    + URLEncoder.encode(KubeApiClient.name(json), StandardCharsets.UTF_8);
         }
 
         String title() {
-            var namespace = kind.isNamespaced() ? json.at("/metadata/namespace").asText() + "/" : "";
+            var namespace =
+                    kind.isNamespaced() ? json.at("/metadata/namespace").asText() + "/" : "";
             return kind.kindName() + "/" + namespace + KubeApiClient.name(json);
         }
     }
 
-    ClusterManifestChange(KubeApiClient client, ParseResult parsed, PrintWriter out, PrintWriter err) {
+    ClusterManifestChange(
+            KubeApiClient client, ParseResult parsed, PrintWriter out, PrintWriter err) {
         this.client = client;
         this.pods = new AgentPods(client);
         this.parsed = parsed;
@@ -106,8 +110,13 @@ final class ClusterManifestChange {
         boolean changed = false;
         for (var target : targets) {
             var old = client.send("GET", target.path(), null);
-            boolean same = write(target, false).equals(old.at("/metadata/resourceVersion").asText());
-            out.println(target.title() + (old.isMissingNode() ? " created" : same ? " unchanged" : " configured"));
+            boolean same =
+                    write(target, false).equals(old.at("/metadata/resourceVersion").asText());
+            out.println(
+                    target.title()
+                            + (old.isMissingNode()
+                                    ? " created"
+                                    : same ? " unchanged" : " configured"));
             changed |= !same;
         }
         return changed ? awaitNodes(before) : ExitCode.DONE.code();
@@ -123,7 +132,9 @@ final class ClusterManifestChange {
         }
         var targets =
                 path == null
-                        ? ObjectSelector.parse(words, namespace).stream().map(ClusterManifestChange::target).toList()
+                        ? ObjectSelector.parse(words, namespace).stream()
+                                .map(ClusterManifestChange::target)
+                                .toList()
                         : parse(
                                 ForwardedCommand.readManifests(path, in),
                                 Objects.requireNonNullElse(namespace, "default"));
@@ -150,7 +161,10 @@ final class ClusterManifestChange {
         }
         if (dryRun) {
             if (targets.size() == 1) {
-                var _ = preview(new ForwardedCommand(List.of("diff", "--delete", targets.getFirst().title())));
+                var _ =
+                        preview(
+                                new ForwardedCommand(
+                                        List.of("diff", "--delete", targets.getFirst().title())));
             }
             return report("delete", targets);
         }
@@ -168,7 +182,8 @@ final class ClusterManifestChange {
 
     /** Applies an object on the server, and returns its resource version. */
     private String write(Target target, boolean onlyCheck) {
-        var object = KubeApiClient.JSON.convertValue(target.json(), GenericKubernetesResource.class);
+        var object =
+                KubeApiClient.JSON.convertValue(target.json(), GenericKubernetesResource.class);
         var options = KubeApiClient.applyAs("selvedge-cli");
         options.setDryRun(onlyCheck ? List.of("All") : null);
         options.setFieldValidation("Strict");
@@ -177,7 +192,9 @@ final class ClusterManifestChange {
             return Objects.requireNonNullElse(written.getMetadata().getResourceVersion(), "");
         } catch (KubernetesClientException failed) {
             throw new CommandException(
-                    failed.getCause() instanceof IOException ? ExitCode.UNREACHABLE : ExitCode.REFUSED,
+                    failed.getCause() instanceof IOException
+                            ? ExitCode.UNREACHABLE
+                            : ExitCode.REFUSED,
                     "cannot apply %s: %s"
                             .formatted(
                                     target.title(),
@@ -259,10 +276,12 @@ final class ClusterManifestChange {
         files.forEach((file, content) -> {
             try {
                 var yaml = new Load(LoadSettings.builder().setLabel(file).build());
-                for (var document : yaml.loadAllFromInputStream(new ByteArrayInputStream(content))) {
+                for (var document :
+                        yaml.loadAllFromInputStream(new ByteArrayInputStream(content))) {
                     JsonNode json = KubeApiClient.JSON.valueToTree(document);
                     if (json.path("kind").asText().endsWith("List")) {
-                        json.path("items").forEach(item -> targets.add(target(file, item, namespace)));
+                        json.path("items")
+                                .forEach(item -> targets.add(target(file, item, namespace)));
                     } else if (!json.isNull()) {
                         targets.add(target(file, json, namespace));
                     }
@@ -270,7 +289,8 @@ final class ClusterManifestChange {
             } catch (YamlEngineException invalid) {
                 throw new CommandException(
                         ExitCode.REFUSED,
-                        "%s is not valid YAML; for the cause, run: selvedge validate %s".formatted(file, file),
+                        "%s is not valid YAML; for the cause, run: selvedge validate %s"
+                                .formatted(file, file),
                         invalid);
             }
         });
@@ -283,10 +303,12 @@ final class ClusterManifestChange {
     private static Target target(ObjectSelector selector) {
         var json = KubeApiClient.JSON.createObjectNode().put("kind", selector.kind());
         if (selector.name() == null) {
-            throw new CommandException(ExitCode.USAGE, "specify the name of the " + selector.kind());
+            throw new CommandException(
+                    ExitCode.USAGE, "specify the name of the " + selector.kind());
         }
         json.putObject("metadata").put("name", selector.name());
-        return target("the command", json, Objects.requireNonNullElse(selector.namespace(), "default"));
+        return target(
+                "the command", json, Objects.requireNonNullElse(selector.namespace(), "default"));
     }
 
     private static Target target(String source, JsonNode json, String defaultNamespace) {
@@ -297,7 +319,8 @@ final class ClusterManifestChange {
                     kind == null
                             ? "%s has an object of the kind '%s', which Selvedge does not read from Kubernetes; nothing was changed"
                                     .formatted(source, json.path("kind").asText())
-                            : "%s has a %s without metadata.name".formatted(source, kind.kindName()));
+                            : "%s has a %s without metadata.name"
+                                    .formatted(source, kind.kindName()));
         }
         var version = json.path("apiVersion").asText(kind.apiVersion());
         var metadata = json.withObject("/metadata");
@@ -309,6 +332,8 @@ final class ClusterManifestChange {
             collection += "/namespaces/" + URLEncoder.encode(namespace, StandardCharsets.UTF_8);
         }
         return new Target(
-                kind, collection + "/" + kind.plural(), ((ObjectNode) json).put("apiVersion", version));
+                kind,
+                collection + "/" + kind.plural(),
+                ((ObjectNode) json).put("apiVersion", version));
     }
 }

@@ -53,7 +53,9 @@ final class ClusterRouter {
         this.in = in;
         this.out = out;
         this.err = err;
-        root = Selvedge.commandLine(given.cluster().isGiven(), given.words().toArray(String[]::new));
+        root =
+                Selvedge.commandLine(
+                        given.cluster().isGiven(), given.words().toArray(String[]::new));
         command = given.command(root).getCommandSpec();
     }
 
@@ -150,7 +152,8 @@ final class ClusterRouter {
                 var podErr = hints(err, true)) {
             var pods = new AgentPods(client);
             if (name.equals("apply") || name.equals("delete")) {
-                var change = new ClusterManifestChange(client, parsed, writer(podOut), writer(podErr));
+                var change =
+                        new ClusterManifestChange(client, parsed, writer(podOut), writer(podErr));
                 return name.equals("apply") ? change.apply(in) : change.delete(in);
             }
             var pod = pods.onNode(given.value("--node"));
@@ -162,7 +165,8 @@ final class ClusterRouter {
                 revoke.confirmIn(client.toString());
                 forwarded.addArgument("--yes");
             }
-            var invited = name.equals("cluster invite") && !dryRun ? createCluster(client, parsed) : null;
+            var invited =
+                    name.equals("cluster invite") && !dryRun ? createCluster(client, parsed) : null;
             int code = ExitCode.FAILED.code();
             try {
                 code = forwarded.run(pods, pod, text ? podOut : out, podErr);

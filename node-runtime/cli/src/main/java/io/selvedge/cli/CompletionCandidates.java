@@ -39,7 +39,8 @@ final class CompletionCandidates {
             return COMPLETE_FILES;
         }
         int equals = word.startsWith("-") ? word.indexOf('=') : -1;
-        var name = equals > 0 ? word.substring(0, equals) : before.isEmpty() ? "" : before.getLast();
+        var name =
+                equals > 0 ? word.substring(0, equals) : before.isEmpty() ? "" : before.getLast();
         var prefix = word.substring(0, equals + 1);
         var option = command.optionsMap().get(name);
         var candidates = new TreeMap<String, String>();
@@ -53,12 +54,13 @@ final class CompletionCandidates {
         } else if (word.startsWith("-")) {
             addOptions(command, candidates);
         } else {
-            command.subcommands().forEach((each, line) -> {
-                var usage = line.getCommandSpec().usageMessage();
-                if (!usage.hidden()) {
-                    candidates.put(each, summary(usage.description()));
-                }
-            });
+            command.subcommands()
+                    .forEach((each, line) -> {
+                        var usage = line.getCommandSpec().usageMessage();
+                        if (!usage.hidden()) {
+                            candidates.put(each, summary(usage.description()));
+                        }
+                    });
             for (var parameter : command.positionalParameters()) {
                 files |= addValues(parameter, "", candidates);
             }
@@ -87,7 +89,8 @@ final class CompletionCandidates {
     }
 
     /** Adds the known values of an argument, and returns whether the argument is a file name. */
-    private static boolean addValues(ArgSpec argument, String prefix, Map<String, String> candidates) {
+    private static boolean addValues(
+            ArgSpec argument, String prefix, Map<String, String> candidates) {
         if (argument.completionCandidates() != null) {
             argument.completionCandidates().forEach(each -> candidates.put(prefix + each, ""));
         }

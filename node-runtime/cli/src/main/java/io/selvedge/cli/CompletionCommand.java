@@ -45,7 +45,9 @@ final class CompletionCommand implements Runnable {
         var out = spec.commandLine().getOut();
         out.print(
                 switch (shell) {
-                    case bash -> AutoComplete.bash("selvedge", withClusterOptions(Selvedge.commandLine()));
+                    case bash ->
+                            AutoComplete.bash(
+                                    "selvedge", withClusterOptions(Selvedge.commandLine()));
                     case zsh, fish -> script("completion." + shell);
                 });
         out.flush();

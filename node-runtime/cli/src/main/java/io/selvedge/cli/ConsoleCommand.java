@@ -216,7 +216,8 @@ final class ConsoleCommand implements Callable<Integer> {
         if (program.isEmpty() && System.getProperty("os.name").startsWith("Mac")) {
             program = "open";
         } else if (program.isEmpty()) {
-            if (!environment.containsKey("DISPLAY") && !environment.containsKey("WAYLAND_DISPLAY")) {
+            if (!environment.containsKey("DISPLAY")
+                    && !environment.containsKey("WAYLAND_DISPLAY")) {
                 return false;
             }
             program = "xdg-open";

@@ -227,7 +227,8 @@ final class DescribeCommand implements Callable<Integer> {
                 .forEach((header, value) -> {
                     if (!value.isEmpty() && !Set.of("PROBLEM", "CAUSE").contains(header)) {
                         var label = header.charAt(0) + header.substring(1).toLowerCase(Locale.ROOT);
-                        state.row(label.replace("cidr", "CIDR").replace("Cidr", "CIDR") + ":", value);
+                        state.row(
+                                label.replace("cidr", "CIDR").replace("Cidr", "CIDR") + ":", value);
                     }
                 });
         var text = new StringBuilder(state.toString());
@@ -240,8 +241,8 @@ final class DescribeCommand implements Callable<Integer> {
             var printed =
                     tunnels.stream()
                             .sorted(
-                                    Comparator.comparing(
-                                            each -> each.live().text("state").equals("established")))
+                                    Comparator.comparing(each ->
+                                            each.live().text("state").equals("established")))
                             .limit(MAX_PRINTED_TUNNELS)
                             .toList();
             text.append("\nTunnels:\n").append(GetCommand.tables(printed));
@@ -251,7 +252,8 @@ final class DescribeCommand implements Callable<Integer> {
                                 .formatted(tunnels.size() - printed.size()));
             }
         }
-        text.append(description.problems().isEmpty() ? "\nProblems: none found\n" : "\nProblems:\n");
+        text.append(
+                description.problems().isEmpty() ? "\nProblems: none found\n" : "\nProblems:\n");
         description.problems().forEach(each -> text.append("! ").append(each).append('\n'));
         var events =
                 HistoryCommand.table(description.events())
@@ -263,7 +265,8 @@ final class DescribeCommand implements Callable<Integer> {
     private static Map<String, @Nullable Object> fields(Description description) {
         var fields = description.object().fields();
         fields.put(
-                "tunnels", description.tunnels().stream().map(each -> each.live().fields()).toList());
+                "tunnels",
+                description.tunnels().stream().map(each -> each.live().fields()).toList());
         fields.put("problems", description.problems());
         fields.put("events", description.events().stream().map(JsonFieldReader::fields).toList());
         return fields;

@@ -75,7 +75,8 @@ final class EnrollAuthorityCommand implements Callable<Integer> {
             SecretDirectory.requireAbsent(directory);
             return dryRun.report(
                     spec.commandLine().getOut(),
-                    "would create authority directory %s for fabric %s".formatted(directory, fabric));
+                    "would create authority directory %s for fabric %s"
+                            .formatted(directory, fabric));
         }
         AuthorityDirectory.create(directory, signer, fabric, new SecureRandom());
         CommandResultPrinter.print(

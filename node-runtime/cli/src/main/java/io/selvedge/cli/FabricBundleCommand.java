@@ -152,9 +152,11 @@ final class FabricBundleCommand implements Callable<Integer> {
         var bundle = new FabricBundle();
         var authority = lab.config().orElseThrow();
         for (var command : ClusterBundleSources.AUTHORITY_COMMANDS) {
-            bundle.addText(ClusterBundleSources.fileOf(command), () -> outputOf(command, authority));
+            bundle.addText(
+                    ClusterBundleSources.fileOf(command), () -> outputOf(command, authority));
         }
-        configs.forEach((name, file) -> bundle.addNode(name, () -> localBundle(file, new ArrayList<>())));
+        configs.forEach(
+                (name, file) -> bundle.addNode(name, () -> localBundle(file, new ArrayList<>())));
         write(bundle, out);
     }
 
@@ -186,7 +188,8 @@ final class FabricBundleCommand implements Callable<Integer> {
         names.sort(Comparator.comparing(name -> !name.startsWith("nodes/")));
         names.stream()
                 .limit(MAX_LISTED_FAILURES)
-                .forEach(name -> notes.add("could not collect %s: %s".formatted(name, failures.get(name))));
+                .forEach(name ->
+                        notes.add("could not collect %s: %s".formatted(name, failures.get(name))));
         if (names.size() > MAX_LISTED_FAILURES) {
             notes.add("not-collected.txt lists all %d missing parts".formatted(names.size()));
         }

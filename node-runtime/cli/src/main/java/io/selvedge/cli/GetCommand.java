@@ -104,7 +104,8 @@ final class GetCommand implements Callable<Integer> {
 
     private ExitCode print(PrintWriter out, List<ObjectSelector> selectors) {
         var lister = new ObjectLister(manifests.location());
-        var objects = selectors.isEmpty() ? inNamespace(lister.declared()) : lister.select(selectors);
+        var objects =
+                selectors.isEmpty() ? inNamespace(lister.declared()) : lister.select(selectors);
         var before = previous;
         var current = new LinkedHashMap<String, ListedObject>();
         objects.forEach(each -> current.put(each.reference(), each));
@@ -211,7 +212,8 @@ final class GetCommand implements Callable<Integer> {
                             object.kind(),
                             _ ->
                                     new TextTable(cells.keySet().toArray(String[]::new))
-                                            .wideOnly("FABRIC ADDRESS", "ZONE", "LAST SEEN", "LABELS")
+                                            .wideOnly(
+                                                    "FABRIC ADDRESS", "ZONE", "LAST SEEN", "LABELS")
                                             .optional("SOURCE", "SINCE", "COMMUNITIES"))
                     .row(List.copyOf(cells.values()));
         }

@@ -105,7 +105,8 @@ final class MigrateCommand extends CommandGroup {
                                 .formatted(
                                         new FabEdgeMigration(cluster, namespace)
                                                 .inspect().edges().stream()
-                                                        .filter(edge -> !edge.servedBy().equals("selvedge"))
+                                                        .filter(edge ->
+                                                                !edge.servedBy().equals("selvedge"))
                                                         .count()));
             }
             var edges = new FabEdgeMigration(cluster, namespace).prepare();

@@ -84,7 +84,9 @@ final class ObjectLister {
         for (var selector : selectors) {
             var all = ofKind(selector.kind(), declared);
             var found =
-                    all.stream().filter(each -> selector.matches(each.kind(), each.name())).toList();
+                    all.stream()
+                            .filter(each -> selector.matches(each.kind(), each.name()))
+                            .toList();
             if (found.isEmpty() && selector.name() != null) {
                 throw selector.notFound(all.stream().map(ListedObject::name).toList());
             }
@@ -130,10 +132,14 @@ final class ObjectLister {
     }
 
     private static @Nullable String queryFor(String kind) {
-        return kind.equals("Pod") ? PODS_QUERY : STATUS_FIELDS.containsKey(kind) ? STATUS_QUERY : null;
+        return kind.equals("Pod")
+                ? PODS_QUERY
+                : STATUS_FIELDS.containsKey(kind) ? STATUS_QUERY : null;
     }
 
-    /** Adds the authority's errors, because no version of a rejected Kubernetes object is stored. */
+    /**
+     * Adds the authority's errors, because no version of a rejected Kubernetes object is stored.
+     */
     private void warnAboutRejectedObjects() {
         if (location.directories().cluster() != null) {
             warnings.addAll(queryOrWarn(STATUS_QUERY).texts("problems"));

@@ -133,7 +133,9 @@ public final class Selvedge {
                 && System.getenv("SELVEDGE_SOCKET") == null
                 && !Files.exists(NodeSettings.DEFAULT_FILE)
                 && !extension.labSelector(null).isRunning()
-                && (node || System.getenv("KUBECONFIG") != null || !new KubernetesOptions().files().isEmpty());
+                && (node
+                        || System.getenv("KUBECONFIG") != null
+                        || !new KubernetesOptions().files().isEmpty());
     }
 
     private static boolean isPlugin() {
@@ -180,7 +182,10 @@ public final class Selvedge {
         names.addAll(CLUSTER_COMMANDS);
         names.addAll(extra.names());
         Function<String, Object> factory =
-                name -> extra.names().contains(name) ? extra.factory().apply(name) : createCommand(name);
+                name ->
+                        extra.names().contains(name)
+                                ? extra.factory().apply(name)
+                                : createCommand(name);
         var line = NodeMain.commandLine(new LazySubcommands(names, factory), args);
         ClusterOptionsHelp.install(line);
         line.getCommandSpec()

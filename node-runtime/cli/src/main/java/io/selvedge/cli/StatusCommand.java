@@ -36,7 +36,11 @@ import picocli.CommandLine.Mixin;
         description =
                 "Show the nodes, tunnels, Communities and services of the fabric, now or at"
                         + " a past time.",
-        footer = {"  selvedge status", "  selvedge status --wait --timeout 2m", "  selvedge status --at 'yesterday 14:00' -o json"})
+        footer = {
+            "  selvedge status",
+            "  selvedge status --wait --timeout 2m",
+            "  selvedge status --at 'yesterday 14:00' -o json"
+        })
 final class StatusCommand extends PointInTimeQueryCommand {
     private static final int MAX_LISTED_SERVICES = 30;
 
@@ -139,7 +143,10 @@ final class StatusCommand extends PointInTimeQueryCommand {
         try {
             return quick
                     ? NoWaitOption.quickQuery(api, "checks", none)
-                    : new JsonFieldReader(api.query("checks", new LinkedHashMap<>(Map.of("within", CHECK_DEADLINE_MILLIS))));
+                    : new JsonFieldReader(
+                            api.query(
+                                    "checks",
+                                    new LinkedHashMap<>(Map.of("within", CHECK_DEADLINE_MILLIS))));
         } catch (IOException | CommandException unreachable) {
             return EMPTY;
         }
@@ -197,7 +204,8 @@ final class StatusCommand extends PointInTimeQueryCommand {
             communities.row(
                     community.text("name"), community.list("members"), community.time("since"));
         }
-        var services = new TextTable("SERVICE", "ADDRESSES", "PORTS", "PODS", "SINCE").optional("SINCE");
+        var services =
+                new TextTable("SERVICE", "ADDRESSES", "PORTS", "PODS", "SINCE").optional("SINCE");
         var all = status.objects("services");
         for (var service : all.subList(0, Math.min(all.size(), MAX_LISTED_SERVICES))) {
             services.row(

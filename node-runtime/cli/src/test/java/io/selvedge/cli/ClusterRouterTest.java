@@ -29,7 +29,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests the commands of a workstation against a fake API server, whose pods run a fake CLI. */
 @Timeout(120)
 class ClusterRouterTest {
-    private static final String PODS = "GET /api/v1/namespaces/selvedge/pods\\?labelSelector=[^,&]*";
+    private static final String PODS =
+            "GET /api/v1/namespaces/selvedge/pods\\?labelSelector=[^,&]*";
     private static final String FABRICS = "GET /apis/selvedge.io/v1alpha1/fabrics";
 
     @TempDir Path directory;
@@ -50,7 +51,8 @@ class ClusterRouterTest {
         server.responses.put(PODS + "&.*=edge1", list(edge));
         server.responses.put(
                 FABRICS,
-                list("{'metadata': {'generation': 2}, 'spec': {'workloads': {'image': 'edge:1', 'imagePullSecrets': ['pull']}}}"));
+                list(
+                        "{'metadata': {'generation': 2}, 'spec': {'workloads': {'image': 'edge:1', 'imagePullSecrets': ['pull']}}}"));
         program("selvedge", "echo \"$POD: $*\"");
     }
 
@@ -116,7 +118,8 @@ class ClusterRouterTest {
                         @Override
                         public void flush() {
                             if (size() > 0) {
-                                pid.complete(Long.valueOf(toString(StandardCharsets.UTF_8).strip()));
+                                pid.complete(
+                                        Long.valueOf(toString(StandardCharsets.UTF_8).strip()));
                             }
                         }
                     };
@@ -137,7 +140,8 @@ class ClusterRouterTest {
                 see 'selvedge status' or run: selvedge get nodes > file
                 run 'selvedge doctor' on edge2, and on the host: selvedge cluster list
                 run: selvedge join INVITATION
-                END""");
+                END\
+                """);
         assertThat(run("--node edge1 doctor").out().replace(kubeconfig.toString(), "K"))
                 .isEqualTo(
                         """
@@ -168,7 +172,10 @@ class ClusterRouterTest {
 
     @Test
     void explainsWhyTheClusterCannotBeUsed() throws IOException {
-        assertFails("status --context prod", 2, "no context named prod; use --context with one of: test");
+        assertFails(
+                "status --context prod",
+                2,
+                "no context named prod; use --context with one of: test");
         assertFails("status --node edge7", 3, "no Selvedge pod on the node edge7");
         server.rejections.put("pod-cloud1", 403);
         assertFails("status", 4, "pods/exec");
@@ -223,14 +230,16 @@ class ClusterRouterTest {
     @Test
     void rolloutWaitsForTheOperatorAndReplacesAFailingAuthority() {
         server.responses.put("GET .*/daemonsets/cloud", "{\"metadata\": {\"generation\": 5}}");
-        var state = "{\"data\": {\"observed\": \"%s\", \"state\": \"all pods are up to date\", \"notes\": \"note\"}}";
+        var state =
+                "{\"data\": {\"observed\": \"%s\", \"state\": \"all pods are up to date\", \"notes\": \"note\"}}";
         server.responses.put("GET .*/operator", state.formatted("1/5"));
         assertFails("rollout 0", 1, "stalled: waiting for the operator");
         server.responses.put("GET .*/operator", state.formatted("2/5"));
         assertThat(run("rollout").out()).isEqualTo("all pods are up to date\n  - note\n");
         server.responses.put(
                 PODS + ",.*=cloud",
-                list("{'metadata': {'name': 'old', 'annotations': {'selvedge.io/hash': '1'}}, 'status': {'initContainerStatuses': [{'state': {'waiting': {'reason': 'ErrImagePull'}}}]}}"));
+                list(
+                        "{'metadata': {'name': 'old', 'annotations': {'selvedge.io/hash': '1'}}, 'status': {'initContainerStatuses': [{'state': {'waiting': {'reason': 'ErrImagePull'}}}]}}"));
         assertThat(run("rollout 0").err()).contains("deleted the outdated pod old", "ErrImagePull");
     }
 
@@ -246,15 +255,20 @@ class ClusterRouterTest {
 
     @Test
     void bundleHasTheWholeClusterWithoutSecretsAndListsMissingNodes() throws IOException {
-        program("selvedge", "[ $1 = support-bundle ] && cat %s/node.zip || echo $*".formatted(directory));
+        program(
+                "selvedge",
+                "[ $1 = support-bundle ] && cat %s/node.zip || echo $*".formatted(directory));
         writeNodeBundle("host/routes.txt");
         server.rejections.put("pod-edge1", 500);
-        server.responses.put("GET .*/pod-cloud1/log.*", "joined with selvedge-cluster-" + "x".repeat(60));
+        server.responses.put(
+                "GET .*/pod-cloud1/log.*", "joined with selvedge-cluster-" + "x".repeat(60));
         server.responses.put(
                 "GET .*/clusters",
-                list("{'metadata': {'name': 'shanghai', 'annotations': {'kubectl.kubernetes.io/last-applied-configuration': 'hunter2'}}, 'spec': {'token': 'hunter2'}}"));
+                list(
+                        "{'metadata': {'name': 'shanghai', 'annotations': {'kubectl.kubernetes.io/last-applied-configuration': 'hunter2'}}, 'spec': {'token': 'hunter2'}}"));
         var file = directory.resolve("bundle.zip");
-        assertThat(run("support-bundle --to " + file).err()).contains("could not collect nodes/edge1/");
+        assertThat(run("support-bundle --to " + file).err())
+                .contains("could not collect nodes/edge1/");
         var files = unzip(file);
         assertThat(files)
                 .containsEntry("nodes/cloud1/host/routes.txt", "content")
@@ -268,7 +282,8 @@ class ClusterRouterTest {
         writeNodeBundle("../../.bashrc");
         assertThat(run("support-bundle --to " + file).err()).contains("invalid file name");
         program("selvedge", "exec sleep 100");
-        assertThat(run("support-bundle --timeout 1s --to " + file).err()).contains("not collected in time");
+        assertThat(run("support-bundle --timeout 1s --to " + file).err())
+                .contains("not collected in time");
     }
 
     private void writeNodeBundle(String name) throws IOException {
@@ -302,7 +317,8 @@ class ClusterRouterTest {
         var out = new ByteArrayOutputStream();
         var err = new ByteArrayOutputStream();
         int code = router(line, input, out, err).execute();
-        return new Result(code, out.toString(StandardCharsets.UTF_8), err.toString(StandardCharsets.UTF_8));
+        return new Result(
+                code, out.toString(StandardCharsets.UTF_8), err.toString(StandardCharsets.UTF_8));
     }
 
     private ClusterRouter router(String line, String input, OutputStream out, OutputStream err) {
@@ -331,10 +347,11 @@ class ClusterRouterTest {
 
     private static String pod(String node, String component) {
         return """
-               {'metadata': {'name': 'pod-%s', 'labels': {'app.kubernetes.io/component': '%s'}},
-                'spec': {'nodeName': '%1$s', 'containers': [{'image': '%2$s:1',
-                  'env': [{'name': 'SELVEDGE_INVITATION', 'value': 'hunter2'}]}]},
-                'status': {'phase': 'Running', 'containerStatuses': [{'ready': true}]}}"""
+        {'metadata': {'name': 'pod-%s', 'labels': {'app.kubernetes.io/component': '%s'}},
+         'spec': {'nodeName': '%1$s', 'containers': [{'image': '%2$s:1',
+           'env': [{'name': 'SELVEDGE_INVITATION', 'value': 'hunter2'}]}]},
+         'status': {'phase': 'Running', 'containerStatuses': [{'ready': true}]}}\
+        """
                 .formatted(node, component);
     }
 

@@ -20,7 +20,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 class CompletionCandidatesTest {
     @Test
     void completesCommandsOptionsAndValues() {
-        assertThat(complete("--context x sta")).startsWith("status\tShow ").endsWith("\n:4\n").hasLineCount(2);
+        assertThat(complete("--context x sta"))
+                .startsWith("status\tShow ")
+                .endsWith("\n:4\n")
+                .hasLineCount(2);
         assertThat(complete("cluster inv")).startsWith("invite\t");
         assertThat(complete("help cluster inv")).startsWith("invite\t");
         assertThat(complete("nodes --con")).contains("--config\t", "--context\t");
@@ -55,11 +58,13 @@ class CompletionCandidatesTest {
                     fish | source script; complete -C 'selvedge cluster inv'
                     zsh  | compdef() {}; _describe() { print -l $candidates }; source ./script; words=(selvedge cluster inv) CURRENT=3 PREFIX=inv; _selvedge
                     """)
-    void scriptShowsCandidatesWithDescriptions(String shell, String commands, @TempDir Path directory)
-            throws IOException {
+    void scriptShowsCandidatesWithDescriptions(
+            String shell, String commands, @TempDir Path directory) throws IOException {
         assumeTrue(Files.isExecutable(Path.of("/usr/bin", shell)), shell + " is not installed");
         var script = new StringWriter();
-        Selvedge.commandLine("completion").setOut(new PrintWriter(script)).execute("completion", shell);
+        Selvedge.commandLine("completion")
+                .setOut(new PrintWriter(script))
+                .execute("completion", shell);
         Files.writeString(directory.resolve("script"), script.toString());
         Files.writeString(directory.resolve("answer"), complete("cluster inv"));
         var program =

@@ -42,11 +42,16 @@ class ConsoleCommandTest {
     private String run(String... options) throws IOException {
         var socket = directory.resolve("node.sock");
         var handler =
-                LineServer.Handler.of(line -> line.equals(ConsoleServer.LINK_REQUEST) ? LINK : "{}");
+                LineServer.Handler.of(
+                        line -> line.equals(ConsoleServer.LINK_REQUEST) ? LINK : "{}");
         try (var _ = LineServer.open(socket, handler)) {
             var arguments =
                     Stream.concat(
-                                    Stream.of("console", "--no-browser", "--socket", socket.toString()),
+                                    Stream.of(
+                                            "console",
+                                            "--no-browser",
+                                            "--socket",
+                                            socket.toString()),
                                     Stream.of(options))
                             .toArray(String[]::new);
             var out = new StringWriter();

@@ -63,13 +63,15 @@ final class FakeExecServer implements AutoCloseable {
     }
 
     private static Thread start(Task task) {
-        return Thread.ofPlatform().daemon().start(() -> {
-            try {
-                task.run();
-            } catch (Exception _) {
-                // The client or the test has closed the socket.
-            }
-        });
+        return Thread.ofPlatform()
+                .daemon()
+                .start(() -> {
+                    try {
+                        task.run();
+                    } catch (Exception _) {
+                        // The client or the test has closed the socket.
+                    }
+                });
     }
 
     String url() {
@@ -108,7 +110,8 @@ final class FakeExecServer implements AutoCloseable {
                 return;
             }
             accept(out, Objects.requireNonNull(headers.get("sec-websocket-key")));
-            var command = Stream.of(request.split("&command=", -1)).skip(1).map(FakeExecServer::decode);
+            var command =
+                    Stream.of(request.split("&command=", -1)).skip(1).map(FakeExecServer::decode);
             exec(pod, command.toList(), in, new DataOutputStream(out));
         }
     }
@@ -148,7 +151,8 @@ final class FakeExecServer implements AutoCloseable {
         reader.join();
     }
 
-    private static void copy(InputStream from, int channel, DataOutputStream to) throws IOException {
+    private static void copy(InputStream from, int channel, DataOutputStream to)
+            throws IOException {
         var buffer = new byte[4096];
         for (int count = from.read(buffer); count > 0; count = from.read(buffer)) {
             var frame = ByteBuffer.allocate(count + 5).put((byte) 0x82);

@@ -107,7 +107,8 @@ class ManifestsCommandsTest {
                 .containsPattern("- +tunnel +edge1 +edge4 +community line-1")
                 .containsPattern("~ +tunnel +edge2 +edge4 +control backbone")
                 .containsPattern("- +filter +edge1 10.244.1.0/24 +edge4 10.244.4.0/24 +community")
-                .containsPattern("(?m)^1 tunnel removed, 1 tunnel changed, 2 firewall rules removed$");
+                .containsPattern(
+                        "(?m)^1 tunnel removed, 1 tunnel changed, 2 firewall rules removed$");
 
         assertThat(run("diff", communitiesWithoutEdge4().toString(), "-o", "json")).isZero();
         assertThat(JsonSchemas.violations("diff.schema.json", out.toString())).isEmpty();
@@ -139,7 +140,8 @@ class ManifestsCommandsTest {
     void applyAndDeleteWaitForTheNodes() throws IOException {
         assertThat(run("apply", "-f", communitiesWithoutEdge4().toString())).as("%s", err).isZero();
         assertThat(out.toString())
-                .startsWith("1 tunnel removed, 1 tunnel changed, 2 firewall rules removed; applied on all 4 affected nodes\n")
+                .startsWith(
+                        "1 tunnel removed, 1 tunnel changed, 2 firewall rules removed; applied on all 4 affected nodes\n")
                 .containsPattern(": selvedge convergence [0-9a-f]+ --config " + demo.config())
                 .contains(": selvedge get --config " + demo.config());
 
@@ -159,7 +161,8 @@ class ManifestsCommandsTest {
         Files.writeString(file, out.toString().replace("- beijing.edge4\n", ""));
 
         assertThat(run("diff", file.toString())).as("%s", err).isZero();
-        assertThat(out.toString()).contains("1 tunnel removed, 1 tunnel changed, 2 firewall rules removed");
+        assertThat(out.toString())
+                .contains("1 tunnel removed, 1 tunnel changed, 2 firewall rules removed");
         assertThat(run("apply", "-f", file.toString())).as("%s", err).isZero();
         assertThat(out.toString()).contains("  - in communities.yaml: Community line-1 replaced\n");
 
@@ -384,8 +387,7 @@ class ManifestsCommandsTest {
         assertThat(out.toString())
                 .contains("newly blocked by network policies", kind + " " + name + " created");
         assertThat(run("get", typed)).isZero();
-        assertThat(out.toString())
-                .containsPattern(name + " .*shop.yaml:\\d+ +accepted");
+        assertThat(out.toString()).containsPattern(name + " .*shop.yaml:\\d+ +accepted");
         assertThat(run("get", typed, "-o", "json")).isZero();
         assertThat(JsonSchemas.violations("get.schema.json", out.toString())).isEmpty();
 
@@ -449,7 +451,8 @@ class ManifestsCommandsTest {
                 .isZero();
         assertThat(out.toString()).contains("- blocked on 5432/tcp", "+ allowed on 80/tcp");
         assertThat(execute("diff", "--delete", "networkpolicy/shop/db", config)).isZero();
-        assertThat(out.toString()).endsWith("\n2 traffic flows newly allowed by network policies\n");
+        assertThat(out.toString())
+                .endsWith("\n2 traffic flows newly allowed by network policies\n");
         assertThat(execute("diff", "--delete", "networkpolicy/db", config))
                 .isEqualTo(ExitCode.NOT_FOUND.code());
 
@@ -465,7 +468,8 @@ class ManifestsCommandsTest {
 
         var communities = communitiesWithoutEdge4().toString();
         assertThat(execute("plan", "--what-if", communities, config)).isZero();
-        assertThat(out.toString()).contains("1 tunnel removed, 1 tunnel changed, 2 firewall rules removed");
+        assertThat(out.toString())
+                .contains("1 tunnel removed, 1 tunnel changed, 2 firewall rules removed");
     }
 
     /**

@@ -18,8 +18,25 @@ class YamlTextTest {
     @ParameterizedTest
     @ValueSource(
             strings = {
-                "", "edge1", "true", "No", "null", "12", "1e3", "a: b", "- a", "#a", " a ", "a\nb",
-                "\"a\\", "\033[2J", "\u0085", "{a}", "*a", "10.0.0.0/8", "é😀"
+                "",
+                "edge1",
+                "true",
+                "No",
+                "null",
+                "12",
+                "1e3",
+                "a: b",
+                "- a",
+                "#a",
+                " a ",
+                "a\nb",
+                "\"a\\",
+                "\033[2J",
+                "\u0085",
+                "{a}",
+                "*a",
+                "10.0.0.0/8",
+                "é😀"
             })
     void parserReadsTheSameDocument(String text) {
         var document =

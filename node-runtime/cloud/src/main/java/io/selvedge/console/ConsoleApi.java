@@ -124,18 +124,21 @@ final class ConsoleApi implements AutoCloseable {
             throw new IllegalArgumentException(
                     "%s is in the future: choose an earlier time".formatted(at));
         }
-        return past.get(at, () -> {
-            var snapshot =
-                    new ConsoleSnapshot(sources.audit().statusAt(at), ConsoleSnapshot.Contact.NONE);
-            return new ConsoleState(
-                    at,
-                    sources.clock().instant(),
-                    0,
-                    snapshot,
-                    new ConsoleProblemFinder(snapshot, at).problems(),
-                    ConsoleJson.object().arrayNode(),
-                    null);
-        });
+        return past.get(
+                at,
+                () -> {
+                    var snapshot =
+                            new ConsoleSnapshot(
+                                    sources.audit().statusAt(at), ConsoleSnapshot.Contact.NONE);
+                    return new ConsoleState(
+                            at,
+                            sources.clock().instant(),
+                            0,
+                            snapshot,
+                            new ConsoleProblemFinder(snapshot, at).problems(),
+                            ConsoleJson.object().arrayNode(),
+                            null);
+                });
     }
 
     private static ObjectNode dated(ConsoleState state) {
@@ -306,12 +309,14 @@ final class ConsoleApi implements AutoCloseable {
                                 encode(name),
                                 kind == null ? "" : "&kind=" + encode(kind),
                                 until == null ? "" : "&until=" + until);
-        return histories.get(List.of(line, version), () -> {
-            var entries = ConsoleJson.body(sources.api().apply(line)).path("entries");
-            var body = ConsoleJson.object();
-            body.putArray("entries").addAll(entries.valueStream().toList().reversed());
-            return body;
-        });
+        return histories.get(
+                List.of(line, version),
+                () -> {
+                    var entries = ConsoleJson.body(sources.api().apply(line)).path("entries");
+                    var body = ConsoleJson.object();
+                    body.putArray("entries").addAll(entries.valueStream().toList().reversed());
+                    return body;
+                });
     }
 
     private ObjectNode whyNot(RequestUri request) {
@@ -322,7 +327,9 @@ final class ConsoleApi implements AutoCloseable {
         return dated(state)
                 .setAll(
                         RecordedPathExplainer.explain(
-                                state.snapshot(), request.required("from"), request.required("to")));
+                                state.snapshot(),
+                                request.required("from"),
+                                request.required("to")));
     }
 
     /** Passes a request to the authority API, which queries the nodes that the request names. */
@@ -356,18 +363,21 @@ final class ConsoleApi implements AutoCloseable {
         if (requestedFrom != null && requestedTo != null && requestedFrom.isAfter(requestedTo)) {
             throw new IllegalArgumentException("the parameter from must not be later than to");
         }
-        return scans.get(request, () -> {
-            var first = sources.audit().changeAfter(Instant.EPOCH);
-            var to = Objects.requireNonNullElse(requestedTo, sources.clock().instant());
-            var from = requestedFrom != null ? requestedFrom : first != null ? first : to;
-            long period = Math.max(0, to.toEpochMilli() - from.toEpochMilli()) / buckets + 1;
-            return ConsoleJson.object()
-                    .putPOJO("first", first)
-                    .putPOJO("from", from)
-                    .putPOJO("to", to)
-                    .put("bucketMillis", period)
-                    .putPOJO("buckets", sources.audit().activity(from, period, buckets));
-        });
+        return scans.get(
+                request,
+                () -> {
+                    var first = sources.audit().changeAfter(Instant.EPOCH);
+                    var to = Objects.requireNonNullElse(requestedTo, sources.clock().instant());
+                    var from = requestedFrom != null ? requestedFrom : first != null ? first : to;
+                    long period =
+                            Math.max(0, to.toEpochMilli() - from.toEpochMilli()) / buckets + 1;
+                    return ConsoleJson.object()
+                            .putPOJO("first", first)
+                            .putPOJO("from", from)
+                            .putPOJO("to", to)
+                            .put("bucketMillis", period)
+                            .putPOJO("buckets", sources.audit().activity(from, period, buckets));
+                });
     }
 
     private ObjectNode step(RequestUri request) {

@@ -239,7 +239,8 @@ final class ConsoleSnapshot {
             boolean hasFault = state == NodeState.DOWN || state == NodeState.DEGRADED;
             if (lost == null
                     || (hasFault
-                            && (reportedLostUplink || since.isAfter(lost.minus(FAULT_LEAD_TIME))))) {
+                            && (reportedLostUplink
+                                    || since.isAfter(lost.minus(FAULT_LEAD_TIME))))) {
                 return;
             }
             since = lost;
@@ -440,8 +441,8 @@ final class ConsoleSnapshot {
                 Comparator.comparing((SiteRow site) -> !site.cloud()).thenComparing(SiteRow::name));
         links.sort(Comparator.comparing(SiteLink::a).thenComparing(SiteLink::b));
         var byState = new EnumMap<TunnelState, List<SiteLink>>(TunnelState.class);
-        links.forEach(link ->
-                byState.computeIfAbsent(link.worst(), _ -> new ArrayList<>()).add(link));
+        links.forEach(
+                link -> byState.computeIfAbsent(link.worst(), _ -> new ArrayList<>()).add(link));
         links.clear();
         byState.values().forEach(links::addAll);
     }

@@ -190,11 +190,13 @@ final class LiveConsoleState implements AutoCloseable {
         var inputs =
                 new Inputs(
                         revision,
-                        auditFailure == null && (read == null || isOlder(read.time(), AUDIT_TIMEOUT))
+                        auditFailure == null
+                                        && (read == null || isOlder(read.time(), AUDIT_TIMEOUT))
                                 ? "the audit database has not answered yet"
                                 : auditFailure,
                         live.seen().entrySet().stream()
-                                .filter(each -> each.getValue().isBefore(now.minus(UNRESPONSIVE_AFTER)))
+                                .filter(each ->
+                                        each.getValue().isBefore(now.minus(UNRESPONSIVE_AFTER)))
                                 .map(Map.Entry::getKey)
                                 .collect(Collectors.toSet()),
                         live.problems(),
@@ -227,7 +229,13 @@ final class LiveConsoleState implements AutoCloseable {
         }
         var state =
                 new ConsoleState(
-                        null, asOf, version, snapshot, finder.problems(), clusters, inputs.checked());
+                        null,
+                        asOf,
+                        version,
+                        snapshot,
+                        finder.problems(),
+                        clusters,
+                        inputs.checked());
         computed = new Computed(inputs, state, now);
         checkIfDue(snapshot.nodes().size(), revision, now);
         return state;

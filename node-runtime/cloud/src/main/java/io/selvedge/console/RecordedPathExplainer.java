@@ -77,7 +77,9 @@ final class RecordedPathExplainer {
             var message =
                     "%s was a member of the fabric, and its state was %s%s"
                             .formatted(
-                                    node.name(), EnumNames.lower(node.state()), cause(node.cause()));
+                                    node.name(),
+                                    EnumNames.lower(node.state()),
+                                    cause(node.cause()));
             add(node.name(), node.name(), "grant", state, message, null);
         }
         if (a.equals(b)) {
@@ -87,7 +89,13 @@ final class RecordedPathExplainer {
             var shared = a.communities().stream().filter(b.communities()::contains).toList();
             if (shared.isEmpty()) {
                 var fix = "add both nodes to one Community";
-                add(a.name(), b.name(), "community", "failed", "the nodes shared no Community", fix);
+                add(
+                        a.name(),
+                        b.name(),
+                        "community",
+                        "failed",
+                        "the nodes shared no Community",
+                        fix);
                 return;
             }
             var message = "both nodes were members of " + String.join(", ", shared);

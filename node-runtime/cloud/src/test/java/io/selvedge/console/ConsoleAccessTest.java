@@ -152,7 +152,8 @@ class ConsoleAccessTest {
         try {
             for (int i = 0; i < ConsoleHandler.MAX_STREAMS; i++) {
                 streams.add(
-                        console.connect("GET " + login.api() + "events", "localhost", login.cookie()));
+                        console.connect(
+                                "GET " + login.api() + "events", "localhost", login.cookie()));
                 assertThat(streams.getLast().getInputStream().readNBytes(12))
                         .asString(UTF_8)
                         .endsWith("200");

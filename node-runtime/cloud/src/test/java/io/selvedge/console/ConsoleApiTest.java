@@ -54,8 +54,16 @@ class ConsoleApiTest {
         assertThat(overview.at("/map/tunnels/0").fieldNames())
                 .toIterable()
                 .containsExactlyInAnyOrder(
-                        "a", "b", "aSite", "bSite", "state", "reported", "since", "cause",
-                        "backbone", "ends");
+                        "a",
+                        "b",
+                        "aSite",
+                        "bSite",
+                        "state",
+                        "reported",
+                        "since",
+                        "cause",
+                        "backbone",
+                        "ends");
         assertThat(overview.at("/map/tunnels/0/ends/0/state").asText()).isEqualTo("direct");
         assertThat(overview.path("now").asText()).isEqualTo(minute(20));
     }
@@ -68,7 +76,8 @@ class ConsoleApiTest {
         var overview = get("overview");
 
         assertThat(texts(overview, "problems", "kind")).containsExactly("partition");
-        assertThat(overview.at("/partitions/0/nodes").toString()).isEqualTo("[\"edge1\",\"edge2\"]");
+        assertThat(overview.at("/partitions/0/nodes").toString())
+                .isEqualTo("[\"edge1\",\"edge2\"]");
         assertThat(overview.at("/partitions/0/confirmed").asBoolean(true)).isFalse();
         var node = get("node?name=edge1");
         assertThat(node.at("/node/state").asText()).isEqualTo("unresponsive");

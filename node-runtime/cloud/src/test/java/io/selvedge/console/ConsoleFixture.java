@@ -179,7 +179,9 @@ final class ConsoleFixture implements AutoCloseable {
         var socket = new Socket(InetAddress.getLoopbackAddress(), port);
         socket.setSoTimeout(30_000);
         var text = new StringBuilder(request + " HTTP/1.0\r\n");
-        Stream.concat(Stream.of(host.isEmpty() ? "Accept: */*" : "Host: " + host), Stream.of(headers))
+        Stream.concat(
+                        Stream.of(host.isEmpty() ? "Accept: */*" : "Host: " + host),
+                        Stream.of(headers))
                 .forEach(line -> text.append(line).append("\r\n"));
         socket.getOutputStream().write((text + "\r\n").getBytes(UTF_8));
         return socket;

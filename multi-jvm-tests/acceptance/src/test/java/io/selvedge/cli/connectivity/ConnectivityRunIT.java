@@ -54,14 +54,25 @@ class ConnectivityRunIT {
     void runsAllRoundsAndDeletesOnlyItsOwnAndAbandonedNamespaces() throws Exception {
         var kubernetes = KUBERNETES.get();
         var _ = kubernetes.apply("apiVersion: v1\nkind: Namespace\nmetadata: { name: selvedge }");
-        var _ = kubernetes.kubectl("-n", "selvedge", "create", "secret", "generic", "registry", "--from-literal=a=b");
+        var _ =
+                kubernetes.kubectl(
+                        "-n",
+                        "selvedge",
+                        "create",
+                        "secret",
+                        "generic",
+                        "registry",
+                        "--from-literal=a=b");
         createNamespace("selvedge-test-killed", Instant.now().minusSeconds(120));
         createNamespace("selvedge-test-running", Instant.now().plus(TIMEOUT));
 
         var results = runWithKubelet(newRun("image", TIMEOUT));
 
         assertThat(results).noneMatch(result -> result.outcome() == Outcome.FAILED);
-        assertThat(results.stream().filter(result -> result.outcome() == Outcome.PASSED).map(CheckResult::test))
+        assertThat(
+                        results.stream()
+                                .filter(result -> result.outcome() == Outcome.PASSED)
+                                .map(CheckResult::test))
                 .contains(TestKind.values());
         assertThat(secrets).containsExactly("registry");
         assertThat(activeNamespaces()).containsExactly("selvedge-test-running");
@@ -75,7 +86,8 @@ class ConnectivityRunIT {
 
         assertThat(results)
                 .noneMatch(result -> result.outcome() == Outcome.PASSED)
-                .anyMatch(result -> result.message().contains("on edge2 did not start: ImagePullBackOff"));
+                .anyMatch(result ->
+                        result.message().contains("on edge2 did not start: ImagePullBackOff"));
         assertThat(activeNamespaces()).isEmpty();
         assertThat(testPods()).isEmpty();
     }
@@ -98,7 +110,10 @@ class ConnectivityRunIT {
         var facts =
                 new ClusterFacts(
                         "beijing",
-                        List.of(host("cloud1", "connector", "image"), host("edge1", "edge", "image"), host("edge2", "edge", imageOfEdge2)),
+                        List.of(
+                                host("cloud1", "connector", "image"),
+                                host("edge1", "edge", "image"),
+                                host("edge2", "edge", imageOfEdge2)),
                         Map.of(),
                         List.of(),
                         List.of(),
@@ -107,7 +122,8 @@ class ConnectivityRunIT {
                         true,
                         List.of("registry"));
         var plan = ConnectivityPlanner.plan(facts, null, TestKind.parse(List.of()), Set.of());
-        return new ConnectivityRun(plan, List.of(new ConnectivityRun.Target(client, facts)), timeout, progress::add);
+        return new ConnectivityRun(
+                plan, List.of(new ConnectivityRun.Target(client, facts)), timeout, progress::add);
     }
 
     private static Host host(String name, String role, String image) {
@@ -132,46 +148,70 @@ class ConnectivityRunIT {
 
     private void start(ObjectNode pod) throws IOException {
         var namespace = NAMESPACES + "/" + pod.at("/metadata/namespace").asText();
-        client.list(namespace + "/secrets").forEach(secret -> secrets.add(KubeApiClient.name(secret)));
+        client.list(namespace + "/secrets")
+                .forEach(secret -> secrets.add(KubeApiClient.name(secret)));
         var arguments = ClusterFacts.texts(pod.at("/spec/containers/0/args"));
         var status = pod.withObject("status");
-        var state = status.withArray("containerStatuses").addObject().put("name", "probe").putObject("state");
+        var state =
+                status.withArray("containerStatuses")
+                        .addObject()
+                        .put("name", "probe")
+                        .putObject("state");
         if (pod.at("/spec/containers/0/image").asText().equals("missing")) {
             state.putObject("waiting").put("reason", "ImagePullBackOff");
         } else if (arguments.getFirst().equals("serve")) {
-            var address = "10.244.0." + (1 + Integer.parseInt(KubeApiClient.name(pod).substring("echo-".length())));
+            var address =
+                    "10.244.0."
+                            + (1
+                                    + Integer.parseInt(
+                                            KubeApiClient.name(pod).substring("echo-".length())));
             status.put("podIP", address).withArray("podIPs").addObject().put("ip", address);
             state.putObject("running");
         } else {
-            var policies = client.list(namespace.replace("/api/v1", "/apis/networking.k8s.io/v1") + "/networkpolicies");
+            var policies =
+                    client.list(
+                            namespace.replace("/api/v1", "/apis/networking.k8s.io/v1")
+                                    + "/networkpolicies");
             var message = new StringBuilder();
             for (var probe : arguments.subList(3, arguments.size())) {
                 var words = probe.split(" ", -1);
                 boolean responds =
                         !words[1].equals("closed")
-                                && (policies.isEmpty() || policies.stream().anyMatch(policy -> allows(policy, pod, words[4])));
-                message.append(words[0]).append(responds == words[1].equals("open") ? " ok\n" : " fail\n");
+                                && (policies.isEmpty()
+                                        || policies.stream()
+                                                .anyMatch(policy -> allows(policy, pod, words[4])));
+                message.append(words[0])
+                        .append(responds == words[1].equals("open") ? " ok\n" : " fail\n");
             }
             state.putObject("terminated").put("exitCode", 0).put("message", message.toString());
         }
-        var _ = client.send("PUT", "%s/pods/%s/status".formatted(namespace, KubeApiClient.name(pod)), pod);
+        var _ =
+                client.send(
+                        "PUT",
+                        "%s/pods/%s/status".formatted(namespace, KubeApiClient.name(pod)),
+                        pod);
     }
 
     private static boolean allows(JsonNode policy, JsonNode client, String port) {
         var rule = policy.at("/spec/ingress/0");
         return rule.at("/ports/0/port").asText().equals(port)
-                && (!rule.has("from") || rule.at("/from/0/podSelector/matchLabels").equals(client.at("/metadata/labels")));
+                && (!rule.has("from")
+                        || rule.at("/from/0/podSelector/matchLabels")
+                                .equals(client.at("/metadata/labels")));
     }
 
     private void createNamespace(String name, Instant heartbeat) throws IOException {
         var namespace = ProbeObjects.named("v1", "Namespace", name);
         namespace.withObject("/metadata/labels").put(ProbeNamespace.LABEL, "true");
-        namespace.withObject("/metadata/annotations").put(ProbeNamespace.HEARTBEAT, heartbeat.toString());
+        namespace
+                .withObject("/metadata/annotations")
+                .put(ProbeNamespace.HEARTBEAT, heartbeat.toString());
         var _ = client.send("POST", NAMESPACES, namespace);
     }
 
     private List<ObjectNode> testPods() throws IOException {
-        return client.list("/api/v1/pods?fieldSelector=spec.serviceAccountName%3D" + ProbeObjects.ACCOUNT);
+        return client.list(
+                "/api/v1/pods?fieldSelector=spec.serviceAccountName%3D" + ProbeObjects.ACCOUNT);
     }
 
     private List<String> activeNamespaces() throws IOException {

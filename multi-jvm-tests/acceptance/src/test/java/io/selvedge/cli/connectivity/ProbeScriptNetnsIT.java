@@ -4,8 +4,8 @@ package io.selvedge.cli.connectivity;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.lab.ProcessRunner;
 import io.selvedge.lab.Netns;
+import io.selvedge.lab.ProcessRunner;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -33,7 +33,9 @@ class ProbeScriptNetnsIT {
         for (var netns : List.of(client, router, server)) {
             var _ = ProcessRunner.runOrThrow(List.of("ip", "netns", "add", netns.name()), "");
         }
-        var _ = router.runOrThrow("sysctl", "-w", "net.ipv4.ip_forward=1", "net.ipv6.conf.all.forwarding=1");
+        var _ =
+                router.runOrThrow(
+                        "sysctl", "-w", "net.ipv4.ip_forward=1", "net.ipv6.conf.all.forwarding=1");
         attach(client, 1);
         attach(server, 2);
         var _ = server.start(directory.resolve("server.log"), command("serve", "8080", "8081"));
@@ -44,7 +46,9 @@ class ProbeScriptNetnsIT {
     @AfterEach
     void deleteNamespaces() {
         for (var netns : List.of(client, router, server)) {
-            netns.pids().forEach(pid -> ProcessHandle.of(pid).ifPresent(ProcessHandle::destroyForcibly));
+            netns.pids()
+                    .forEach(
+                            pid -> ProcessHandle.of(pid).ifPresent(ProcessHandle::destroyForcibly));
             var _ = ProcessRunner.run(List.of("ip", "netns", "delete", netns.name()), "");
         }
     }
@@ -81,14 +85,22 @@ class ProbeScriptNetnsIT {
 
     @Test
     void mtuProbesPassOnlyIfTheRouterReportsASmallerMtu() {
-        router.ip(List.of("route replace 10.9.2.2/32 dev link2 mtu lock 1300", "route replace fd09:2::2/128 dev link2 mtu lock 1300"));
+        router.ip(
+                List.of(
+                        "route replace 10.9.2.2/32 dev link2 mtu lock 1300",
+                        "route replace fd09:2::2/128 dev link2 mtu lock 1300"));
         router.nft(
                 """
                 table inet hide {
                   chain output { type filter hook output priority 0; icmp type destination-unreachable drop; icmpv6 type packet-too-big drop; }
                 }
                 """);
-        assertThat(probe(0, "a open mtu 10.9.2.2 8080", "b open mtu fd09:2::2 8080", "c open bulk 10.9.2.2 8080"))
+        assertThat(
+                        probe(
+                                0,
+                                "a open mtu 10.9.2.2 8080",
+                                "b open mtu fd09:2::2 8080",
+                                "c open bulk 10.9.2.2 8080"))
                 .containsExactly(
                         "a fail packets of 1500 bytes are lost",
                         "b fail packets of 1500 bytes are lost",
@@ -96,7 +108,11 @@ class ProbeScriptNetnsIT {
 
         router.nft("delete table inet hide");
         for (var address : SERVER_ADDRESSES) {
-            assertThat(probe(20, "a open mtu %s 8080".formatted(address), "b open bulk %s 8080".formatted(address)))
+            assertThat(
+                            probe(
+                                    20,
+                                    "a open mtu %s 8080".formatted(address),
+                                    "b open bulk %s 8080".formatted(address)))
                     .containsExactly("a ok 1300 bytes", "b ok");
         }
     }
@@ -131,7 +147,11 @@ class ProbeScriptNetnsIT {
     private List<String> probe(int seconds, String... probes) {
         var arguments = new ArrayList<>(List.of("probe", "/dev/shm/result", "" + seconds));
         arguments.addAll(List.of(probes));
-        return client.runOrThrow(command(arguments.toArray(String[]::new))).lines().map(String::strip).sorted().toList();
+        return client.runOrThrow(command(arguments.toArray(String[]::new)))
+                .lines()
+                .map(String::strip)
+                .sorted()
+                .toList();
     }
 
     /** Returns a command that runs the script like a pod does, and then prints the result file. */
@@ -139,7 +159,15 @@ class ProbeScriptNetnsIT {
         var wrapper =
                 "mount -t tmpfs shm /dev/shm && setpriv --reuid=65534 --regid=65534 --clear-groups --no-new-privs \"$@\" && cat /dev/shm/result";
         return Stream.concat(
-                        Stream.of("sh", "-c", wrapper, "pod", "bash", "-c", ProbeObjects.SCRIPT, "probe"),
+                        Stream.of(
+                                "sh",
+                                "-c",
+                                wrapper,
+                                "pod",
+                                "bash",
+                                "-c",
+                                ProbeObjects.SCRIPT,
+                                "probe"),
                         Stream.of(arguments))
                 .toArray(String[]::new);
     }

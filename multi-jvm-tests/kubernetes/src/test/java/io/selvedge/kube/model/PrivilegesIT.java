@@ -177,7 +177,8 @@ class PrivilegesIT {
                     var role = binding.at("/roleRef/name").asText();
                     assertThat(role).startsWith("selvedge-");
                     assertThat(binding.path("subjects").findValuesAsText("name"))
-                            .containsExactly(role.endsWith("clean-nodes") ? "clean-nodes" : "cloud");
+                            .containsExactly(
+                                    role.endsWith("clean-nodes") ? "clean-nodes" : "cloud");
                 });
     }
 

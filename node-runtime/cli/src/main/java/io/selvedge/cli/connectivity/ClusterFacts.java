@@ -39,7 +39,8 @@ record ClusterFacts(
     /**
      * A node that can run test pods.
      *
-     * @param label the name in reports and in {@code why-not}, which includes another cluster's name
+     * @param label the name in reports and in {@code why-not}, which includes another cluster's
+     *     name
      * @param communities the node's Communities as {@code CLUSTER/NAME}, where CLUSTER defines them
      * @param isolated whether the node is an edge without access to the cloud
      * @param image the Selvedge image that the node already has, or empty if it is unknown
@@ -128,7 +129,8 @@ record ClusterFacts(
                             node.path("tcpFallback").asBoolean(),
                             image != null
                                     ? image
-                                    : images.getOrDefault(name, spec.at("/workloads/image").asText())));
+                                    : images.getOrDefault(
+                                            name, spec.at("/workloads/image").asText())));
         }
         hosts.sort(Comparator.comparing(Host::name));
         var policyDefault = fabric.at("/metadata/annotations/selvedge.io~1network-policy").asText();
@@ -149,7 +151,9 @@ record ClusterFacts(
         if (host.isEdge() || cloudCni.isEmpty()) {
             return policiesEnabled ? "" : "the Fabric disables the enforcement of network policies";
         }
-        return cloudCni.equals("flannel") ? "Flannel enforces no network policies on cloud pods" : "";
+        return cloudCni.equals("flannel")
+                ? "Flannel enforces no network policies on cloud pods"
+                : "";
     }
 
     private static String obstacle(JsonNode node) {

@@ -72,20 +72,23 @@ public final class ConnectivityCommand extends CommandGroup {
         @Option(
                 names = "--remote-context",
                 paramLabel = "NAME",
-                description = "Kubeconfig context of another cluster in the cluster set. Also tests the pods between the two clusters.")
+                description =
+                        "Kubeconfig context of another cluster in the cluster set. Also tests the pods between the two clusters.")
         private @Nullable String remoteContext;
 
         @Option(
                 names = "--image",
                 paramLabel = "IMAGE",
-                description = "The selvedge-edge image for the test pods (default: the image of Selvedge's pod on each node).")
+                description =
+                        "The selvedge-edge image for the test pods (default: the image of Selvedge's pod on each node).")
         private @Nullable String image;
 
         @Option(
                 names = "--timeout",
                 paramLabel = "TIME",
                 converter = DurationArgument.TimeoutConverter.class,
-                description = "Fail the checks that have not finished after this time (default: 10m).")
+                description =
+                        "Fail the checks that have not finished after this time (default: 10m).")
         private Duration timeout = Duration.ofMinutes(10);
 
         @Option(
@@ -105,22 +108,31 @@ public final class ConnectivityCommand extends CommandGroup {
             }
             if (junitFile != null) {
                 if (dryRun) {
-                    throw new CommandException(ExitCode.USAGE, "use either --dry-run or --junit-file, not both");
+                    throw new CommandException(
+                            ExitCode.USAGE, "use either --dry-run or --junit-file, not both");
                 }
                 // Fail early if the file is not writable, and never leave an earlier result in it.
                 Files.writeString(junitFile, "");
             }
             long start = System.nanoTime();
             try (var local = cluster.connect();
-                    var remote = remoteContext == null ? null : cluster.withContext(remoteContext).connect()) {
+                    var remote =
+                            remoteContext == null
+                                    ? null
+                                    : cluster.withContext(remoteContext).connect()) {
                 var own = inspect(local, false);
                 var other = remote == null ? null : inspect(remote, true);
                 var plan =
                         ConnectivityPlanner.plan(
-                                own.facts(), other == null ? null : other.facts(), selected, new TreeSet<>(nodes));
+                                own.facts(),
+                                other == null ? null : other.facts(),
+                                selected,
+                                new TreeSet<>(nodes));
                 var targets = other == null ? List.of(own) : List.of(own, other);
                 var results =
-                        dryRun ? plan.preview() : new ConnectivityRun(plan, targets, timeout, this::progress).run();
+                        dryRun
+                                ? plan.preview()
+                                : new ConnectivityRun(plan, targets, timeout, this::progress).run();
                 var program = new ArrayList<>(cluster.arguments());
                 program.addFirst(KubernetesOptions.program());
                 var report =
@@ -137,7 +149,8 @@ public final class ConnectivityCommand extends CommandGroup {
             }
         }
 
-        private ConnectivityRun.Target inspect(KubeApiClient client, boolean remote) throws IOException {
+        private ConnectivityRun.Target inspect(KubeApiClient client, boolean remote)
+                throws IOException {
             var agents = new AgentPods(client);
             var fabric = agents.fabric();
             progress("reading the topology of " + KubeApiClient.name(fabric));
@@ -156,7 +169,13 @@ public final class ConnectivityCommand extends CommandGroup {
             }
             return new ConnectivityRun.Target(
                     client,
-                    ClusterFacts.of(KubeApiClient.JSON.readTree(status.out()), fabric, objects, images, image, remote));
+                    ClusterFacts.of(
+                            KubeApiClient.JSON.readTree(status.out()),
+                            fabric,
+                            objects,
+                            images,
+                            image,
+                            remote));
         }
 
         private void progress(String line) {

@@ -37,7 +37,8 @@ record ConnectivityPlan(List<TestedPath> paths, List<CheckResult> known) {
         var results = new ArrayList<CheckResult>();
         for (var path : paths) {
             path.tests()
-                    .forEach(test -> results.add(CheckResult.of(test, path, "", Outcome.PLANNED, "")));
+                    .forEach(test ->
+                            results.add(CheckResult.of(test, path, "", Outcome.PLANNED, "")));
         }
         results.addAll(known);
         return results;

@@ -201,7 +201,8 @@ final class ConnectivityPlanner {
                 continue;
             }
             reported.add(Set.of(low.name(), high.name()));
-            boolean lan = tunnel.onLan() || (!low.site().isEmpty() && low.site().equals(high.site()));
+            boolean lan =
+                    tunnel.onLan() || (!low.site().isEmpty() && low.site().equals(high.site()));
             var kind =
                     switch (tunnel.state()) {
                         case "established" -> lan ? PathKind.LAN : PathKind.DIRECT;
@@ -291,14 +292,21 @@ final class ConnectivityPlanner {
         if (!obstacle.isEmpty() && supported.remove(TestKind.POLICY)) {
             var skipped =
                     new CheckResult(
-                            TestKind.POLICY, kind, from.label(), to.label(), "", Outcome.SKIPPED, obstacle);
+                            TestKind.POLICY,
+                            kind,
+                            from.label(),
+                            to.label(),
+                            "",
+                            Outcome.SKIPPED,
+                            obstacle);
             if (!known.contains(skipped)) {
                 known.add(skipped);
             }
         }
         var path =
                 kind.isForbidden()
-                        ? new TestedPath(kind, from, to, supported, selectedPeer(from), selectedPeer(to))
+                        ? new TestedPath(
+                                kind, from, to, supported, selectedPeer(from), selectedPeer(to))
                         : new TestedPath(kind, from, to, supported, from, to);
         if (!supported.isEmpty() && !paths.contains(path)) {
             paths.add(path);
@@ -313,10 +321,14 @@ final class ConnectivityPlanner {
                     local.clusters().isEmpty()
                             ? "the cluster is not in a cluster set"
                             : "pods in another cluster are tested only with --remote-context";
-        } else if (kind == PathKind.CONNECTOR_EDGE && !cloud.stream().allMatch(this::reachesEdges)) {
-            reason = "with Calico and several connectors, a connector's pods do not reach every edge";
+        } else if (kind == PathKind.CONNECTOR_EDGE
+                && !cloud.stream().allMatch(this::reachesEdges)) {
+            reason =
+                    "with Calico and several connectors, a connector's pods do not reach every edge";
         } else if (restricted || !local.unavailable().isEmpty()) {
-            reason = (restricted ? "among the nodes in --nodes, " : "among the available nodes, ") + reason;
+            reason =
+                    (restricted ? "among the nodes in --nodes, " : "among the available nodes, ")
+                            + reason;
         }
         for (var test : tests) {
             if (kind.supports(test)) {
@@ -325,7 +337,9 @@ final class ConnectivityPlanner {
         }
     }
 
-    /** Reports the result of the connectors' own probes, which needs no access to the other cluster. */
+    /**
+     * Reports the result of the connectors' own probes, which needs no access to the other cluster.
+     */
     private void reportConnectorPath(ClusterFacts.PeerCluster peer) {
         var outcome =
                 switch (peer.state()) {
@@ -337,8 +351,11 @@ final class ConnectivityPlanner {
                 outcome == Outcome.SKIPPED
                         ? "no Community is shared with " + peer.name()
                         : "the connectors report the path as %s%s"
-                                .formatted(peer.state(), peer.problem().isEmpty() ? "" : ": " + peer.problem());
-        var connector = filter(local.hosts(), Host::isConnector).stream().map(Host::name).findFirst();
+                                .formatted(
+                                        peer.state(),
+                                        peer.problem().isEmpty() ? "" : ": " + peer.problem());
+        var connector =
+                filter(local.hosts(), Host::isConnector).stream().map(Host::name).findFirst();
         known.add(
                 new CheckResult(
                         TestKind.POD,

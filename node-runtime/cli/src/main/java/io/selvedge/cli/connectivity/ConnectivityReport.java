@@ -21,7 +21,10 @@ import java.util.stream.Stream;
  * @param program the start of a suggested command, including the options that select the cluster
  */
 record ConnectivityReport(
-        List<CheckResult> results, Map<String, String> unavailable, String program, Duration duration) {
+        List<CheckResult> results,
+        Map<String, String> unavailable,
+        String program,
+        Duration duration) {
     private static final int MAX_LISTED_NODES = 5;
 
     ConnectivityReport {
@@ -39,7 +42,10 @@ record ConnectivityReport(
         tests.forEach(test -> header.add(test.name()));
         var table = new TextTable(header.toArray(String[]::new));
         var failures = new StringBuilder();
-        var rows = group(results, result -> List.of(result.path().toString(), result.from(), result.to()));
+        var rows =
+                group(
+                        results,
+                        result -> List.of(result.path().toString(), result.from(), result.to()));
         rows.forEach((path, row) -> {
             var cells = new ArrayList<>(path);
             tests.forEach(test -> cells.add(cell(row, test)));
@@ -54,7 +60,8 @@ record ConnectivityReport(
     }
 
     private static String cell(List<CheckResult> row, TestKind test) {
-        var outcomes = row.stream().filter(each -> each.test() == test).map(CheckResult::outcome).toList();
+        var outcomes =
+                row.stream().filter(each -> each.test() == test).map(CheckResult::outcome).toList();
         if (outcomes.contains(Outcome.FAILED)) {
             return "FAILED";
         }
@@ -67,7 +74,9 @@ record ConnectivityReport(
             return "";
         }
         var first = failed.getFirst();
-        var text = new StringBuilder("! %s to %s (%s):\n".formatted(first.from(), first.to(), first.path()));
+        var text =
+                new StringBuilder(
+                        "! %s to %s (%s):\n".formatted(first.from(), first.to(), first.path()));
         group(failed, CheckResult::message)
                 .forEach((message, same) ->
                         text.append(
@@ -75,9 +84,14 @@ record ConnectivityReport(
                                         .formatted(
                                                 same.getFirst().test(),
                                                 same.getFirst().check(),
-                                                same.size() > 1 ? " and %d more".formatted(same.size() - 1) : "",
+                                                same.size() > 1
+                                                        ? " and %d more".formatted(same.size() - 1)
+                                                        : "",
                                                 message)));
-        return text.append("  to find the cause, run: ").append(whyNot(first)).append('\n').toString();
+        return text.append("  to find the cause, run: ")
+                .append(whyNot(first))
+                .append('\n')
+                .toString();
     }
 
     private String skipped() {
@@ -95,7 +109,10 @@ record ConnectivityReport(
                                                 reason)));
         unavailable.entrySet().stream()
                 .limit(MAX_LISTED_NODES)
-                .forEach(node -> text.append("skipped the node %s: %s\n".formatted(node.getKey(), node.getValue())));
+                .forEach(node ->
+                        text.append(
+                                "skipped the node %s: %s\n"
+                                        .formatted(node.getKey(), node.getValue())));
         if (unavailable.size() > MAX_LISTED_NODES) {
             text.append(
                     "skipped %d more nodes; use -o json to list all\n"
@@ -105,7 +122,9 @@ record ConnectivityReport(
     }
 
     private static String skippedSubject(CheckResult result) {
-        return result.from().isEmpty() ? result.path().toString() : result.test() + " to " + result.to();
+        return result.from().isEmpty()
+                ? result.path().toString()
+                : result.test() + " to " + result.to();
     }
 
     private String summary() {
@@ -116,7 +135,11 @@ record ConnectivityReport(
             return "! no check ran, because the selected tests apply to none of the paths\n";
         }
         return "%d checks passed, %d failed and %d were skipped in %d s\n"
-                .formatted(count(Outcome.PASSED), count(Outcome.FAILED), count(Outcome.SKIPPED), duration.toSeconds());
+                .formatted(
+                        count(Outcome.PASSED),
+                        count(Outcome.FAILED),
+                        count(Outcome.SKIPPED),
+                        duration.toSeconds());
     }
 
     /** Returns the document that {@code connectivity.schema.json} describes. */
@@ -146,17 +169,27 @@ record ConnectivityReport(
         var xml = new StringBuilder("<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuites>\n");
         xml.append(
                 "  <testsuite name=\"selvedge connectivity test\" tests=\"%d\" failures=\"%d\" errors=\"0\" skipped=\"%d\" time=\"%d\">\n"
-                        .formatted(results.size(), count(Outcome.FAILED), count(Outcome.SKIPPED), duration.toSeconds()));
+                        .formatted(
+                                results.size(),
+                                count(Outcome.FAILED),
+                                count(Outcome.SKIPPED),
+                                duration.toSeconds()));
         for (var result : results) {
-            var nodes = result.from().isEmpty() ? "" : " from %s to %s".formatted(result.from(), result.to());
-            var name = result.path() + nodes + (result.check().isEmpty() ? "" : ": " + result.check());
+            var nodes =
+                    result.from().isEmpty()
+                            ? ""
+                            : " from %s to %s".formatted(result.from(), result.to());
+            var name =
+                    result.path() + nodes + (result.check().isEmpty() ? "" : ": " + result.check());
             var content =
                     switch (result.outcome()) {
                         case PASSED -> "";
-                        case SKIPPED, PLANNED -> "<skipped message=\"%s\"/>".formatted(escape(result.message()));
+                        case SKIPPED, PLANNED ->
+                                "<skipped message=\"%s\"/>".formatted(escape(result.message()));
                         case FAILED ->
                                 "<failure message=\"%s\">To find the cause, run: %s</failure>"
-                                        .formatted(escape(result.message()), escape(whyNot(result)));
+                                        .formatted(
+                                                escape(result.message()), escape(whyNot(result)));
                     };
             xml.append(
                     "    <testcase classname=\"connectivity.%s\" name=\"%s\">%s</testcase>\n"
@@ -166,7 +199,10 @@ record ConnectivityReport(
     }
 
     private static String escape(String text) {
-        return text.replace("&", "&amp;").replace("<", "&lt;").replace(">", "&gt;").replace("\"", "&quot;");
+        return text.replace("&", "&amp;")
+                .replace("<", "&lt;")
+                .replace(">", "&gt;")
+                .replace("\"", "&quot;");
     }
 
     /** Returns the command that diagnoses a failure. A single node has no path to explain. */
@@ -180,7 +216,9 @@ record ConnectivityReport(
         return results.stream().filter(result -> result.outcome() == outcome).count();
     }
 
-    private static <K> Map<K, List<CheckResult>> group(List<CheckResult> all, Function<CheckResult, K> key) {
-        return all.stream().collect(Collectors.groupingBy(key, LinkedHashMap::new, Collectors.toList()));
+    private static <K> Map<K, List<CheckResult>> group(
+            List<CheckResult> all, Function<CheckResult, K> key) {
+        return all.stream()
+                .collect(Collectors.groupingBy(key, LinkedHashMap::new, Collectors.toList()));
     }
 }

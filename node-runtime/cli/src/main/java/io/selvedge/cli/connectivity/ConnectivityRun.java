@@ -24,8 +24,8 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * Runs a connectivity plan: starts an echo server on each node, runs the client pods round by round,
- * and deletes all objects afterwards, also if the process is interrupted.
+ * Runs a connectivity plan: starts an echo server on each node, runs the client pods round by
+ * round, and deletes all objects afterwards, also if the process is interrupted.
  */
 final class ConnectivityRun {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
@@ -56,7 +56,10 @@ final class ConnectivityRun {
     private int clientCount;
 
     ConnectivityRun(
-            ConnectivityPlan plan, List<Target> targets, Duration timeout, Consumer<String> progress) {
+            ConnectivityPlan plan,
+            List<Target> targets,
+            Duration timeout,
+            Consumer<String> progress) {
         this.plan = plan;
         this.timeout = timeout;
         this.progress = progress;
@@ -119,7 +122,8 @@ final class ConnectivityRun {
             }
             clusterIps.put(new PodRef(host, name), addresses);
         }
-        var pods = await(clusterIps.keySet(), START_TIMEOUT, pod -> isServing(pod) || hasEnded(pod));
+        var pods =
+                await(clusterIps.keySet(), START_TIMEOUT, pod -> isServing(pod) || hasEnded(pod));
         pods.forEach((ref, pod) -> {
             if (isServing(pod)) {
                 servers.put(
@@ -150,7 +154,8 @@ final class ConnectivityRun {
             var own =
                     broken.isPresent()
                             ? List.<ProbeCheck>of()
-                            : ProbeCheck.of(path, host -> Objects.requireNonNull(servers.get(host)));
+                            : ProbeCheck.of(
+                                    path, host -> Objects.requireNonNull(servers.get(host)));
             checks.addAll(own);
             var problem =
                     broken.map(host ->
@@ -178,7 +183,9 @@ final class ConnectivityRun {
                         .flatMap(check -> check.probes().stream())
                         .filter(probe -> probe.round() == round)
                         .distinct()
-                        .collect(Collectors.groupingBy(Probe::from, LinkedHashMap::new, Collectors.toList()));
+                        .collect(
+                                Collectors.groupingBy(
+                                        Probe::from, LinkedHashMap::new, Collectors.toList()));
         if (byHost.isEmpty() || System.nanoTime() - deadline >= 0) {
             return;
         }
@@ -187,17 +194,24 @@ final class ConnectivityRun {
             namespace(byHost.keySet().iterator().next())
                     .create(
                             "networkpolicies",
-                            round == Round.DENY ? ProbeObjects.denyPolicy() : ProbeObjects.allowPolicy());
+                            round == Round.DENY
+                                    ? ProbeObjects.denyPolicy()
+                                    : ProbeObjects.allowPolicy());
         }
         var clients = new LinkedHashMap<PodRef, List<Probe>>();
         for (var entry : byHost.entrySet()) {
             var host = entry.getKey();
             var all = entry.getValue();
             for (int from = 0; from < all.size(); from += ProbeObjects.MAX_PROBES_PER_POD) {
-                var probes = all.subList(from, Math.min(all.size(), from + ProbeObjects.MAX_PROBES_PER_POD));
+                var probes =
+                        all.subList(
+                                from, Math.min(all.size(), from + ProbeObjects.MAX_PROBES_PER_POD));
                 var name = "client-" + clientCount++;
                 namespace(host)
-                        .create("pods", ProbeObjects.client(name, probes, pullSecrets(host), timeout, RETRY_PERIOD));
+                        .create(
+                                "pods",
+                                ProbeObjects.client(
+                                        name, probes, pullSecrets(host), timeout, RETRY_PERIOD));
                 clients.put(new PodRef(host, name), probes);
             }
         }
@@ -213,7 +227,9 @@ final class ConnectivityRun {
                 });
     }
 
-    /** Returns the pods when all of them meet a condition, or in their last state at the timeout. */
+    /**
+     * Returns the pods when all of them meet a condition, or in their last state at the timeout.
+     */
     private Map<PodRef, JsonNode> await(Set<PodRef> refs, Duration limit, Predicate<JsonNode> done)
             throws IOException {
         long start = System.nanoTime();
@@ -241,7 +257,8 @@ final class ConnectivityRun {
             var listed = entry.getValue().pods();
             for (var ref : refs) {
                 if (ref.host().cluster().equals(entry.getKey())) {
-                    pods.put(ref, listed.getOrDefault(ref.name(), KubeApiClient.JSON.missingNode()));
+                    pods.put(
+                            ref, listed.getOrDefault(ref.name(), KubeApiClient.JSON.missingNode()));
                 }
             }
         }

@@ -62,7 +62,12 @@ record ProbeCheck(TestKind test, TestedPath path, String name, Probe probe, List
             String argument) {
         String toArgument(int id) {
             return "%d %s %s %s %s"
-                    .formatted(id, expectation.name().toLowerCase(Locale.ROOT), operation, target, argument);
+                    .formatted(
+                            id,
+                            expectation.name().toLowerCase(Locale.ROOT),
+                            operation,
+                            target,
+                            argument);
         }
     }
 
@@ -75,7 +80,10 @@ record ProbeCheck(TestKind test, TestedPath path, String name, Probe probe, List
      * @param name the name of the pod and of its ClusterIP Service
      */
     record Server(
-            String namespace, String name, Map<String, String> podIps, Map<String, String> clusterIps) {}
+            String namespace,
+            String name,
+            Map<String, String> podIps,
+            Map<String, String> clusterIps) {}
 
     static String family(String address) {
         return address.contains(":") ? "IPv6" : "IPv4";
@@ -87,7 +95,8 @@ record ProbeCheck(TestKind test, TestedPath path, String name, Probe probe, List
         var families = new TreeSet<>(servers.apply(path.to()).podIps().keySet());
         families.retainAll(servers.apply(path.from()).podIps().keySet());
         for (var test : path.tests()) {
-            families.forEach(family -> new Builder(test, path, family, servers, checks).addChecks());
+            families.forEach(
+                    family -> new Builder(test, path, family, servers, checks).addChecks());
         }
         return checks;
     }
@@ -98,7 +107,9 @@ record ProbeCheck(TestKind test, TestedPath path, String name, Probe probe, List
 
     /** Returns whether a control has failed, so that running the remaining probes is pointless. */
     boolean hasFailedControl(Map<Probe, Answer> answers) {
-        return controls.stream().map(answers::get).anyMatch(answer -> answer != null && !answer.ok());
+        return controls.stream()
+                .map(answers::get)
+                .anyMatch(answer -> answer != null && !answer.ok());
     }
 
     /** Returns the result. A probe without an answer fails the check. */
@@ -155,7 +166,8 @@ record ProbeCheck(TestKind test, TestedPath path, String name, Probe probe, List
                     }
                     if (checks.stream().noneMatch(each -> each.probe().target().equals(headless))) {
                         var probe = baseline("tcp", headless, PORT);
-                        checks.add(new ProbeCheck(test, path, "headless Service", probe, List.of()));
+                        checks.add(
+                                new ProbeCheck(test, path, "headless Service", probe, List.of()));
                     }
                 }
                 case DNS -> {
@@ -188,7 +200,11 @@ record ProbeCheck(TestKind test, TestedPath path, String name, Probe probe, List
             var before = direct(Round.BASELINE, Expectation.OPEN, protocol, PORT);
             var denied = direct(Round.DENY, Expectation.CLOSING, protocol, PORT);
             var allowed = direct(Round.ALLOW, Expectation.OPEN, protocol, PORT);
-            add(name + " is denied", denied, before, direct(Round.DENY, Expectation.OPEN, protocol, CONTROL_PORT));
+            add(
+                    name + " is denied",
+                    denied,
+                    before,
+                    direct(Round.DENY, Expectation.OPEN, protocol, CONTROL_PORT));
             add(name + " is allowed by label", allowed, before, denied);
             add(
                     name + " is denied for other labels",
@@ -200,7 +216,13 @@ record ProbeCheck(TestKind test, TestedPath path, String name, Probe probe, List
         }
 
         private void add(String name, Probe probe, Probe... controls) {
-            checks.add(new ProbeCheck(test, path, "%s (%s)".formatted(name, family), probe, List.of(controls)));
+            checks.add(
+                    new ProbeCheck(
+                            test,
+                            path,
+                            "%s (%s)".formatted(name, family),
+                            probe,
+                            List.of(controls)));
         }
 
         private Probe baseline(String operation, String target, Object argument) {
@@ -208,10 +230,17 @@ record ProbeCheck(TestKind test, TestedPath path, String name, Probe probe, List
         }
 
         private Probe direct(Round round, Expectation expectation, String protocol, int port) {
-            return new Probe(round, path.from(), expectation, protocol, address(path.to()), Integer.toString(port));
+            return new Probe(
+                    round,
+                    path.from(),
+                    expectation,
+                    protocol,
+                    address(path.to()),
+                    Integer.toString(port));
         }
 
-        private static Probe open(Round round, Host from, String operation, String target, Object argument) {
+        private static Probe open(
+                Round round, Host from, String operation, String target, Object argument) {
             return new Probe(round, from, Expectation.OPEN, operation, target, argument.toString());
         }
 

@@ -22,9 +22,9 @@ import java.util.function.Consumer;
 /**
  * The temporary namespace that contains all objects of one connectivity test in one cluster.
  *
- * <p>A running test renews a heartbeat annotation, so that other tests can distinguish its namespace
- * from that of a killed test. Heartbeats use the API server's clock, because the clocks of
- * workstations may differ. Only {@link #delete} may be called from another thread.
+ * <p>A running test renews a heartbeat annotation, so that other tests can distinguish its
+ * namespace from that of a killed test. Heartbeats use the API server's clock, because the clocks
+ * of workstations may differ. Only {@link #delete} may be called from another thread.
  */
 final class ProbeNamespace {
     static final String LABEL = "selvedge.io/connectivity-test";
@@ -61,7 +61,8 @@ final class ProbeNamespace {
         create("serviceaccounts", ProbeObjects.named("v1", "ServiceAccount", ProbeObjects.ACCOUNT));
         for (var secret : pullSecrets) {
             try {
-                var original = get("%s/%s/secrets/%s".formatted(NAMESPACES, AgentPods.NAMESPACE, secret));
+                var original =
+                        get("%s/%s/secrets/%s".formatted(NAMESPACES, AgentPods.NAMESPACE, secret));
                 if (original.isMissingNode()) {
                     throw new IOException("the Secret does not exist");
                 }
@@ -98,7 +99,8 @@ final class ProbeNamespace {
         renewHeartbeat();
         var version = object.path("apiVersion").asText();
         var root = version.contains("/") ? "/apis/" : "/api/";
-        return client.send("POST", "%s%s/namespaces/%s/%s".formatted(root, version, name, plural), object);
+        return client.send(
+                "POST", "%s%s/namespaces/%s/%s".formatted(root, version, name, plural), object);
     }
 
     /** Returns the pods of this namespace by name. */
@@ -116,14 +118,16 @@ final class ProbeNamespace {
         }
         if (!(get(path(name)) instanceof ObjectNode namespace) || isTerminating(namespace)) {
             throw new CommandException(
-                    ExitCode.FAILED, "the namespace %s was deleted during the test".formatted(name));
+                    ExitCode.FAILED,
+                    "the namespace %s was deleted during the test".formatted(name));
         }
         namespace.withObject("/metadata/annotations").put(HEARTBEAT, now.toString());
         lastHeartbeat = now;
         try {
             var _ = client.send("PUT", path(name), namespace);
         } catch (IOException failed) {
-            progress.accept("! failed to mark %s as in use: %s".formatted(name, failed.getMessage()));
+            progress.accept(
+                    "! failed to mark %s as in use: %s".formatted(name, failed.getMessage()));
         }
     }
 
@@ -136,12 +140,14 @@ final class ProbeNamespace {
                         && !otherName.equals(name)
                         && !isTerminating(other)
                         && heartbeat(other).plus(HEARTBEAT_TIMEOUT).isBefore(serverTime())) {
-                    progress.accept("deleting the namespace %s of an aborted test".formatted(otherName));
+                    progress.accept(
+                            "deleting the namespace %s of an aborted test".formatted(otherName));
                     remove(otherName);
                 }
             }
         } catch (IOException failed) {
-            progress.accept("! failed to delete the namespaces of aborted tests: " + failed.getMessage());
+            progress.accept(
+                    "! failed to delete the namespaces of aborted tests: " + failed.getMessage());
         }
     }
 
@@ -177,7 +183,9 @@ final class ProbeNamespace {
                 LockSupport.parkNanos(Duration.ofMillis(500).toNanos());
             }
         } catch (IOException failed) {
-            progress.accept("! failed to confirm the deletion of %s: %s".formatted(name, failed.getMessage()));
+            progress.accept(
+                    "! failed to confirm the deletion of %s: %s"
+                            .formatted(name, failed.getMessage()));
         }
     }
 

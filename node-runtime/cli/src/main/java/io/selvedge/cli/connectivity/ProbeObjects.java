@@ -28,7 +28,11 @@ final class ProbeObjects {
     private ProbeObjects() {}
 
     static ObjectNode named(String apiVersion, String kind, String name) {
-        var object = KubeApiClient.JSON.createObjectNode().put("apiVersion", apiVersion).put("kind", kind);
+        var object =
+                KubeApiClient.JSON
+                        .createObjectNode()
+                        .put("apiVersion", apiVersion)
+                        .put("kind", kind);
         object.putObject("metadata").put("name", name);
         return object;
     }
@@ -47,14 +51,21 @@ final class ProbeObjects {
      * @param retries the time for which a probe that does not meet its expectation is repeated
      */
     static ObjectNode client(
-            String name, List<Probe> probes, List<String> pullSecrets, Duration lifetime, Duration retries) {
-        var arguments = new ArrayList<>(List.of("probe", "/dev/termination-log", "" + retries.toSeconds()));
+            String name,
+            List<Probe> probes,
+            List<String> pullSecrets,
+            Duration lifetime,
+            Duration retries) {
+        var arguments =
+                new ArrayList<>(List.of("probe", "/dev/termination-log", "" + retries.toSeconds()));
         for (int id = 0; id < probes.size(); id++) {
             arguments.add(probes.get(id).toArgument(id));
         }
         var pod = pod(name, probes.getFirst().from(), pullSecrets, lifetime, arguments);
         pod.withObject("/metadata/labels")
-                .put("role", probes.getFirst().round() == Round.ALLOW ? "allowed-client" : "client");
+                .put(
+                        "role",
+                        probes.getFirst().round() == Round.ALLOW ? "allowed-client" : "client");
         return pod;
     }
 
@@ -64,7 +75,8 @@ final class ProbeObjects {
         for (var line : message.lines().toList()) {
             var words = line.split(" ", 3);
             if (words.length > 1 && words[0].equals(Integer.toString(id))) {
-                return new ProbeCheck.Answer(words[1].equals("ok"), words.length > 2 ? words[2] : "");
+                return new ProbeCheck.Answer(
+                        words[1].equals("ok"), words.length > 2 ? words[2] : "");
             }
         }
         return new ProbeCheck.Answer(false, "the client pod returned no result: " + describe(pod));
@@ -73,13 +85,20 @@ final class ProbeObjects {
     /** Describes the state of a pod that does not run as expected. */
     static String describe(JsonNode pod) {
         var state = pod.at("/status/containerStatuses/0/state");
-        for (var cause : List.of(state.path("waiting"), state.path("terminated"), pod.path("status"))) {
+        for (var cause :
+                List.of(state.path("waiting"), state.path("terminated"), pod.path("status"))) {
             if (cause.has("reason")) {
                 var message = cause.path("message").asText();
-                return "%s %s".formatted(cause.path("reason").asText(), message.substring(0, Math.min(200, message.length()))).strip();
+                return "%s %s"
+                        .formatted(
+                                cause.path("reason").asText(),
+                                message.substring(0, Math.min(200, message.length())))
+                        .strip();
             }
         }
-        return pod.isMissingNode() ? "the pod was deleted" : "the pod is " + pod.at("/status/phase").asText();
+        return pod.isMissingNode()
+                ? "the pod was deleted"
+                : "the pod is " + pod.at("/status/phase").asText();
     }
 
     static ObjectNode service(String server, boolean headless) {
@@ -119,13 +138,18 @@ final class ProbeObjects {
         policy.withObject("/spec/podSelector/matchLabels").put("role", "server");
         policy.withArray("/spec/policyTypes").add("Ingress");
         var ports = policy.withArray("/spec/ingress").addObject().putArray("ports");
-        List.of("TCP", "UDP").forEach(each -> ports.addObject().put("protocol", each).put("port", port));
+        List.of("TCP", "UDP")
+                .forEach(each -> ports.addObject().put("protocol", each).put("port", port));
         return policy;
     }
 
     /** Returns a pod that meets the Pod Security level "restricted". */
     private static ObjectNode pod(
-            String name, Host host, List<String> pullSecrets, Duration lifetime, List<String> arguments) {
+            String name,
+            Host host,
+            List<String> pullSecrets,
+            Duration lifetime,
+            List<String> arguments) {
         var pod = named("v1", "Pod", name);
         var spec =
                 pod.putObject("spec")
@@ -135,9 +159,12 @@ final class ProbeObjects {
                         .put("automountServiceAccountToken", false)
                         .put("enableServiceLinks", false)
                         .put("terminationGracePeriodSeconds", 1)
-                        .put("activeDeadlineSeconds", Math.clamp(lifetime.toSeconds(), 1, Integer.MAX_VALUE));
+                        .put(
+                                "activeDeadlineSeconds",
+                                Math.clamp(lifetime.toSeconds(), 1, Integer.MAX_VALUE));
         spec.putArray("tolerations").addObject().put("operator", "Exists");
-        pullSecrets.forEach(secret -> spec.withArray("imagePullSecrets").addObject().put("name", secret));
+        pullSecrets.forEach(
+                secret -> spec.withArray("imagePullSecrets").addObject().put("name", secret));
         var container =
                 spec.putArray("containers")
                         .addObject()
@@ -146,7 +173,12 @@ final class ProbeObjects {
                         .put("imagePullPolicy", "IfNotPresent")
                         .put("terminationMessagePolicy", "FallbackToLogsOnError");
         // The kubelet expands $(NAME) and reduces $$ to $, so every $ must be doubled.
-        container.putArray("command").add("bash").add("-c").add(SCRIPT.replace("$", "$$")).add("probe");
+        container
+                .putArray("command")
+                .add("bash")
+                .add("-c")
+                .add(SCRIPT.replace("$", "$$"))
+                .add("probe");
         arguments.forEach(container.putArray("args")::add);
         container.withObject("/resources/requests").put("memory", "8Mi");
         container.withObject("/resources/limits").put("memory", "128Mi");
@@ -164,7 +196,8 @@ final class ProbeObjects {
     }
 
     private static String loadScript() {
-        try (var script = Objects.requireNonNull(ProbeObjects.class.getResourceAsStream("probe.sh"))) {
+        try (var script =
+                Objects.requireNonNull(ProbeObjects.class.getResourceAsStream("probe.sh"))) {
             return new String(script.readAllBytes(), StandardCharsets.UTF_8);
         } catch (IOException damaged) {
             throw new UncheckedIOException(damaged);

@@ -109,7 +109,8 @@ final class ChartValues {
         merge(tree, values, "", source, /* replace= */ false);
     }
 
-    private void merge(ObjectNode into, JsonNode values, String prefix, String source, boolean replace) {
+    private void merge(
+            ObjectNode into, JsonNode values, String prefix, String source, boolean replace) {
         for (var entry : values.properties()) {
             var key = entry.getKey();
             var value = entry.getValue();
@@ -153,8 +154,14 @@ final class ChartValues {
         for (var key : new TreeSet<>(map.propertyStream().map(Map.Entry::getKey).toList())) {
             var value = map.path(key);
             text.append(indent)
-                    .append(key.matches("(?!(?i:y|n|yes|no|on|off|true|false|null)$)[A-Za-z]\\w*") ? key : JSON.getNodeFactory().textNode(key).toString())
-                    .append(value.isObject() && !value.isEmpty() ? ":\n" + yaml(value, indent + "  ") : ": " + value + "\n");
+                    .append(
+                            key.matches("(?!(?i:y|n|yes|no|on|off|true|false|null)$)[A-Za-z]\\w*")
+                                    ? key
+                                    : JSON.getNodeFactory().textNode(key).toString())
+                    .append(
+                            value.isObject() && !value.isEmpty()
+                                    ? ":\n" + yaml(value, indent + "  ")
+                                    : ": " + value + "\n");
         }
         return text.toString();
     }
@@ -165,9 +172,10 @@ final class ChartValues {
         sources.forEach((path, source) -> {
             var value = get(path);
             if (!path.equals(TOKEN) && !value.isMissingNode()) {
-                var text = value.isArray() && !value.path(0).isContainerNode()
-                        ? String.join(",", list(path))
-                        : value.isValueNode() ? value.asText() : value.toString();
+                var text =
+                        value.isArray() && !value.path(0).isContainerNode()
+                                ? String.join(",", list(path))
+                                : value.isValueNode() ? value.asText() : value.toString();
                 rows.add(List.of(path, text.isEmpty() ? "(none)" : text, source));
             }
         });

@@ -62,7 +62,8 @@ final class ClusterFacts {
     /** Returns the Nodes on which Selvedge can run, which are the Linux Nodes. */
     List<ObjectNode> nodes() {
         return all("Node").stream()
-                .filter(node -> labels(node).path("kubernetes.io/os").asText("linux").equals("linux"))
+                .filter(node ->
+                        labels(node).path("kubernetes.io/os").asText("linux").equals("linux"))
                 .toList();
     }
 
@@ -193,7 +194,10 @@ final class ClusterFacts {
 
     /** Splits a comma-separated list, and omits empty entries. */
     static List<String> split(String list) {
-        return Stream.of(list.split(",", -1)).map(String::strip).filter(each -> !each.isEmpty()).toList();
+        return Stream.of(list.split(",", -1))
+                .map(String::strip)
+                .filter(each -> !each.isEmpty())
+                .toList();
     }
 
     /** Parses CIDRs and omits invalid entries, which the chart or the API server reports. */

@@ -22,25 +22,31 @@ record DaemonSetPlacement(JsonNode daemonSet) {
         ClusterFacts.labels(node).forEachEntry(labels::set);
         var fields = JSON.createObjectNode().put("metadata.name", KubeApiClient.name(node));
         var terms = daemonSet.at(REQUIRED + "/nodeSelectorTerms");
-        return daemonSet.at(POD + "/nodeSelector").propertyStream()
+        return daemonSet
+                        .at(POD + "/nodeSelector")
+                        .propertyStream()
                         .allMatch(each -> each.getValue().equals(labels.path(each.getKey())))
                 && (terms.isEmpty()
-                        || terms.valueStream().anyMatch(term ->
-                                matches(term.path("matchExpressions"), labels) && matches(term.path("matchFields"), fields)))
+                        || terms.valueStream()
+                                .anyMatch(term ->
+                                        matches(term.path("matchExpressions"), labels)
+                                                && matches(term.path("matchFields"), fields)))
                 && node.at("/spec/taints").valueStream().allMatch(this::tolerates);
     }
 
     private static boolean matches(JsonNode requirements, JsonNode labels) {
-        return requirements.valueStream().allMatch(each -> {
-            var label = labels.path(each.path("key").asText());
-            boolean listed = each.path("values").valueStream().anyMatch(label::equals);
-            return switch (each.path("operator").asText()) {
-                case "In" -> listed;
-                case "NotIn" -> !listed;
-                case "DoesNotExist" -> label.isMissingNode();
-                default -> !label.isMissingNode();
-            };
-        });
+        return requirements
+                .valueStream()
+                .allMatch(each -> {
+                    var label = labels.path(each.path("key").asText());
+                    boolean listed = each.path("values").valueStream().anyMatch(label::equals);
+                    return switch (each.path("operator").asText()) {
+                        case "In" -> listed;
+                        case "NotIn" -> !listed;
+                        case "DoesNotExist" -> label.isMissingNode();
+                        default -> !label.isMissingNode();
+                    };
+                });
     }
 
     /** The taints under {@code node.kubernetes.io} describe temporary states, and are ignored. */
@@ -49,23 +55,35 @@ record DaemonSetPlacement(JsonNode daemonSet) {
         var effect = taint.path("effect").asText();
         return key.startsWith("node.kubernetes.io/")
                 || effect.equals("PreferNoSchedule")
-                || daemonSet.at(POD + "/tolerations").valueStream().anyMatch(each ->
-                        each.path("key").asText(key).equals(key)
-                                && each.path("effect").asText(effect).equals(effect)
-                                && (each.path("operator").asText().equals("Exists")
-                                        || each.path("value").asText().equals(taint.path("value").asText())));
+                || daemonSet
+                        .at(POD + "/tolerations")
+                        .valueStream()
+                        .anyMatch(each ->
+                                each.path("key").asText(key).equals(key)
+                                        && each.path("effect").asText(effect).equals(effect)
+                                        && (each.path("operator").asText().equals("Exists")
+                                                || each.path("value")
+                                                        .asText()
+                                                        .equals(taint.path("value").asText())));
     }
 
-    /** Returns a JSON merge patch that excludes the edges and retains the existing node affinity. */
+    /**
+     * Returns a JSON merge patch that excludes the edges and retains the existing node affinity.
+     */
     ObjectNode patch() {
         var patch = JSON.createObjectNode();
         var terms = patch.withObject(REQUIRED).putArray("nodeSelectorTerms");
-        daemonSet.at(REQUIRED + "/nodeSelectorTerms").forEach(term -> terms.add(term.<JsonNode>deepCopy()));
+        daemonSet
+                .at(REQUIRED + "/nodeSelectorTerms")
+                .forEach(term -> terms.add(term.<JsonNode>deepCopy()));
         if (terms.isEmpty()) {
             terms.addObject();
         }
         for (var term : terms) {
-            term.withArrayProperty("matchExpressions").addObject().put("key", NodeManifestParser.EDGE).put("operator", "DoesNotExist");
+            term.withArrayProperty("matchExpressions")
+                    .addObject()
+                    .put("key", NodeManifestParser.EDGE)
+                    .put("operator", "DoesNotExist");
         }
         return patch;
     }
@@ -83,6 +101,7 @@ record DaemonSetPlacement(JsonNode daemonSet) {
                     .formatted(daemonSet.at("/metadata/ownerReferences/0/name").asText(), patch);
         }
         return "kubectl -n %s patch daemonset %s --type=merge -p '%s'"
-                .formatted(ClusterFacts.namespace(daemonSet), KubeApiClient.name(daemonSet), patch());
+                .formatted(
+                        ClusterFacts.namespace(daemonSet), KubeApiClient.name(daemonSet), patch());
     }
 }

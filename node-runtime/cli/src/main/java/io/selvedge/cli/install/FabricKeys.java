@@ -29,11 +29,17 @@ record FabricKeys(Path directory) {
     static final String RECORD_PATH = "/api/v1/namespaces/kube-system/configmaps/" + RECORD;
     static final String SECRET_PATH = InstallCluster.NAMESPACED + "secrets/authority";
 
-    /** Returns the default directory. Its name includes the cluster's UID, as names often repeat. */
+    /**
+     * Returns the default directory. Its name includes the cluster's UID, as names often repeat.
+     */
     static FabricKeys inHome(String fabric, ClusterFacts facts) {
         var home = System.getenv().getOrDefault("HOME", System.getProperty("user.home"));
         var uid = facts.named("Namespace", "kube-system").at("/metadata/uid").asText();
-        return new FabricKeys(Path.of(home, ".selvedge", fabric + "-" + uid.substring(0, Math.min(8, uid.length()))));
+        return new FabricKeys(
+                Path.of(
+                        home,
+                        ".selvedge",
+                        fabric + "-" + uid.substring(0, Math.min(8, uid.length()))));
     }
 
     /** Returns whether a host of the cluster has the keys of an authority, as far as is visible. */
@@ -46,8 +52,11 @@ record FabricKeys(Path directory) {
 
     /** Returns whether the chart's DaemonSet {@code uninstall} also deletes the authority. */
     static boolean isPurging(JsonNode cleanup) {
-        return cleanup.at("/spec/template/spec/initContainers/0/env").valueStream()
-                .anyMatch(each -> each.path("name").asText().equals("SELVEDGE_PURGE") && !each.path("value").asText().isEmpty());
+        return cleanup.at("/spec/template/spec/initContainers/0/env")
+                .valueStream()
+                .anyMatch(each ->
+                        each.path("name").asText().equals("SELVEDGE_PURGE")
+                                && !each.path("value").asText().isEmpty());
     }
 
     /** Returns the record of the keys. The root public key is empty if it is unknown. */
@@ -65,11 +74,21 @@ record FabricKeys(Path directory) {
     void create(String fabric) throws IOException {
         var root = directory.resolve("root");
         try {
-            Files.createDirectories(directory, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
-            var rootKey = Files.exists(root) ? new RootKeyDirectory(root) : RootKeyDirectory.create(root, new SecureRandom());
+            Files.createDirectories(
+                    directory,
+                    PosixFilePermissions.asFileAttribute(
+                            PosixFilePermissions.fromString("rwx------")));
+            var rootKey =
+                    Files.exists(root)
+                            ? new RootKeyDirectory(root)
+                            : RootKeyDirectory.create(root, new SecureRandom());
             AuthorityDirectory.create(authority(), rootKey.signer(), fabric, new SecureRandom());
         } catch (FileSystemException failed) {
-            throw new CommandException(ExitCode.FAILED, "cannot create the keys in %s: pass --keys with a directory that you can write".formatted(directory), failed);
+            throw new CommandException(
+                    ExitCode.FAILED,
+                    "cannot create the keys in %s: pass --keys with a directory that you can write"
+                            .formatted(directory),
+                    failed);
         }
     }
 
@@ -78,13 +97,17 @@ record FabricKeys(Path directory) {
         var own = new AuthorityDirectory(authority()).fabric();
         var recorded = facts.keyRecord().path("root").asText();
         if (!own.equals(fabric)) {
-            throw new CommandException(ExitCode.USAGE,
-                    "the keys in %s belong to the fabric %s, not to %s: pass --name %s, or another directory with --keys".formatted(directory, own, fabric, own));
+            throw new CommandException(
+                    ExitCode.USAGE,
+                    "the keys in %s belong to the fabric %s, not to %s: pass --name %s, or another directory with --keys"
+                            .formatted(directory, own, fabric, own));
         }
         if (!recorded.isEmpty() && !recorded.equals(root())) {
-            throw new CommandException(ExitCode.USAGE,
+            throw new CommandException(
+                    ExitCode.USAGE,
                     ("the keys in %s are not the keys of this cluster's authority: pass --keys with the original"
-                                    + " directory, or run 'selvedge uninstall --purge' to start over").formatted(directory));
+                                    + " directory, or run 'selvedge uninstall --purge' to start over")
+                            .formatted(directory));
         }
     }
 
@@ -94,7 +117,9 @@ record FabricKeys(Path directory) {
         return facts.all("DaemonSet").stream()
                 .filter(set -> ClusterFacts.namespace(set).equals("selvedge"))
                 .flatMap(set -> set.at("/spec/template/spec/containers/0/env").valueStream())
-                .anyMatch(each -> each.path("name").asText().equals("SELVEDGE_ROOT") && !each.path("value").asText(own).equals(own));
+                .anyMatch(each ->
+                        each.path("name").asText().equals("SELVEDGE_ROOT")
+                                && !each.path("value").asText(own).equals(own));
     }
 
     /** Returns the root public key, in hexadecimal. */
@@ -106,7 +131,11 @@ record FabricKeys(Path directory) {
     ObjectNode secret() throws IOException {
         var secret = InstallCluster.object("v1", "Secret", "selvedge/authority");
         for (var file : FirstConnectorSetup.FILES) {
-            secret.withObject("/data").put(file, Base64.getEncoder().encodeToString(Files.readAllBytes(authority().resolve(file))));
+            secret.withObject("/data")
+                    .put(
+                            file,
+                            Base64.getEncoder()
+                                    .encodeToString(Files.readAllBytes(authority().resolve(file))));
         }
         return secret;
     }

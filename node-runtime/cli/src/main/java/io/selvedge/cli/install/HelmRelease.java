@@ -44,12 +44,13 @@ record HelmRelease(List<Revision> revisions) {
             var compressed = Base64.getDecoder().decode(secret.at("/data/release").binaryValue());
             try (var json = new GZIPInputStream(new ByteArrayInputStream(compressed))) {
                 var release = JSON.readTree(json);
-                revisions.add(new Revision(
-                        KubeApiClient.name(secret),
-                        release.path("version").asInt(),
-                        release.at("/info/status").asText(),
-                        release.at("/chart/metadata/appVersion").asText(),
-                        release.path("config")));
+                revisions.add(
+                        new Revision(
+                                KubeApiClient.name(secret),
+                                release.path("version").asInt(),
+                                release.at("/info/status").asText(),
+                                release.at("/chart/metadata/appVersion").asText(),
+                                release.path("config")));
             }
         }
         revisions.sort(Comparator.comparingInt(Revision::number));
@@ -73,13 +74,16 @@ record HelmRelease(List<Revision> revisions) {
     Optional<Revision> deployed() {
         return revisions.reversed().stream()
                 .takeWhile(each -> !each.status().startsWith("uninstall"))
-                .filter(each -> each.status().equals("deployed") || each.status().equals("superseded"))
+                .filter(each ->
+                        each.status().equals("deployed") || each.status().equals("superseded"))
                 .findFirst();
     }
 
     /** Returns the values to retain. The values of a failed upgrade are not retained. */
     JsonNode values() {
-        return exists() ? deployed().orElseGet(revisions::getLast).values() : MissingNode.getInstance();
+        return exists()
+                ? deployed().orElseGet(revisions::getLast).values()
+                : MissingNode.getInstance();
     }
 
     /**
@@ -91,6 +95,8 @@ record HelmRelease(List<Revision> revisions) {
         if (!exists()) {
             return List.of();
         }
-        return deployed().isEmpty() ? revisions : revisions.stream().filter(Revision::isPending).toList();
+        return deployed().isEmpty()
+                ? revisions
+                : revisions.stream().filter(Revision::isPending).toList();
     }
 }

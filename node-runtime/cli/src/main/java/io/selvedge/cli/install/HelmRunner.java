@@ -45,16 +45,24 @@ final class HelmRunner implements AutoCloseable {
      * Merges values files and {@code --set} expressions into a base. Helm itself evaluates them, in
      * a chart that only prints its values, so that the syntax is exactly Helm's.
      */
-    JsonNode evaluate(JsonNode base, List<Path> files, List<String> expressions) throws IOException, InterruptedException {
+    JsonNode evaluate(JsonNode base, List<Path> files, List<String> expressions)
+            throws IOException, InterruptedException {
         var chart = Files.createTempDirectory(directory, "values");
-        Files.writeString(chart.resolve("Chart.yaml"), "{ apiVersion: v2, name: values, version: 1.0.0 }");
+        Files.writeString(
+                chart.resolve("Chart.yaml"), "{ apiVersion: v2, name: values, version: 1.0.0 }");
         Files.writeString(chart.resolve("values.yaml"), base.isObject() ? base.toString() : "{}");
-        Files.writeString(Files.createDirectory(chart.resolve("templates")).resolve("values.yaml"), "values: {{ toJson .Values }}");
+        Files.writeString(
+                Files.createDirectory(chart.resolve("templates")).resolve("values.yaml"),
+                "values: {{ toJson .Values }}");
         var arguments = new ArrayList<>(List.of("template", chart.toString()));
         for (var file : files) {
             // Helm cannot open this process's standard input or the pipes of a shell.
             var copy = Files.createTempFile(directory, file.getFileName() + "-", ".yaml");
-            Files.write(copy, file.toString().equals("-") ? System.in.readAllBytes() : Files.readAllBytes(file));
+            Files.write(
+                    copy,
+                    file.toString().equals("-")
+                            ? System.in.readAllBytes()
+                            : Files.readAllBytes(file));
             arguments.add("--values=" + copy);
         }
         expressions.forEach(each -> arguments.add("--set=" + each));
@@ -62,21 +70,31 @@ final class HelmRunner implements AutoCloseable {
     }
 
     /** Validates values against the chart, without a request to the cluster. */
-    void validate(PackagedChart chart, JsonNode values, String kubernetesVersion) throws IOException, InterruptedException {
+    void validate(PackagedChart chart, JsonNode values, String kubernetesVersion)
+            throws IOException, InterruptedException {
         var arguments = new ArrayList<>(List.of("template", "--kube-version=" + kubernetesVersion));
         arguments.addAll(releaseArguments(chart, values));
         run(arguments);
     }
 
     /** Installs or upgrades the release, and calls {@code progress} about once per second. */
-    void deploy(PackagedChart chart, JsonNode values, Runnable progress) throws IOException, InterruptedException {
-        var arguments = new ArrayList<>(List.of("upgrade", "--install", "--reset-values", "--skip-crds"));
+    void deploy(PackagedChart chart, JsonNode values, Runnable progress)
+            throws IOException, InterruptedException {
+        var arguments =
+                new ArrayList<>(List.of("upgrade", "--install", "--reset-values", "--skip-crds"));
         arguments.addAll(releaseArguments(chart, values));
         runInCluster(arguments, progress);
     }
 
     void uninstall(boolean runHooks, Runnable progress) throws IOException, InterruptedException {
-        runInCluster(new ArrayList<>(List.of("uninstall", "selvedge", "--namespace=selvedge", "--no-hooks=" + !runHooks)), progress);
+        runInCluster(
+                new ArrayList<>(
+                        List.of(
+                                "uninstall",
+                                "selvedge",
+                                "--namespace=selvedge",
+                                "--no-hooks=" + !runHooks)),
+                progress);
     }
 
     private List<String> releaseArguments(PackagedChart chart, JsonNode values) throws IOException {
@@ -85,10 +103,12 @@ final class HelmRunner implements AutoCloseable {
             chart.extractTo(extracted);
         }
         var file = Files.writeString(directory.resolve("values.json"), values.toString());
-        return List.of("selvedge", extracted.toString(), "--namespace=selvedge", "--values=" + file);
+        return List.of(
+                "selvedge", extracted.toString(), "--namespace=selvedge", "--values=" + file);
     }
 
-    private void runInCluster(List<String> arguments, Runnable progress) throws IOException, InterruptedException {
+    private void runInCluster(List<String> arguments, Runnable progress)
+            throws IOException, InterruptedException {
         arguments.addAll(clusterArguments);
         run(arguments, progress);
     }
@@ -97,19 +117,29 @@ final class HelmRunner implements AutoCloseable {
         return run(arguments, () -> {});
     }
 
-    private String run(List<String> arguments, Runnable progress) throws IOException, InterruptedException {
+    private String run(List<String> arguments, Runnable progress)
+            throws IOException, InterruptedException {
         var command = new ArrayList<>(List.of(program));
         command.addAll(arguments);
         var out = directory.resolve("out");
         var err = directory.resolve("err");
-        var builder = new ProcessBuilder(command).redirectOutput(out.toFile()).redirectError(err.toFile());
+        var builder =
+                new ProcessBuilder(command)
+                        .redirectOutput(out.toFile())
+                        .redirectError(err.toFile());
         // These variables could make Helm use another cluster or another store than this command.
-        builder.environment().keySet().removeIf(name -> name.startsWith("HELM_KUBE") || name.equals("HELM_DRIVER"));
+        builder.environment()
+                .keySet()
+                .removeIf(name -> name.startsWith("HELM_KUBE") || name.equals("HELM_DRIVER"));
         Process process;
         try {
             process = builder.start();
         } catch (IOException missing) {
-            throw new CommandException(ExitCode.FAILED, "cannot run '%s': install Helm on the PATH, or pass --helm FILE".formatted(program), missing);
+            throw new CommandException(
+                    ExitCode.FAILED,
+                    "cannot run '%s': install Helm on the PATH, or pass --helm FILE"
+                            .formatted(program),
+                    missing);
         }
         running = process;
         process.getOutputStream().close();
@@ -117,9 +147,20 @@ final class HelmRunner implements AutoCloseable {
             progress.run();
         }
         if (process.exitValue() != 0) {
-            var message = Files.readString(err).replaceAll("(?m)^Use --debug flag.*", "").replaceFirst("(?m)^Error: ", "").strip();
-            throw new CommandException(ExitCode.FAILED, "'helm %s' failed: %s".formatted(arguments.getFirst(),
-                    message.isEmpty() ? "exit code %d; run the same command again to continue".formatted(process.exitValue()) : message));
+            var message =
+                    Files.readString(err)
+                            .replaceAll("(?m)^Use --debug flag.*", "")
+                            .replaceFirst("(?m)^Error: ", "")
+                            .strip();
+            throw new CommandException(
+                    ExitCode.FAILED,
+                    "'helm %s' failed: %s"
+                            .formatted(
+                                    arguments.getFirst(),
+                                    message.isEmpty()
+                                            ? "exit code %d; run the same command again to continue"
+                                                    .formatted(process.exitValue())
+                                            : message));
         }
         return Files.readString(out);
     }

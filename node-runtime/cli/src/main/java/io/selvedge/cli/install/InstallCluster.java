@@ -54,7 +54,8 @@ record InstallCluster(KubeApiClient client) {
                     "create/admissionregistration.k8s.io/validatingadmissionpolicies",
                     "create/selvedge.io/fabrics");
 
-    private record ObjectKind(String apiVersion, String kindName, @Nullable String namespace) implements ApiKind {
+    private record ObjectKind(String apiVersion, String kindName, @Nullable String namespace)
+            implements ApiKind {
         @Override
         public String plural() {
             return kindName.toLowerCase(Locale.ROOT) + "s";
@@ -70,27 +71,32 @@ record InstallCluster(KubeApiClient client) {
     ClusterFacts readFacts() throws IOException {
         var version = get("/version").path("gitVersion").asText();
         var objects = new ArrayList<ObjectNode>();
-        for (var path : List.of(
-                "/api/v1/nodes",
-                "/apis/selvedge.io/v1alpha1/fabrics",
-                "/apis/apps/v1/daemonsets",
-                "/apis/crd.projectcalico.org/v1/ippools",
-                "/apis/apps/v1/deployments?fieldSelector=metadata.name%3Dfabedge-operator",
-                "/apis/apps/v1/deployments?fieldSelector=metadata.name%3Dcloudcore",
-                "/api/v1/configmaps?fieldSelector=metadata.name%3Dkube-flannel-cfg")) {
+        for (var path :
+                List.of(
+                        "/api/v1/nodes",
+                        "/apis/selvedge.io/v1alpha1/fabrics",
+                        "/apis/apps/v1/daemonsets",
+                        "/apis/crd.projectcalico.org/v1/ippools",
+                        "/apis/apps/v1/deployments?fieldSelector=metadata.name%3Dfabedge-operator",
+                        "/apis/apps/v1/deployments?fieldSelector=metadata.name%3Dcloudcore",
+                        "/api/v1/configmaps?fieldSelector=metadata.name%3Dkube-flannel-cfg")) {
             objects.addAll(client.list(path));
         }
         var serviceCidrs = client.list("/apis/networking.k8s.io/v1/servicecidrs");
-        objects.addAll(serviceCidrs.isEmpty() ? client.list("/apis/networking.k8s.io/v1beta1/servicecidrs") : serviceCidrs);
-        for (var path : List.of(
-                "/api/v1/namespaces/selvedge",
-                "/api/v1/namespaces/kube-system",
-                "/api/v1/namespaces/kube-system/configmaps/kubeadm-config",
-                "/api/v1/namespaces/kube-system/configmaps/kube-proxy",
-                "/api/v1/namespaces/kube-system/services/kube-dns",
-                "/api/v1/namespaces/kube-public/configmaps/cluster-info",
-                "/apis/discovery.k8s.io/v1/namespaces/default/endpointslices/kubernetes",
-                FabricKeys.RECORD_PATH)) {
+        objects.addAll(
+                serviceCidrs.isEmpty()
+                        ? client.list("/apis/networking.k8s.io/v1beta1/servicecidrs")
+                        : serviceCidrs);
+        for (var path :
+                List.of(
+                        "/api/v1/namespaces/selvedge",
+                        "/api/v1/namespaces/kube-system",
+                        "/api/v1/namespaces/kube-system/configmaps/kubeadm-config",
+                        "/api/v1/namespaces/kube-system/configmaps/kube-proxy",
+                        "/api/v1/namespaces/kube-system/services/kube-dns",
+                        "/api/v1/namespaces/kube-public/configmaps/cluster-info",
+                        "/apis/discovery.k8s.io/v1/namespaces/default/endpointslices/kubernetes",
+                        FabricKeys.RECORD_PATH)) {
             if (get(path) instanceof ObjectNode object) {
                 objects.add(object);
             }
@@ -98,14 +104,20 @@ record InstallCluster(KubeApiClient client) {
         readRelevantPods(objects);
         var config = client.fabric8().getConfiguration();
         var context = config.getCurrentContext();
-        return new ClusterFacts(version, config.getMasterUrl().replaceFirst("/$", ""),
-                context == null ? "" : context.getContext().getCluster(), objects);
+        return new ClusterFacts(
+                version,
+                config.getMasterUrl().replaceFirst("/$", ""),
+                context == null ? "" : context.getContext().getCluster(),
+                objects);
     }
 
     private void readRelevantPods(List<ObjectNode> objects) throws IOException {
         var next = "";
         do {
-            var page = get("/api/v1/pods?limit=500&fieldSelector=status.phase%3DRunning&continue=" + URLEncoder.encode(next, StandardCharsets.UTF_8));
+            var page =
+                    get(
+                            "/api/v1/pods?limit=500&fieldSelector=status.phase%3DRunning&continue="
+                                    + URLEncoder.encode(next, StandardCharsets.UTF_8));
             for (var pod : page.path("items")) {
                 if (!ClusterFacts.hostPorts(pod.path("spec")).isEmpty()
                         || PreflightChecks.isFabEdgeConnector(pod)
@@ -121,20 +133,22 @@ record InstallCluster(KubeApiClient client) {
     /** Reads the objects for {@link InstallProgress}. */
     ClusterFacts readProgress() throws IOException {
         var objects = new ArrayList<ObjectNode>();
-        for (var path : List.of(
-                "/apis/selvedge.io/v1alpha1/fabrics",
-                NAMESPACED + "configmaps?fieldSelector=metadata.name%3Doperator",
-                DAEMON_SETS,
-                NAMESPACED + "pods",
-                NAMESPACED + "events?fieldSelector=reason%3DFailedCreate",
-                "/api/v1/nodes")) {
+        for (var path :
+                List.of(
+                        "/apis/selvedge.io/v1alpha1/fabrics",
+                        NAMESPACED + "configmaps?fieldSelector=metadata.name%3Doperator",
+                        DAEMON_SETS,
+                        NAMESPACED + "pods",
+                        NAMESPACED + "events?fieldSelector=reason%3DFailedCreate",
+                        "/api/v1/nodes")) {
             objects.addAll(client.list(path));
         }
         return new ClusterFacts("", "", "", objects);
     }
 
     HelmRelease readRelease() throws IOException {
-        return HelmRelease.of(client.list(NAMESPACED + "secrets?labelSelector=owner%3Dhelm,name%3Dselvedge"));
+        return HelmRelease.of(
+                client.list(NAMESPACED + "secrets?labelSelector=owner%3Dhelm,name%3Dselvedge"));
     }
 
     /** Returns the actions that the account may not perform, such as "patch nodes". */
@@ -147,8 +161,15 @@ record InstallCluster(KubeApiClient client) {
                     .put("verb", parts[0])
                     .put("group", parts[1])
                     .put("resource", parts[2])
-                    .put("namespace", parts[2].matches("secrets|pods|daemonsets") ? "selvedge" : "");
-            if (!client.send("POST", "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews", review).at("/status/allowed").asBoolean()) {
+                    .put(
+                            "namespace",
+                            parts[2].matches("secrets|pods|daemonsets") ? "selvedge" : "");
+            if (!client.send(
+                            "POST",
+                            "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews",
+                            review)
+                    .at("/status/allowed")
+                    .asBoolean()) {
                 denied.add(parts[0] + " " + parts[2]);
             }
         }
@@ -165,10 +186,12 @@ record InstallCluster(KubeApiClient client) {
         for (var node : nodes) {
             requests.add(() -> {
                 var config = get("/api/v1/nodes/" + node + "/proxy/configz").path("kubeletconfig");
-                return config.isObject() && servers.put(node, ClusterFacts.texts(config.path("clusterDNS"))) == null;
+                return config.isObject()
+                        && servers.put(node, ClusterFacts.texts(config.path("clusterDNS"))) == null;
             });
         }
-        var threads = Executors.newFixedThreadPool(MAX_KUBELET_REQUESTS, Thread.ofVirtual().factory());
+        var threads =
+                Executors.newFixedThreadPool(MAX_KUBELET_REQUESTS, Thread.ofVirtual().factory());
         try {
             var _ = threads.invokeAll(requests, KUBELET_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
         } finally {
@@ -186,7 +209,9 @@ record InstallCluster(KubeApiClient client) {
         client.send("DELETE", path, null);
     }
 
-    /** Returns a new object with only its type and its name, which may be {@code NAMESPACE/NAME}. */
+    /**
+     * Returns a new object with only its type and its name, which may be {@code NAMESPACE/NAME}.
+     */
     static ObjectNode object(String apiVersion, String kind, String name) {
         var object = JSON.createObjectNode().put("apiVersion", apiVersion).put("kind", kind);
         int slash = name.indexOf('/');
@@ -208,13 +233,22 @@ record InstallCluster(KubeApiClient client) {
 
     private void write(JsonNode object, UnaryWrite request) throws IOException {
         var namespace = ClusterFacts.namespace(object);
-        var kind = new ObjectKind(object.path("apiVersion").asText(), object.path("kind").asText(), namespace.isEmpty() ? null : namespace);
+        var kind =
+                new ObjectKind(
+                        object.path("apiVersion").asText(),
+                        object.path("kind").asText(),
+                        namespace.isEmpty() ? null : namespace);
         try {
             var _ = request.send(client.resource(kind, object));
         } catch (KubernetesClientException failed) {
             throw new IOException(
-                    "failed to write the %s %s: %s".formatted(kind.kindName(), KubeApiClient.name(object),
-                            KubeApiConnectionConfig.describe(failed, "use the kubeconfig of a cluster administrator")),
+                    "failed to write the %s %s: %s"
+                            .formatted(
+                                    kind.kindName(),
+                                    KubeApiClient.name(object),
+                                    KubeApiConnectionConfig.describe(
+                                            failed,
+                                            "use the kubeconfig of a cluster administrator")),
                     failed);
         }
     }
@@ -226,7 +260,15 @@ record InstallCluster(KubeApiClient client) {
     /** Returns the last line that a Selvedge pod has logged, or an empty string. */
     String lastLogLine(String pod) {
         try {
-            return Objects.requireNonNullElse(client.fabric8().raw(NAMESPACED + "pods/" + pod + "/log?container=node&tailLines=1"), "").strip();
+            return Objects.requireNonNullElse(
+                            client.fabric8()
+                                    .raw(
+                                            NAMESPACED
+                                                    + "pods/"
+                                                    + pod
+                                                    + "/log?container=node&tailLines=1"),
+                            "")
+                    .strip();
         } catch (KubernetesClientException _) {
             return "";
         }

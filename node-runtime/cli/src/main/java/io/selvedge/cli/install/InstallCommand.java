@@ -47,46 +47,94 @@ public final class InstallCommand implements Callable<Integer> {
     @Option(names = "--name", paramLabel = "NAME", description = "Name of the fabric.")
     private @Nullable String name;
 
-    @Option(names = "--connector", paramLabel = "NODE", description = "Cloud node at which the tunnels end.")
+    @Option(
+            names = "--connector",
+            paramLabel = "NODE",
+            description = "Cloud node at which the tunnels end.")
     private @Nullable String connector;
 
-    @Option(names = "--connector-address", paramLabel = "ADDRESS", split = ",", description = "IP address or host name at which edges reach the connector.")
+    @Option(
+            names = "--connector-address",
+            paramLabel = "ADDRESS",
+            split = ",",
+            description = "IP address or host name at which edges reach the connector.")
     private @Nullable List<String> addresses;
 
-    @Option(names = "--edges", paramLabel = "NODE", split = ",", description = "Nodes to label as edges, in addition to the detected edges.")
+    @Option(
+            names = "--edges",
+            paramLabel = "NODE",
+            split = ",",
+            description = "Nodes to label as edges, in addition to the detected edges.")
     private @Nullable List<String> edges;
 
-    @Option(names = "--pod-cidr", paramLabel = "CIDR", split = ",", description = "Pod CIDRs of the cluster.")
+    @Option(
+            names = "--pod-cidr",
+            paramLabel = "CIDR",
+            split = ",",
+            description = "Pod CIDRs of the cluster.")
     private @Nullable List<String> podCidrs;
 
-    @Option(names = "--service-cidr", paramLabel = "CIDR", split = ",", description = "Service CIDRs of the cluster.")
+    @Option(
+            names = "--service-cidr",
+            paramLabel = "CIDR",
+            split = ",",
+            description = "Service CIDRs of the cluster.")
     private @Nullable List<String> serviceCidrs;
 
-    @Option(names = "--edge-pod-cidr", paramLabel = "CIDR", split = ",", description = "Pool for the pod CIDRs of edges, one for each address family.")
+    @Option(
+            names = "--edge-pod-cidr",
+            paramLabel = "CIDR",
+            split = ",",
+            description = "Pool for the pod CIDRs of edges, one for each address family.")
     private List<String> edgePools = new ArrayList<>();
 
-    @Option(names = "--cni", paramLabel = "NAME", description = "CNI plugin of the cloud nodes: flannel, calico or none.")
+    @Option(
+            names = "--cni",
+            paramLabel = "NAME",
+            description = "CNI plugin of the cloud nodes: flannel, calico or none.")
     private @Nullable String cni;
 
-    @Option(names = "--framework", paramLabel = "NAME", description = "Edge framework: kubeedge, openyurt, superedge, k3s or none.")
+    @Option(
+            names = "--framework",
+            paramLabel = "NAME",
+            description = "Edge framework: kubeedge, openyurt, superedge, k3s or none.")
     private @Nullable String framework;
 
-    @Option(names = "--profile", paramLabel = "NAME", description = "Use 'production' to keep the authority's keys off the connector.")
+    @Option(
+            names = "--profile",
+            paramLabel = "NAME",
+            description = "Use 'production' to keep the authority's keys off the connector.")
     private @Nullable String profile;
 
-    @Option(names = "--authority-node", paramLabel = "NODE", description = "Cloud node that runs the authority instead of the connector.")
+    @Option(
+            names = "--authority-node",
+            paramLabel = "NODE",
+            description = "Cloud node that runs the authority instead of the connector.")
     private @Nullable String authorityNode;
 
-    @Option(names = "--keys", paramLabel = "DIR", description = "Directory for the fabric's keys (default: a directory in ~/.selvedge).")
+    @Option(
+            names = "--keys",
+            paramLabel = "DIR",
+            description = "Directory for the fabric's keys (default: a directory in ~/.selvedge).")
     private @Nullable Path keyDirectory;
 
-    @Option(names = "--token", paramLabel = "TOKEN", description = "Join a cluster set with this token, or with the token on standard input for -.")
+    @Option(
+            names = "--token",
+            paramLabel = "TOKEN",
+            description =
+                    "Join a cluster set with this token, or with the token on standard input for -.")
     private @Nullable String token;
 
-    @Option(names = "--token-file", paramLabel = "FILE", description = "Join a cluster set with the token in this file.")
+    @Option(
+            names = "--token-file",
+            paramLabel = "FILE",
+            description = "Join a cluster set with the token in this file.")
     private @Nullable Path tokenFile;
 
-    @Option(names = "--patch-daemonsets", description = "Add a node affinity that keeps the CNI plugin and kube-proxy off the edges. This restarts their pods.")
+    @Option(
+            names = "--patch-daemonsets",
+            description =
+                    "Add a node affinity that keeps the CNI plugin and kube-proxy off the edges. This restarts their pods.")
     private boolean patchDaemonSets;
 
     @Mixin private ReleaseOptions options = new ReleaseOptions();
@@ -103,19 +151,28 @@ public final class InstallCommand implements Callable<Integer> {
             var facts = session.cluster().readFacts();
             var release = session.readRelease();
             requireSameVersion(release, session.chart());
-            if (!options.dryRun.isSet() && !facts.fabric().isMissingNode()
-                    && !ClusterFacts.annotation(facts.fabric(), "meta.helm.sh/release-name").equals("selvedge")) {
-                throw new CommandException(ExitCode.FAILED,
+            if (!options.dryRun.isSet()
+                    && !facts.fabric().isMissingNode()
+                    && !ClusterFacts.annotation(facts.fabric(), "meta.helm.sh/release-name")
+                            .equals("selvedge")) {
+                throw new CommandException(
+                        ExitCode.FAILED,
                         "the Fabric %s does not belong to the Helm release selvedge: manage it with the tool that created it, for which --dry-run prints the values"
                                 .formatted(KubeApiClient.name(facts.fabric())));
             }
             var values = session.values(release, given);
             applyOptions(values);
             var clusterToken = takeToken(values, givenToken);
-            var choices = new ValueDetector.Choices(framework,
-                    edges == null ? null : edges.stream().filter(edge -> !edge.isEmpty()).toList(),
-                    values.text("profile").equals("production"));
-            var plan = new ValueDetector(facts, values, choices).plan(each -> PackagedChart.document("frameworks/" + each + ".yaml"));
+            var choices =
+                    new ValueDetector.Choices(
+                            framework,
+                            edges == null
+                                    ? null
+                                    : edges.stream().filter(edge -> !edge.isEmpty()).toList(),
+                            values.text("profile").equals("production"));
+            var plan =
+                    new ValueDetector(facts, values, choices)
+                            .plan(each -> PackagedChart.document("frameworks/" + each + ".yaml"));
             printPlan(session, facts, plan);
             ReleaseSession.requireNoProblems(plan.problems());
             var checks = new PreflightChecks(facts, plan);
@@ -131,9 +188,12 @@ public final class InstallCommand implements Callable<Integer> {
             ReleaseSession.requirePassed(failed);
             session.helm().validate(session.chart(), values.tree(), facts.version());
             var keys = prepareKeys(session, facts, plan);
-            prepareCluster(session, facts, plan, willPatch ? checks.conflictingDaemonSets() : List.of());
+            prepareCluster(
+                    session, facts, plan, willPatch ? checks.conflictingDaemonSets() : List.of());
             deliverKeys(session.cluster(), facts, plan, keys);
-            if (release.status().equals("deployed") && release.values().equals(values.tree()) && !facts.fabric().isMissingNode()) {
+            if (release.status().equals("deployed")
+                    && release.values().equals(values.tree())
+                    && !facts.fabric().isMissingNode()) {
                 session.print("the Helm release is up to date");
             } else {
                 session.deploy(values);
@@ -150,21 +210,28 @@ public final class InstallCommand implements Callable<Integer> {
 
     private static void requireChoice(String option, @Nullable String value, String... allowed) {
         if (value != null && !List.of(allowed).contains(value)) {
-            throw new CommandException(ExitCode.USAGE, "invalid %s value '%s': use %s".formatted(option, value, String.join(", ", allowed)));
+            throw new CommandException(
+                    ExitCode.USAGE,
+                    "invalid %s value '%s': use %s"
+                            .formatted(option, value, String.join(", ", allowed)));
         }
     }
 
     private static void requireSameVersion(HelmRelease release, PackagedChart chart) {
-        var installed = release.deployed().map(HelmRelease.Revision::appVersion).orElse(chart.appVersion());
+        var installed =
+                release.deployed().map(HelmRelease.Revision::appVersion).orElse(chart.appVersion());
         if (!installed.equals(chart.appVersion())) {
-            throw new CommandException(ExitCode.FAILED,
-                    "Selvedge %s is already installed: run 'selvedge upgrade' to change it to %s".formatted(installed, chart.appVersion()));
+            throw new CommandException(
+                    ExitCode.FAILED,
+                    "Selvedge %s is already installed: run 'selvedge upgrade' to change it to %s"
+                            .formatted(installed, chart.appVersion()));
         }
     }
 
     private @Nullable String readToken() throws IOException {
         if (tokenFile != null && token != null) {
-            throw new CommandException(ExitCode.USAGE, "pass either --token or --token-file, not both");
+            throw new CommandException(
+                    ExitCode.USAGE, "pass either --token or --token-file, not both");
         }
         if ("-".equals(token) || Path.of("-").equals(tokenFile)) {
             return new String(System.in.readAllBytes(), StandardCharsets.UTF_8);
@@ -174,7 +241,8 @@ public final class InstallCommand implements Callable<Integer> {
 
     private void applyOptions(ChartValues values) {
         if (profile != null) {
-            values.addDefaults(PackagedChart.document("profiles/" + profile + ".yaml"), "--profile");
+            values.addDefaults(
+                    PackagedChart.document("profiles/" + profile + ".yaml"), "--profile");
             values.set("profile", profile, "--profile");
         }
         values.setOption("cluster.name", name, "--name");
@@ -184,11 +252,16 @@ public final class InstallCommand implements Callable<Integer> {
         values.setOption("cluster.clusterCIDR", podCidrs, "--pod-cidr");
         values.setOption("cluster.serviceClusterIPRange", serviceCidrs, "--service-cidr");
         values.setOption("cluster.cniType", "none".equals(cni) ? "" : cni, "--cni");
-        edgePools.forEach(pool -> values.set(pool.contains(":") ? "cluster.edgePodCIDR6" : "cluster.edgePodCIDR", pool, "--edge-pod-cidr"));
+        edgePools.forEach(pool ->
+                values.set(
+                        pool.contains(":") ? "cluster.edgePodCIDR6" : "cluster.edgePodCIDR",
+                        pool,
+                        "--edge-pod-cidr"));
     }
 
     /** Removes the token from the values, so that Helm's history does not store it. */
-    private static @Nullable ClusterToken takeToken(ChartValues values, @Nullable String givenToken) {
+    private static @Nullable ClusterToken takeToken(
+            ChartValues values, @Nullable String givenToken) {
         var text = givenToken == null ? values.text(ChartValues.TOKEN) : givenToken;
         if (givenToken == null && text.isEmpty()) {
             return null;
@@ -198,7 +271,8 @@ public final class InstallCommand implements Callable<Integer> {
         values.set("cluster.role", "member", "the token");
         values.detect("cluster.name", parsed.cluster(), "the token");
         if (!values.text("cluster.name").equals(parsed.cluster())) {
-            throw new CommandException(ExitCode.USAGE,
+            throw new CommandException(
+                    ExitCode.USAGE,
                     "the token is for the cluster %s, but this cluster is named %2$s: run 'selvedge cluster invite %2$s' on the host cluster"
                             .formatted(parsed.cluster(), values.text("cluster.name")));
         }
@@ -206,47 +280,72 @@ public final class InstallCommand implements Callable<Integer> {
     }
 
     private static void printPlan(ReleaseSession session, ClusterFacts facts, InstallPlan plan) {
-        session.print("Cluster %s, edge framework: %s, edges: %s"
-                .formatted(facts.server(), plan.framework(), plan.edges().isEmpty() ? "none" : ClusterFacts.summarize(plan.edges())));
+        session.print(
+                "Cluster %s, edge framework: %s, edges: %s"
+                        .formatted(
+                                facts.server(),
+                                plan.framework(),
+                                plan.edges().isEmpty()
+                                        ? "none"
+                                        : ClusterFacts.summarize(plan.edges())));
         var table = new TextTable("SETTING", "VALUE", "SOURCE");
         plan.values().rows().forEach(table::row);
         session.print(table.toString().stripTrailing());
         plan.notes().forEach(note -> session.print("note: " + note));
     }
 
-    private static void printManualSteps(ReleaseSession session, ClusterFacts facts, InstallPlan plan) {
+    private static void printManualSteps(
+            ReleaseSession session, ClusterFacts facts, InstallPlan plan) {
         boolean needsKeys = !FabricKeys.isInCluster(facts);
         var steps = new ArrayList<>(plan.labelCommands());
         if (needsKeys) {
             steps.add("selvedge enroll root --to root");
-            steps.add("selvedge enroll authority --fabric %s --root root --to authority".formatted(plan.name()));
+            steps.add(
+                    "selvedge enroll authority --fabric %s --root root --to authority"
+                            .formatted(plan.name()));
         }
         if (facts.named("Namespace", "selvedge").isMissingNode()) {
             steps.add("kubectl create namespace selvedge");
         }
-        steps.add("kubectl label --overwrite namespace selvedge " + PreflightChecks.ENFORCE_LABEL + "=privileged");
+        steps.add(
+                "kubectl label --overwrite namespace selvedge "
+                        + PreflightChecks.ENFORCE_LABEL
+                        + "=privileged");
         if (needsKeys) {
             steps.add("kubectl -n selvedge create secret generic authority --from-file=authority");
         }
         if (plan.values().text("cluster.role").equals("member")) {
-            steps.add("kubectl -n selvedge create secret generic cluster-token --from-file=token=TOKEN_FILE");
+            steps.add(
+                    "kubectl -n selvedge create secret generic cluster-token --from-file=token=TOKEN_FILE");
         }
-        steps.add("helm upgrade --install selvedge CHART --namespace selvedge --values VALUES_FILE");
-        session.print("This dry run changed nothing. To install with these values, apply the fixes above and run:");
+        steps.add(
+                "helm upgrade --install selvedge CHART --namespace selvedge --values VALUES_FILE");
+        session.print(
+                "This dry run changed nothing. To install with these values, apply the fixes above and run:");
         steps.forEach(step -> session.print("  " + step));
     }
 
-    /** Creates or finds the keys before the cluster changes. Returns null if only the cluster has them. */
-    private @Nullable FabricKeys prepareKeys(ReleaseSession session, ClusterFacts facts, InstallPlan plan) throws IOException {
-        var keys = keyDirectory == null ? FabricKeys.inHome(plan.name(), facts) : new FabricKeys(keyDirectory.toAbsolutePath());
+    /**
+     * Creates or finds the keys before the cluster changes. Returns null if only the cluster has
+     * them.
+     */
+    private @Nullable FabricKeys prepareKeys(
+            ReleaseSession session, ClusterFacts facts, InstallPlan plan) throws IOException {
+        var keys =
+                keyDirectory == null
+                        ? FabricKeys.inHome(plan.name(), facts)
+                        : new FabricKeys(keyDirectory.toAbsolutePath());
         if (keys.exist() && facts.hasFabricRun() && keys.areUnusedIn(facts)) {
-            session.print("warning: the fabric runs with other keys than those in " + keys.directory());
+            session.print(
+                    "warning: the fabric runs with other keys than those in " + keys.directory());
             return null;
         } else if (keys.exist()) {
             keys.verify(plan.name(), facts);
             session.print("using the keys in " + keys.directory());
-        } else if (FabricKeys.isInCluster(facts) || !session.cluster().get(FabricKeys.SECRET_PATH).isMissingNode()) {
-            session.print("the cluster already has the keys of this fabric, so no keys were created");
+        } else if (FabricKeys.isInCluster(facts)
+                || !session.cluster().get(FabricKeys.SECRET_PATH).isMissingNode()) {
+            session.print(
+                    "the cluster already has the keys of this fabric, so no keys were created");
             return null;
         } else {
             keys.create(plan.name());
@@ -255,32 +354,48 @@ public final class InstallCommand implements Callable<Integer> {
         return keys;
     }
 
-    private static void prepareCluster(ReleaseSession session, ClusterFacts facts, InstallPlan plan, List<DaemonSetPlacement> toPatch) throws IOException {
+    private static void prepareCluster(
+            ReleaseSession session,
+            ClusterFacts facts,
+            InstallPlan plan,
+            List<DaemonSetPlacement> toPatch)
+            throws IOException {
         var cluster = session.cluster();
-        // The edges come first, so that a second run never takes an unlabeled edge for a cloud node.
+        // The edges come first, so that a second run never takes an unlabeled edge for a cloud
+        // node.
         var labeled = new ArrayList<>(plan.labels().entrySet());
         labeled.sort(Comparator.comparing(each -> !plan.edges().contains(each.getKey())));
         for (var each : labeled) {
             var label = each.getValue().split("=", 2);
             var patch = JSON.createObjectNode();
             patch.withObject("/metadata/labels").put(label[0], label[1]);
-            cluster.patch(InstallCluster.object("v1", "Node", each.getKey()), PatchType.JSON_MERGE, patch);
+            cluster.patch(
+                    InstallCluster.object("v1", "Node", each.getKey()),
+                    PatchType.JSON_MERGE,
+                    patch);
             session.print("labeled %s %s".formatted(each.getKey(), each.getValue()));
         }
         for (var set : toPatch) {
             if (!set.isOwnedByCalicoOperator()) {
                 cluster.patch(set.daemonSet(), PatchType.JSON_MERGE, set.patch());
-                session.print("excluded the edges from the DaemonSet " + KubeApiClient.name(set.daemonSet()));
+                session.print(
+                        "excluded the edges from the DaemonSet "
+                                + KubeApiClient.name(set.daemonSet()));
             }
         }
-        if (!ClusterFacts.labels(facts.named("Namespace", "selvedge")).has(PreflightChecks.ENFORCE_LABEL)) {
+        if (!ClusterFacts.labels(facts.named("Namespace", "selvedge"))
+                .has(PreflightChecks.ENFORCE_LABEL)) {
             var namespace = InstallCluster.object("v1", "Namespace", "selvedge");
-            namespace.withObject("/metadata/labels").put(PreflightChecks.ENFORCE_LABEL, "privileged");
+            namespace
+                    .withObject("/metadata/labels")
+                    .put(PreflightChecks.ENFORCE_LABEL, "privileged");
             cluster.apply(namespace);
         }
     }
 
-    private static void deliverKeys(InstallCluster cluster, ClusterFacts facts, InstallPlan plan, @Nullable FabricKeys keys) throws IOException {
+    private static void deliverKeys(
+            InstallCluster cluster, ClusterFacts facts, InstallPlan plan, @Nullable FabricKeys keys)
+            throws IOException {
         var root = "";
         if (keys != null && !facts.hasFabricRun()) {
             cluster.apply(keys.secret());
@@ -291,7 +406,9 @@ public final class InstallCommand implements Callable<Integer> {
         }
     }
 
-    private void finish(ReleaseSession session, ClusterFacts facts, InstallPlan plan, @Nullable FabricKeys keys) throws IOException, InterruptedException {
+    private void finish(
+            ReleaseSession session, ClusterFacts facts, InstallPlan plan, @Nullable FabricKeys keys)
+            throws IOException, InterruptedException {
         var state = "the nodes are starting";
         var next = new ArrayList<String>();
         boolean areKeysUsed = true;
@@ -299,24 +416,33 @@ public final class InstallCommand implements Callable<Integer> {
             var progress = session.awaitHealthy();
             state = progress.summary();
             next.addAll(progress.notes());
-            // A host can retain an authority from an installation that left no trace in the cluster.
-            if (keys != null && next.removeIf(note -> note.startsWith("the Secret 'authority' is ignored"))) {
+            // A host can retain an authority from an installation that left no trace in the
+            // cluster.
+            if (keys != null
+                    && next.removeIf(
+                            note -> note.startsWith("the Secret 'authority' is ignored"))) {
                 areKeysUsed = false;
                 session.cluster().delete(FabricKeys.SECRET_PATH);
                 session.cluster().apply(FabricKeys.record(plan.name(), plan.authorityNode(), ""));
-                next.add("%s still had the authority of an earlier installation: keep the earlier keys, because the keys in %s are not in use"
-                        .formatted(plan.authorityNode(), keys.directory()));
+                next.add(
+                        "%s still had the authority of an earlier installation: keep the earlier keys, because the keys in %s are not in use"
+                                .formatted(plan.authorityNode(), keys.directory()));
             }
         }
         if (keys != null && areKeysUsed) {
-            next.add("%s contains the private keys of the fabric: move it to secure offline storage, because you need it to replace a lost authority".formatted(keys.directory()));
+            next.add(
+                    "%s contains the private keys of the fabric: move it to secure offline storage, because you need it to replace a lost authority"
+                            .formatted(keys.directory()));
         }
         if (!facts.hasFabricRun()) {
-            next.add("restart the pods that ran on the edges before, so that they attach to the new network");
+            next.add(
+                    "restart the pods that ran on the edges before, so that they attach to the new network");
         }
         next.add("to test the network, run 'selvedge connectivity test'");
-        CommandResultPrinter.print(spec.commandLine().getOut(),
-                "Selvedge %s is installed as the fabric %s; %s".formatted(session.chart().appVersion(), plan.name(), state),
+        CommandResultPrinter.print(
+                spec.commandLine().getOut(),
+                "Selvedge %s is installed as the fabric %s; %s"
+                        .formatted(session.chart().appVersion(), plan.name(), state),
                 next.toArray(String[]::new));
     }
 }

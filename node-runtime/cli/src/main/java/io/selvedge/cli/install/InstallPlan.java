@@ -40,9 +40,12 @@ record InstallPlan(
     /** Returns one {@code kubectl label} command for each label to add. */
     List<String> labelCommands() {
         var nodes = new TreeMap<String, List<String>>();
-        labels.forEach((node, label) -> nodes.computeIfAbsent(label, _ -> new ArrayList<>()).add(node));
+        labels.forEach(
+                (node, label) -> nodes.computeIfAbsent(label, _ -> new ArrayList<>()).add(node));
         return nodes.entrySet().stream()
-                .map(each -> "kubectl label --overwrite node %s %s".formatted(String.join(" ", each.getValue()), each.getKey()))
+                .map(each ->
+                        "kubectl label --overwrite node %s %s"
+                                .formatted(String.join(" ", each.getValue()), each.getKey()))
                 .toList();
     }
 }

@@ -21,18 +21,22 @@ import java.util.stream.Stream;
  * @param obstacles the failures that delay the step, each with its fix
  * @param notes the remarks for a complete installation
  */
-record InstallProgress(boolean isComplete, String summary, List<String> obstacles, List<String> notes) {
+record InstallProgress(
+        boolean isComplete, String summary, List<String> obstacles, List<String> notes) {
     /** Evaluates the Nodes, the Fabric, and the objects in the namespace {@code selvedge}. */
     static InstallProgress of(ClusterFacts facts) {
         var fabric = facts.fabric();
         var operator = facts.named("ConfigMap", "operator").path("data");
         var notes = new ArrayList<>(operator.path("notes").asText().lines().toList());
         var obstacles = obstacles(facts);
-        var ready = facts.all("Pod").stream()
-                .filter(pod -> ClusterFacts.labels(pod).has("selvedge.io/placement"))
-                .filter(pod -> ClusterFacts.isTrue(pod, "Ready") && !pod.path("metadata").has("deletionTimestamp"))
-                .map(pod -> pod.at("/spec/nodeName").asText())
-                .collect(Collectors.toSet());
+        var ready =
+                facts.all("Pod").stream()
+                        .filter(pod -> ClusterFacts.labels(pod).has("selvedge.io/placement"))
+                        .filter(pod ->
+                                ClusterFacts.isTrue(pod, "Ready")
+                                        && !pod.path("metadata").has("deletionTimestamp"))
+                        .map(pod -> pod.at("/spec/nodeName").asText())
+                        .collect(Collectors.toSet());
         var waiting = new ArrayList<String>();
         var excluded = new ArrayList<String>();
         int healthy = 0;
@@ -50,11 +54,15 @@ record InstallProgress(boolean isComplete, String summary, List<String> obstacle
             }
         }
         if (!excluded.isEmpty()) {
-            notes.add("these nodes are offline or still managed by FabEdge, and were not awaited: " + ClusterFacts.summarize(excluded));
+            notes.add(
+                    "these nodes are offline or still managed by FabEdge, and were not awaited: "
+                            + ClusterFacts.summarize(excluded));
         }
         var count = "%d of %d nodes are healthy".formatted(healthy, healthy + waiting.size());
-        var generations = fabric.at("/metadata/generation").asLong() + "/"
-                + facts.named("DaemonSet", "cloud").at("/metadata/generation").asLong();
+        var generations =
+                fabric.at("/metadata/generation").asLong()
+                        + "/"
+                        + facts.named("DaemonSet", "cloud").at("/metadata/generation").asLong();
         String step;
         if (!facts.hasFabricRun()) {
             step = "waiting for the authority to start";
@@ -80,24 +88,38 @@ record InstallProgress(boolean isComplete, String summary, List<String> obstacle
     /** Evaluates the DaemonSet that cleans the hosts. The notes name the hosts that are offline. */
     static InstallProgress ofCleanup(ClusterFacts facts) {
         var set = facts.named("DaemonSet", "uninstall");
-        var generation = set.at("/metadata/annotations").path("deprecated.daemonset.template.generation").asText();
-        var clean = facts.all("Pod").stream()
-                .filter(pod -> pod.at("/metadata/ownerReferences/0/uid").equals(set.at("/metadata/uid")))
-                .filter(pod -> ClusterFacts.labels(pod).path("pod-template-generation").asText().equals(generation))
-                .filter(pod -> ClusterFacts.isTrue(pod, "Ready"))
-                .map(pod -> pod.at("/spec/nodeName").asText())
-                .collect(Collectors.toSet());
+        var generation =
+                set.at("/metadata/annotations")
+                        .path("deprecated.daemonset.template.generation")
+                        .asText();
+        var clean =
+                facts.all("Pod").stream()
+                        .filter(pod ->
+                                pod.at("/metadata/ownerReferences/0/uid")
+                                        .equals(set.at("/metadata/uid")))
+                        .filter(pod ->
+                                ClusterFacts.labels(pod)
+                                        .path("pod-template-generation")
+                                        .asText()
+                                        .equals(generation))
+                        .filter(pod -> ClusterFacts.isTrue(pod, "Ready"))
+                        .map(pod -> pod.at("/spec/nodeName").asText())
+                        .collect(Collectors.toSet());
         var waiting = new ArrayList<String>();
         var offline = new ArrayList<String>();
         for (var node : facts.nodes()) {
-            if (!clean.contains(KubeApiClient.name(node)) && !PreflightChecks.isAwaitingMigration(node)) {
+            if (!clean.contains(KubeApiClient.name(node))
+                    && !PreflightChecks.isAwaitingMigration(node)) {
                 (PreflightChecks.isOffline(node) ? offline : waiting).add(KubeApiClient.name(node));
             }
         }
-        var note = "the DaemonSet selvedge/uninstall, which cleans these offline hosts when they reconnect: " + ClusterFacts.summarize(offline);
+        var note =
+                "the DaemonSet selvedge/uninstall, which cleans these offline hosts when they reconnect: "
+                        + ClusterFacts.summarize(offline);
         return new InstallProgress(
                 waiting.isEmpty(),
-                "%d hosts are clean; waiting for %s".formatted(clean.size(), ClusterFacts.summarize(waiting)),
+                "%d hosts are clean; waiting for %s"
+                        .formatted(clean.size(), ClusterFacts.summarize(waiting)),
                 obstacles(facts),
                 offline.isEmpty() ? List.of() : List.of(note));
     }
@@ -105,26 +127,35 @@ record InstallProgress(boolean isComplete, String summary, List<String> obstacle
     private static boolean isJoining(JsonNode fabric) {
         return !ClusterFacts.annotation(fabric, "selvedge.io/cluster-token-secret").isEmpty()
                 && !ClusterFacts.isTrue(fabric, "Joined")
-                && !List.of("Left", "Removed").contains(ClusterFacts.condition(fabric, "Joined").path("reason").asText());
+                && !List.of("Left", "Removed")
+                        .contains(ClusterFacts.condition(fabric, "Joined").path("reason").asText());
     }
 
     private static boolean hasRole(JsonNode node) {
-        return Stream.of(NodeManifestParser.EDGE, NodeManifestParser.CLOUD_AGENT, NodeManifestParser.AUTHORITY, IntentAssembler.CONNECTOR_LABEL)
+        return Stream.of(
+                        NodeManifestParser.EDGE,
+                        NodeManifestParser.CLOUD_AGENT,
+                        NodeManifestParser.AUTHORITY,
+                        IntentAssembler.CONNECTOR_LABEL)
                 .anyMatch(ClusterFacts.labels(node)::has);
     }
 
     private static String message(JsonNode object, String conditionType) {
-        return ClusterFacts.condition(object, conditionType).path("message").asText("no status yet");
+        return ClusterFacts.condition(object, conditionType)
+                .path("message")
+                .asText("no status yet");
     }
 
     /** Returns the pods that cannot be created, scheduled or started. */
     static List<String> obstacles(ClusterFacts facts) {
         var obstacles = new ArrayList<String>();
         // A pod that is being deleted blocks the host port of its successor for a short time.
-        var settling = facts.all("Pod").stream().map(AgentPod::of)
-                .filter(pod -> pod.phase() == AgentPod.Phase.DELETED)
-                .map(AgentPod::node)
-                .collect(Collectors.toSet());
+        var settling =
+                facts.all("Pod").stream()
+                        .map(AgentPod::of)
+                        .filter(pod -> pod.phase() == AgentPod.Phase.DELETED)
+                        .map(AgentPod::node)
+                        .collect(Collectors.toSet());
         for (var object : facts.all("Pod")) {
             var pod = AgentPod.of(object);
             if (PreflightChecks.isOffline(facts.named("Node", pod.node()))
@@ -133,12 +164,18 @@ record InstallProgress(boolean isComplete, String summary, List<String> obstacle
                 continue;
             }
             var subject = "pod %s on %s".formatted(pod.name(), pod.node());
-            if (ClusterFacts.condition(object, "PodScheduled").path("reason").asText().equals("Unschedulable")) {
-                obstacles.add("%s cannot be scheduled: %s".formatted(subject, message(object, "PodScheduled")));
+            if (ClusterFacts.condition(object, "PodScheduled")
+                    .path("reason")
+                    .asText()
+                    .equals("Unschedulable")) {
+                obstacles.add(
+                        "%s cannot be scheduled: %s"
+                                .formatted(subject, message(object, "PodScheduled")));
             } else if (!unavailableImage(object).isEmpty()) {
-                obstacles.add(("%s cannot pull %s: push the image, or correct --registry, --tag or --pull-secret;"
-                                + " see 'kubectl -n selvedge describe pod %s'")
-                        .formatted(subject, unavailableImage(object), pod.name()));
+                obstacles.add(
+                        ("%s cannot pull %s: push the image, or correct --registry, --tag or --pull-secret;"
+                                        + " see 'kubectl -n selvedge describe pod %s'")
+                                .formatted(subject, unavailableImage(object), pod.name()));
             } else if (!pod.failure().isEmpty() && pod.phase() != AgentPod.Phase.RUNNING) {
                 obstacles.add("%s is not running: %s".formatted(subject, pod.failure()));
             }
@@ -147,9 +184,13 @@ record InstallProgress(boolean isComplete, String summary, List<String> obstacle
         for (var event : facts.all("Event").reversed()) {
             var set = facts.named("DaemonSet", event.at("/involvedObject/name").asText());
             if (set.at("/metadata/uid").equals(event.at("/involvedObject/uid"))
-                    && set.at("/status/currentNumberScheduled").asInt() < Math.max(1, set.at("/status/desiredNumberScheduled").asInt())
+                    && set.at("/status/currentNumberScheduled").asInt()
+                            < Math.max(1, set.at("/status/desiredNumberScheduled").asInt())
                     && reported.add(KubeApiClient.name(set))) {
-                obstacles.add("DaemonSet %s cannot create its pods: %s".formatted(KubeApiClient.name(set), event.path("message").asText()));
+                obstacles.add(
+                        "DaemonSet %s cannot create its pods: %s"
+                                .formatted(
+                                        KubeApiClient.name(set), event.path("message").asText()));
             }
         }
         return obstacles;
@@ -157,14 +198,17 @@ record InstallProgress(boolean isComplete, String summary, List<String> obstacle
 
     /** Returns whether the release has never run, because its images cannot be pulled. */
     static boolean hasNeverStarted(ClusterFacts facts) {
-        return !facts.hasFabricRun() && facts.all("Pod").stream().anyMatch(pod -> !unavailableImage(pod).isEmpty());
+        return !facts.hasFabricRun()
+                && facts.all("Pod").stream().anyMatch(pod -> !unavailableImage(pod).isEmpty());
     }
 
     /** Returns the first image that the kubelet fails to pull for a pod, or an empty string. */
     private static String unavailableImage(JsonNode pod) {
         for (var kind : List.of("initContainer", "container")) {
             for (var status : pod.at("/status/" + kind + "Statuses")) {
-                if (status.at("/state/waiting/reason").asText().matches("(ErrImage|ImagePull|InvalidImage).*")) {
+                if (status.at("/state/waiting/reason")
+                        .asText()
+                        .matches("(ErrImage|ImagePull|InvalidImage).*")) {
                     for (var container : pod.at("/spec/" + kind + "s")) {
                         if (container.path("name").equals(status.path("name"))) {
                             return container.path("image").asText();
@@ -181,13 +225,22 @@ record InstallProgress(boolean isComplete, String summary, List<String> obstacle
      * replace such a pod, because the operator runs in it.
      */
     static List<String> failingOutdatedPods(ClusterFacts facts) {
-        var hash = facts.named("DaemonSet", "cloud").at("/spec/template/metadata/annotations").path("selvedge.io/hash").asText();
+        var hash =
+                facts.named("DaemonSet", "cloud")
+                        .at("/spec/template/metadata/annotations")
+                        .path("selvedge.io/hash")
+                        .asText();
         return facts.all("Pod").stream()
                 .map(AgentPod::of)
-                .filter(pod -> pod.component().equals("cloud") && !hash.isEmpty() && !pod.hash().equals(hash))
-                .filter(pod -> pod.phase() == AgentPod.Phase.UNPLACED
-                        || (pod.phase() == AgentPod.Phase.WAITING && !pod.failure().isEmpty())
-                        || (pod.phase() != AgentPod.Phase.DELETED && !facts.hasFabricRun()))
+                .filter(pod ->
+                        pod.component().equals("cloud")
+                                && !hash.isEmpty()
+                                && !pod.hash().equals(hash))
+                .filter(pod ->
+                        pod.phase() == AgentPod.Phase.UNPLACED
+                                || (pod.phase() == AgentPod.Phase.WAITING
+                                        && !pod.failure().isEmpty())
+                                || (pod.phase() != AgentPod.Phase.DELETED && !facts.hasFabricRun()))
                 .map(AgentPod::name)
                 .toList();
     }

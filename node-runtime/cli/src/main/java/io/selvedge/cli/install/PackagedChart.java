@@ -34,7 +34,8 @@ final class PackagedChart {
         } else {
             var directory = Objects.requireNonNull(Path.of(URI.create(url.toString())).getParent());
             try (var all = Files.walk(directory)) {
-                all.filter(Files::isRegularFile).forEach(file -> files.add(directory.relativize(file).toString()));
+                all.filter(Files::isRegularFile)
+                        .forEach(file -> files.add(directory.relativize(file).toString()));
             }
         }
     }
@@ -44,7 +45,10 @@ final class PackagedChart {
     }
 
     List<JsonNode> crds() {
-        return files.stream().filter(file -> file.startsWith("crds/")).map(PackagedChart::document).toList();
+        return files.stream()
+                .filter(file -> file.startsWith("crds/"))
+                .map(PackagedChart::document)
+                .toList();
     }
 
     /** Parses a YAML file of the chart, such as {@code frameworks/kubeedge.yaml}. */
@@ -67,6 +71,8 @@ final class PackagedChart {
     }
 
     private static URL resource(String file) {
-        return Objects.requireNonNull(PackagedChart.class.getResource("/" + ROOT + file), "the CLI was built without " + file);
+        return Objects.requireNonNull(
+                PackagedChart.class.getResource("/" + ROOT + file),
+                "the CLI was built without " + file);
     }
 }

@@ -23,7 +23,17 @@ import org.jspecify.annotations.Nullable;
 /** Checks a plan against the cluster before anything changes. Performs no I/O. */
 final class PreflightChecks {
     static final List<String> NAMES =
-            List.of("helm", "kubernetes", "permissions", "pod-security", "cidrs", "ports", "cni", "kube-proxy", "cluster-dns", "nodes");
+            List.of(
+                    "helm",
+                    "kubernetes",
+                    "permissions",
+                    "pod-security",
+                    "cidrs",
+                    "ports",
+                    "cni",
+                    "kube-proxy",
+                    "cluster-dns",
+                    "nodes");
     static final String ENFORCE_LABEL = "pod-security.kubernetes.io/enforce";
 
     private static final String NODE_DNS = "169.254.25.10";
@@ -36,7 +46,10 @@ final class PreflightChecks {
      * @param denied the actions that the user may not perform; null if they were not checked
      * @param clusterDns the DNS servers for the pods of each edge whose kubelet responded
      */
-    record Probes(@Nullable String helm, @Nullable List<String> denied, Map<String, List<String>> clusterDns) {}
+    record Probes(
+            @Nullable String helm,
+            @Nullable List<String> denied,
+            Map<String, List<String>> clusterDns) {}
 
     private final ClusterFacts facts;
     private final InstallPlan plan;
@@ -71,38 +84,67 @@ final class PreflightChecks {
         var findings = new ArrayList<PreflightFinding>();
         var helm = probes.helm();
         if (helm != null) {
-            findings.add(result("helm", isAtLeast(helm, 3, 19), helm.isEmpty() ? "Helm was not found" : "Helm " + helm,
-                    "install Helm 3.19 or later on the PATH, or pass --helm FILE"));
+            findings.add(
+                    result(
+                            "helm",
+                            isAtLeast(helm, 3, 19),
+                            helm.isEmpty() ? "Helm was not found" : "Helm " + helm,
+                            "install Helm 3.19 or later on the PATH, or pass --helm FILE"));
         }
-        findings.add(result("kubernetes", isAtLeast(facts.version(), 1, 31), "Kubernetes " + facts.version(),
-                "upgrade the cluster to Kubernetes 1.31 or later"));
+        findings.add(
+                result(
+                        "kubernetes",
+                        isAtLeast(facts.version(), 1, 31),
+                        "Kubernetes " + facts.version(),
+                        "upgrade the cluster to Kubernetes 1.31 or later"));
         var denied = probes.denied();
         if (denied != null) {
-            findings.add(result("permissions", denied.isEmpty(),
-                    denied.isEmpty() ? "the account may install the chart" : "the account may not " + String.join(", ", denied),
-                    "use the kubeconfig of a cluster administrator"));
+            findings.add(
+                    result(
+                            "permissions",
+                            denied.isEmpty(),
+                            denied.isEmpty()
+                                    ? "the account may install the chart"
+                                    : "the account may not " + String.join(", ", denied),
+                            "use the kubeconfig of a cluster administrator"));
         }
         return findings;
     }
 
-    private static PreflightFinding result(String check, boolean passed, String message, String fix) {
+    private static PreflightFinding result(
+            String check, boolean passed, String message, String fix) {
         return new PreflightFinding(
-                passed ? PreflightFinding.Outcome.PASSED : PreflightFinding.Outcome.FAILED, check, message, passed ? "" : fix);
+                passed ? PreflightFinding.Outcome.PASSED : PreflightFinding.Outcome.FAILED,
+                check,
+                message,
+                passed ? "" : fix);
     }
 
     private static boolean isAtLeast(String version, int major, int minor) {
         var parts = VERSION.matcher(version);
         return parts.lookingAt()
-                && Integer.parseInt(parts.group(1)) * 10_000 + Integer.parseInt(parts.group(2)) >= major * 10_000 + minor;
+                && Integer.parseInt(parts.group(1)) * 10_000 + Integer.parseInt(parts.group(2))
+                        >= major * 10_000 + minor;
     }
 
     private void checkPodSecurity() {
-        var level = ClusterFacts.labels(facts.named("Namespace", "selvedge")).path(ENFORCE_LABEL).asText();
+        var level =
+                ClusterFacts.labels(facts.named("Namespace", "selvedge"))
+                        .path(ENFORCE_LABEL)
+                        .asText();
         if (level.isEmpty() || level.equals("privileged")) {
-            pass("pod-security", "the namespace selvedge %s the level privileged".formatted(level.isEmpty() ? "gets" : "has"));
+            pass(
+                    "pod-security",
+                    "the namespace selvedge %s the level privileged"
+                            .formatted(level.isEmpty() ? "gets" : "has"));
         } else {
-            fail("pod-security", "the namespace selvedge enforces the level %s, which rejects Selvedge's pods".formatted(level),
-                    "kubectl label --overwrite namespace selvedge " + ENFORCE_LABEL + "=privileged");
+            fail(
+                    "pod-security",
+                    "the namespace selvedge enforces the level %s, which rejects Selvedge's pods"
+                            .formatted(level),
+                    "kubectl label --overwrite namespace selvedge "
+                            + ENFORCE_LABEL
+                            + "=privileged");
         }
     }
 
@@ -110,12 +152,24 @@ final class PreflightChecks {
         int before = findings.size();
         var ranges = new LinkedHashMap<String, List<Cidr>>();
         var pools = new ArrayList<Cidr>();
-        for (var name : List.of("clusterCIDR", "serviceClusterIPRange", "edgePodCIDR", "edgePodCIDR6", "fabricCIDR")) {
+        for (var name :
+                List.of(
+                        "clusterCIDR",
+                        "serviceClusterIPRange",
+                        "edgePodCIDR",
+                        "edgePodCIDR6",
+                        "fabricCIDR")) {
             var path = "cluster." + name;
-            var texts = values.get(path).isArray() ? values.list(path) : ClusterFacts.split(values.text(path));
+            var texts =
+                    values.get(path).isArray()
+                            ? values.list(path)
+                            : ClusterFacts.split(values.text(path));
             for (var text : texts) {
                 if (ClusterFacts.cidrs(List.of(text)).isEmpty()) {
-                    fail("cidrs", "%s contains '%s', which is not a CIDR".formatted(path, text), "use a form such as 10.244.0.0/16, with no host bits set");
+                    fail(
+                            "cidrs",
+                            "%s contains '%s', which is not a CIDR".formatted(path, text),
+                            "use a form such as 10.244.0.0/16, with no host bits set");
                 }
             }
             var cidrs = ClusterFacts.cidrs(texts);
@@ -130,29 +184,52 @@ final class PreflightChecks {
             pools.addAll(isPool ? cidrs : List.of());
         }
         for (var pool : ValueDetector.calicoPools(facts)) {
-            rejectOverlap("the edges' pod CIDR", pools, "Calico's IPPool " + KubeApiClient.name(pool),
+            rejectOverlap(
+                    "the edges' pod CIDR",
+                    pools,
+                    "Calico's IPPool " + KubeApiClient.name(pool),
                     ClusterFacts.cidrs(List.of(pool.at("/spec/cidr").asText())));
         }
         ranges.forEach((path, cidrs) -> {
-            var inside = nodeNames(node -> ClusterFacts.hostCidrs(node).stream().anyMatch(host -> cidrs.stream().anyMatch(host::overlaps)));
+            var inside =
+                    nodeNames(node ->
+                            ClusterFacts.hostCidrs(node).stream()
+                                    .anyMatch(host -> cidrs.stream().anyMatch(host::overlaps)));
             if (!inside.isEmpty()) {
-                fail("cidrs", "%s contains the address of %s".formatted(path, ClusterFacts.summarize(inside)), "use a range that no host network uses");
+                fail(
+                        "cidrs",
+                        "%s contains the address of %s"
+                                .formatted(path, ClusterFacts.summarize(inside)),
+                        "use a range that no host network uses");
             }
         });
         if (!values.text("cluster.cniType").equals("calico")) {
             var pods = new ArrayList<>(pools);
             pods.addAll(ranges.getOrDefault("cluster.clusterCIDR", List.of()));
-            var outside = nodeNames(node -> ClusterFacts.cidrs(ClusterFacts.texts(node.at("/spec/podCIDRs"))).stream()
-                    .anyMatch(own -> pods.stream().noneMatch(range -> range.contains(own))));
+            var outside =
+                    nodeNames(node ->
+                            ClusterFacts.cidrs(ClusterFacts.texts(node.at("/spec/podCIDRs")))
+                                    .stream()
+                                    .anyMatch(own ->
+                                            pods.stream().noneMatch(range -> range.contains(own))));
             if (!outside.isEmpty()) {
-                fail("cidrs", "the pod CIDR of %s is outside cluster.clusterCIDR".formatted(ClusterFacts.summarize(outside)),
+                fail(
+                        "cidrs",
+                        "the pod CIDR of %s is outside cluster.clusterCIDR"
+                                .formatted(ClusterFacts.summarize(outside)),
                         "pass --pod-cidr with all pod CIDRs of the cluster");
             }
-            var without = nodeNames(node -> plan.edges().contains(KubeApiClient.name(node))
-                    && node.at("/spec/podCIDRs").isEmpty()
-                    && ClusterFacts.annotation(node, NodeManifestParser.SUBNETS).isEmpty());
+            var without =
+                    nodeNames(node ->
+                            plan.edges().contains(KubeApiClient.name(node))
+                                    && node.at("/spec/podCIDRs").isEmpty()
+                                    && ClusterFacts.annotation(node, NodeManifestParser.SUBNETS)
+                                            .isEmpty());
             if (!without.isEmpty() && pools.isEmpty()) {
-                fail("cidrs", "Kubernetes has assigned no pod CIDR to " + ClusterFacts.summarize(without), "pass --edge-pod-cidr with an unused range");
+                fail(
+                        "cidrs",
+                        "Kubernetes has assigned no pod CIDR to " + ClusterFacts.summarize(without),
+                        "pass --edge-pod-cidr with an unused range");
             }
         }
         passIfUnchanged(before, "cidrs", "the pod, Service and host ranges do not overlap");
@@ -160,9 +237,14 @@ final class PreflightChecks {
 
     private void rejectOverlap(String name, List<Cidr> cidrs, String otherName, List<Cidr> others) {
         for (var cidr : cidrs) {
-            others.stream().filter(cidr::overlaps).forEach(other ->
-                    fail("cidrs", "%s of %s overlaps %s of %s".formatted(cidr, name, other, otherName),
-                            "pass other ranges with --pod-cidr, --service-cidr or --edge-pod-cidr"));
+            others.stream()
+                    .filter(cidr::overlaps)
+                    .forEach(other ->
+                            fail(
+                                    "cidrs",
+                                    "%s of %s overlaps %s of %s"
+                                            .formatted(cidr, name, other, otherName),
+                                    "pass other ranges with --pod-cidr, --service-cidr or --edge-pod-cidr"));
         }
     }
 
@@ -181,28 +263,52 @@ final class PreflightChecks {
         var conflicts = new TreeSet<String>();
         for (var pod : facts.all("Pod")) {
             var node = pod.at("/spec/nodeName").asText();
-            if (ClusterFacts.namespace(pod).equals("selvedge") || isAwaitingMigration(facts.named("Node", node))) {
+            if (ClusterFacts.namespace(pod).equals("selvedge")
+                    || isAwaitingMigration(facts.named("Node", node))) {
                 continue;
             }
             if (isFabEdgeConnector(pod) && node.equals(plan.connector())) {
-                fail("ports", "FabEdge's connector uses the IKE ports on " + node, "pass --connector with another cloud node");
+                fail(
+                        "ports",
+                        "FabEdge's connector uses the IKE ports on " + node,
+                        "pass --connector with another cloud node");
             }
             for (var port : ClusterFacts.hostPorts(pod.path("spec"))) {
-                if ((node.equals(plan.connector()) ? onConnector : everywhere).contains(port) || port.equals("TCP 7950")) {
-                    conflicts.add("%s on %s (pod %s/%s)".formatted(port, node, ClusterFacts.namespace(pod), KubeApiClient.name(pod)));
+                if ((node.equals(plan.connector()) ? onConnector : everywhere).contains(port)
+                        || port.equals("TCP 7950")) {
+                    conflicts.add(
+                            "%s on %s (pod %s/%s)"
+                                    .formatted(
+                                            port,
+                                            node,
+                                            ClusterFacts.namespace(pod),
+                                            KubeApiClient.name(pod)));
                 }
             }
         }
         if (!conflicts.isEmpty()) {
-            fail("ports", "other pods use " + ClusterFacts.summarize(conflicts), "move these pods to other nodes or ports");
+            fail(
+                    "ports",
+                    "other pods use " + ClusterFacts.summarize(conflicts),
+                    "move these pods to other nodes or ports");
         }
-        if (facts.named("Deployment", "fabedge-operator") instanceof ObjectNode operator && !new FabEdgeOperator(operator).isPrepared()) {
-            fail("ports", "FabEdge manages the edges and uses their IKE ports", "selvedge migrate prepare --namespace " + ClusterFacts.namespace(operator));
+        if (facts.named("Deployment", "fabedge-operator") instanceof ObjectNode operator
+                && !new FabEdgeOperator(operator).isPrepared()) {
+            fail(
+                    "ports",
+                    "FabEdge manages the edges and uses their IKE ports",
+                    "selvedge migrate prepare --namespace " + ClusterFacts.namespace(operator));
         }
         passIfUnchanged(before, "ports", "no other pod declares Selvedge's host ports");
-        add(PreflightFinding.Outcome.UNCHECKED, "ports", "firewalls, and programs that run outside Kubernetes",
+        add(
+                PreflightFinding.Outcome.UNCHECKED,
+                "ports",
+                "firewalls, and programs that run outside Kubernetes",
                 "allow %s from the edges to %s, and stop any other IKE daemon on the nodes"
-                        .formatted(String.join(", ", onConnector), String.join(", ", values.list("cluster.connectorPublicAddresses"))));
+                        .formatted(
+                                String.join(", ", onConnector),
+                                String.join(
+                                        ", ", values.list("cluster.connectorPublicAddresses"))));
     }
 
     /** Returns whether FabEdge still manages an edge, so that Selvedge starts no pod there. */
@@ -216,16 +322,21 @@ final class PreflightChecks {
     }
 
     private List<DaemonSetPlacement> cniOnEdges() {
-        return onEdges(Stream.of("flannel", "calico").flatMap(cni -> facts.cniDaemonSets(cni).stream()));
+        return onEdges(
+                Stream.of("flannel", "calico").flatMap(cni -> facts.cniDaemonSets(cni).stream()));
     }
 
     private List<DaemonSetPlacement> kubeProxyOnEdges() {
-        return isEnabled("ENABLE_PROXY") ? onEdges(facts.daemonSets("kube-proxy.*").stream()) : List.of();
+        return isEnabled("ENABLE_PROXY")
+                ? onEdges(facts.daemonSets("kube-proxy.*").stream())
+                : List.of();
     }
 
     private List<DaemonSetPlacement> onEdges(Stream<ObjectNode> sets) {
         return sets.map(DaemonSetPlacement::new)
-                .filter(set -> plan.edges().stream().anyMatch(edge -> set.runsOnEdge(facts.named("Node", edge))))
+                .filter(set ->
+                        plan.edges().stream()
+                                .anyMatch(edge -> set.runsOnEdge(facts.named("Node", edge))))
                 .toList();
     }
 
@@ -237,26 +348,53 @@ final class PreflightChecks {
         int before = findings.size();
         for (var set : cniOnEdges()) {
             reportDaemonSet("cni", set, PreflightFinding.Outcome.FAILED, willPatch);
-            add(PreflightFinding.Outcome.UNCHECKED, "cni", "the files that %s has written on the edges".formatted(KubeApiClient.name(set.daemonSet())),
+            add(
+                    PreflightFinding.Outcome.UNCHECKED,
+                    "cni",
+                    "the files that %s has written on the edges"
+                            .formatted(KubeApiClient.name(set.daemonSet())),
                     "remove its configuration from /etc/cni/net.d on each edge");
         }
-        boolean hasK3sEdge = plan.edges().stream()
-                .anyMatch(edge -> facts.named("Node", edge).at("/status/nodeInfo/kubeletVersion").asText().contains("k3s"));
+        boolean hasK3sEdge =
+                plan.edges().stream()
+                        .anyMatch(edge ->
+                                facts.named("Node", edge)
+                                        .at("/status/nodeInfo/kubeletVersion")
+                                        .asText()
+                                        .contains("k3s"));
         if (hasK3sEdge && !facts.k3sFlag("flannel-backend").equals("none")) {
-            fail("cni", "the built-in Flannel of k3s runs on the edges",
+            fail(
+                    "cni",
+                    "the built-in Flannel of k3s runs on the edges",
                     "restart the k3s servers with --flannel-backend=none --disable-network-policy --disable-kube-proxy");
         }
-        var backend = facts.document("kube-flannel-cfg", "net-conf.json").at("/Backend/Type").asText("vxlan");
-        if (values.text("cluster.cniType").equals("flannel") && !List.of("vxlan", "host-gw").contains(backend)) {
-            fail("cni", "Flannel uses the backend " + backend, "configure the backend vxlan or host-gw");
+        var backend =
+                facts.document("kube-flannel-cfg", "net-conf.json")
+                        .at("/Backend/Type")
+                        .asText("vxlan");
+        if (values.text("cluster.cniType").equals("flannel")
+                && !List.of("vxlan", "host-gw").contains(backend)) {
+            fail(
+                    "cni",
+                    "Flannel uses the backend " + backend,
+                    "configure the backend vxlan or host-gw");
         }
         for (var pool : ValueDetector.calicoPools(facts)) {
-            if (Stream.of("ipipMode", "vxlanMode").allMatch(mode -> pool.path("spec").path(mode).asText("Never").equals("Never"))) {
-                warn("cni", "Calico's IPPool %s has no encapsulation, which cloud agents need".formatted(KubeApiClient.name(pool)), "set its ipipMode or vxlanMode");
+            if (Stream.of("ipipMode", "vxlanMode")
+                    .allMatch(
+                            mode -> pool.path("spec").path(mode).asText("Never").equals("Never"))) {
+                warn(
+                        "cni",
+                        "Calico's IPPool %s has no encapsulation, which cloud agents need"
+                                .formatted(KubeApiClient.name(pool)),
+                        "set its ipipMode or vxlanMode");
             }
         }
         for (var set : facts.daemonSets("edgemesh-agent|raven-agent.*")) {
-            warn("cni", "the DaemonSet %s can conflict with Selvedge's routes and ports".formatted(KubeApiClient.name(set)),
+            warn(
+                    "cni",
+                    "the DaemonSet %s can conflict with Selvedge's routes and ports"
+                            .formatted(KubeApiClient.name(set)),
                     "remove EdgeMesh, or turn off Raven's tunnel mode");
         }
         passIfUnchanged(before, "cni", "no other CNI plugin runs on the edges");
@@ -264,18 +402,34 @@ final class PreflightChecks {
 
     private void checkKubeProxy(boolean willPatch) {
         int before = findings.size();
-        kubeProxyOnEdges().forEach(set -> reportDaemonSet("kube-proxy", set, PreflightFinding.Outcome.WARNING, willPatch));
-        passIfUnchanged(before, "kube-proxy", isEnabled("ENABLE_PROXY") ? "no kube-proxy DaemonSet runs on the edges" : "the edges keep their own kube-proxy");
+        kubeProxyOnEdges()
+                .forEach(set ->
+                        reportDaemonSet(
+                                "kube-proxy", set, PreflightFinding.Outcome.WARNING, willPatch));
+        passIfUnchanged(
+                before,
+                "kube-proxy",
+                isEnabled("ENABLE_PROXY")
+                        ? "no kube-proxy DaemonSet runs on the edges"
+                        : "the edges keep their own kube-proxy");
     }
 
-    private void reportDaemonSet(String check, DaemonSetPlacement set, PreflightFinding.Outcome outcome, boolean willPatch) {
+    private void reportDaemonSet(
+            String check,
+            DaemonSetPlacement set,
+            PreflightFinding.Outcome outcome,
+            boolean willPatch) {
         var name = "the DaemonSet " + KubeApiClient.name(set.daemonSet());
         if (set.isOwnedByCalicoOperator()) {
             add(outcome, check, name + " runs on the edges", set.patchCommand());
         } else if (willPatch) {
             pass(check, name + " gets a node affinity that excludes the edges");
         } else {
-            add(outcome, check, name + " runs on the edges", "pass --patch-daemonsets, or run: " + set.patchCommand());
+            add(
+                    outcome,
+                    check,
+                    name + " runs on the edges",
+                    "pass --patch-daemonsets, or run: " + set.patchCommand());
         }
     }
 
@@ -284,15 +438,22 @@ final class PreflightChecks {
             pass("cluster-dns", "the edges keep their own DNS server");
             return;
         }
-        var fix = switch (plan.framework()) {
-            case "kubeedge" -> "set modules.edged.tailoredKubeletConfig.clusterDNS to [%s] in edgecore.yaml, and restart EdgeCore".formatted(NODE_DNS);
-            case "k3s" -> "restart k3s on these nodes with --kubelet-arg=cluster-dns=" + NODE_DNS;
-            default -> "set clusterDNS: [%s] in the kubelet's configuration, and restart the kubelet".formatted(NODE_DNS);
-        };
+        var fix =
+                switch (plan.framework()) {
+                    case "kubeedge" ->
+                            "set modules.edged.tailoredKubeletConfig.clusterDNS to [%s] in edgecore.yaml, and restart EdgeCore"
+                                    .formatted(NODE_DNS);
+                    case "k3s" ->
+                            "restart k3s on these nodes with --kubelet-arg=cluster-dns=" + NODE_DNS;
+                    default ->
+                            "set clusterDNS: [%s] in the kubelet's configuration, and restart the kubelet"
+                                    .formatted(NODE_DNS);
+                };
         // Edges also answer the queries that their pods send to the kube-dns Service.
         var accepted = new ArrayList<>(List.of(NODE_DNS));
         if (values.get("dns.redirectKubeDNS").asBoolean(true)) {
-            accepted.addAll(ClusterFacts.texts(facts.named("Service", "kube-dns").at("/spec/clusterIPs")));
+            accepted.addAll(
+                    ClusterFacts.texts(facts.named("Service", "kube-dns").at("/spec/clusterIPs")));
         }
         var wrong = new ArrayList<String>();
         var unknown = new ArrayList<String>();
@@ -306,11 +467,19 @@ final class PreflightChecks {
         }
         int before = findings.size();
         if (!wrong.isEmpty()) {
-            warn("cluster-dns", "the pods on %s do not use their node's DNS server".formatted(ClusterFacts.summarize(wrong)), fix);
+            warn(
+                    "cluster-dns",
+                    "the pods on %s do not use their node's DNS server"
+                            .formatted(ClusterFacts.summarize(wrong)),
+                    fix);
         }
         if (!unknown.isEmpty()) {
-            add(PreflightFinding.Outcome.UNCHECKED, "cluster-dns",
-                    "the API server did not provide the kubelet configuration of " + ClusterFacts.summarize(unknown), fix);
+            add(
+                    PreflightFinding.Outcome.UNCHECKED,
+                    "cluster-dns",
+                    "the API server did not provide the kubelet configuration of "
+                            + ClusterFacts.summarize(unknown),
+                    fix);
         }
         passIfUnchanged(before, "cluster-dns", "the pods of all edges use their node's DNS server");
     }
@@ -320,14 +489,23 @@ final class PreflightChecks {
         var offline = nodeNames(PreflightChecks::isOffline);
         for (var node : new TreeSet<>(List.of(plan.connector(), plan.authorityNode()))) {
             if (offline.remove(node)) {
-                fail("nodes", "the kubelet of %s does not respond".formatted(node), "start that node, or select another cloud node");
+                fail(
+                        "nodes",
+                        "the kubelet of %s does not respond".formatted(node),
+                        "start that node, or select another cloud node");
             }
         }
         if (!offline.isEmpty()) {
-            warn("nodes", "these nodes are offline: " + ClusterFacts.summarize(offline), "start them; they join when their kubelet reconnects");
+            warn(
+                    "nodes",
+                    "these nodes are offline: " + ClusterFacts.summarize(offline),
+                    "start them; they join when their kubelet reconnects");
         }
         if (plan.edges().isEmpty()) {
-            warn("nodes", "the cluster has no edges yet", "label each edge " + NodeManifestParser.EDGE + "=");
+            warn(
+                    "nodes",
+                    "the cluster has no edges yet",
+                    "label each edge " + NodeManifestParser.EDGE + "=");
         }
         passIfUnchanged(before, "nodes", "all nodes are online");
     }
@@ -338,7 +516,10 @@ final class PreflightChecks {
     }
 
     private SortedSet<String> nodeNames(Predicate<JsonNode> test) {
-        return facts.nodes().stream().filter(test).map(KubeApiClient::name).collect(Collectors.toCollection(TreeSet::new));
+        return facts.nodes().stream()
+                .filter(test)
+                .map(KubeApiClient::name)
+                .collect(Collectors.toCollection(TreeSet::new));
     }
 
     private void passIfUnchanged(int before, String check, String message) {

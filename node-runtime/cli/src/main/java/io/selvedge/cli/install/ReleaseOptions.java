@@ -9,13 +9,19 @@ import java.time.Duration;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** A picocli mixin with the options that {@code install}, {@code upgrade} and {@code uninstall} share. */
+/**
+ * A picocli mixin with the options that {@code install}, {@code upgrade} and {@code uninstall}
+ * share.
+ */
 final class ReleaseOptions {
     @Mixin KubernetesOptions kubernetes = new KubernetesOptions();
 
     @Mixin DryRunOption dryRun = new DryRunOption();
 
-    @Option(names = "--helm", paramLabel = "FILE", description = "Helm program to run (default: helm on the PATH).")
+    @Option(
+            names = "--helm",
+            paramLabel = "FILE",
+            description = "Helm program to run (default: helm on the PATH).")
     String helm = "helm";
 
     @Option(
@@ -26,6 +32,8 @@ final class ReleaseOptions {
             description = "How long to wait without progress (default: ${DEFAULT-VALUE}).")
     Duration timeout = Duration.ZERO;
 
-    @Option(names = "--no-wait", description = "Return when Helm has finished, without waiting for the nodes.")
+    @Option(
+            names = "--no-wait",
+            description = "Return when Helm has finished, without waiting for the nodes.")
     boolean noWait;
 }

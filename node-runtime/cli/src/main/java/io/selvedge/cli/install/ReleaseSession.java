@@ -24,7 +24,8 @@ import java.util.stream.Collectors;
  */
 final class ReleaseSession implements AutoCloseable {
     /** The parts of the values that can pin an image. */
-    private static final List<String> IMAGES = List.of("agent.image", "connector.image", "strongswan.image");
+    private static final List<String> IMAGES =
+            List.of("agent.image", "connector.image", "strongswan.image");
 
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
 
@@ -68,30 +69,44 @@ final class ReleaseSession implements AutoCloseable {
     HelmRelease readRelease() throws IOException {
         var release = cluster.readRelease();
         if (release.status().equals("uninstalling")) {
-            throw new CommandException(ExitCode.FAILED, "an uninstall was interrupted: run 'selvedge uninstall' to finish it");
+            throw new CommandException(
+                    ExitCode.FAILED,
+                    "an uninstall was interrupted: run 'selvedge uninstall' to finish it");
         }
         return release;
     }
 
-    /** Returns the release's values with the user's changes, in the order that Helm applies them. */
-    ChartValues values(HelmRelease release, ValueOptions given) throws IOException, InterruptedException {
+    /**
+     * Returns the release's values with the user's changes, in the order that Helm applies them.
+     */
+    ChartValues values(HelmRelease release, ValueOptions given)
+            throws IOException, InterruptedException {
         for (var check : given.skippedChecks) {
             if (!PreflightChecks.NAMES.contains(check)) {
-                throw new CommandException(ExitCode.USAGE,
-                        "unknown check '%s' for --skip-check: use one of %s".formatted(check, String.join(", ", PreflightChecks.NAMES)));
+                throw new CommandException(
+                        ExitCode.USAGE,
+                        "unknown check '%s' for --skip-check: use one of %s"
+                                .formatted(check, String.join(", ", PreflightChecks.NAMES)));
             }
         }
         if (given.expressions.stream().anyMatch(each -> each.contains(ClusterToken.PREFIX))) {
-            throw new CommandException(ExitCode.USAGE, "--set would show the token on Helm's command line: use 'selvedge install --token-file FILE'");
+            throw new CommandException(
+                    ExitCode.USAGE,
+                    "--set would show the token on Helm's command line: use 'selvedge install --token-file FILE'");
         }
         var values = new ChartValues();
         values.override(release.values(), "the installed release");
-        boolean isNewVersion = release.deployed().filter(each -> !each.appVersion().equals(chart.appVersion())).isPresent();
+        boolean isNewVersion =
+                release.deployed()
+                        .filter(each -> !each.appVersion().equals(chart.appVersion()))
+                        .isPresent();
         if (isNewVersion || (given.tag != null && !given.tag.equals(values.text("image.tag")))) {
             unpinImages(values);
         }
         if (!given.files.isEmpty() || !given.expressions.isEmpty()) {
-            values.replaceAll(helm.evaluate(values.tree(), given.files, given.expressions), "--values or --set");
+            values.replaceAll(
+                    helm.evaluate(values.tree(), given.files, given.expressions),
+                    "--values or --set");
         }
         values.setOption("image.registry", given.registry, "--registry");
         values.setOption("image.tag", given.tag, "--tag");
@@ -99,22 +114,30 @@ final class ReleaseSession implements AutoCloseable {
         return values;
     }
 
-    /** Removes the tags and digests of the previous version, which would override the new images. */
+    /**
+     * Removes the tags and digests of the previous version, which would override the new images.
+     */
     private void unpinImages(ChartValues values) {
         var paths = new ArrayList<>(List.of("image.tag"));
         IMAGES.forEach(image -> paths.addAll(List.of(image + ".tag", image + ".digest")));
         for (var path : paths) {
             if (!values.text(path).isEmpty()) {
-                print("not retaining %s=%s, which selects an image of the previous version".formatted(path, values.text(path)));
+                print(
+                        "not retaining %s=%s, which selects an image of the previous version"
+                                .formatted(path, values.text(path)));
                 values.remove(path);
             }
         }
     }
 
     /** Returns the probes of Helm and of the permissions, which a dry run does not need. */
-    PreflightChecks.Probes probe(Collection<String> edges) throws IOException, InterruptedException {
+    PreflightChecks.Probes probe(Collection<String> edges)
+            throws IOException, InterruptedException {
         boolean dryRun = options.dryRun.isSet();
-        return new PreflightChecks.Probes(dryRun ? null : helm.version(), dryRun ? null : cluster.deniedActions(), cluster.readClusterDns(edges));
+        return new PreflightChecks.Probes(
+                dryRun ? null : helm.version(),
+                dryRun ? null : cluster.deniedActions(),
+                cluster.readClusterDns(edges));
     }
 
     /** Prints the findings, and returns the failed checks that the user has not skipped. */
@@ -131,14 +154,17 @@ final class ReleaseSession implements AutoCloseable {
 
     static void requirePassed(List<String> failedChecks) {
         if (!failedChecks.isEmpty()) {
-            throw new CommandException(ExitCode.FAILED,
-                    "preflight checks failed, and nothing was changed: apply the fixes above, or pass --skip-check " + String.join(",", failedChecks));
+            throw new CommandException(
+                    ExitCode.FAILED,
+                    "preflight checks failed, and nothing was changed: apply the fixes above, or pass --skip-check "
+                            + String.join(",", failedChecks));
         }
     }
 
     static void requireNoProblems(List<String> problems) {
         if (!problems.isEmpty()) {
-            throw new CommandException(ExitCode.USAGE, "nothing was changed:\n  - " + String.join("\n  - ", problems));
+            throw new CommandException(
+                    ExitCode.USAGE, "nothing was changed:\n  - " + String.join("\n  - ", problems));
         }
     }
 
@@ -150,23 +176,36 @@ final class ReleaseSession implements AutoCloseable {
             cluster.apply(crd);
         }
         for (var crd : crds) {
-            var path = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/" + KubeApiClient.name(crd);
-            await(() -> new InstallProgress(ClusterFacts.isTrue(cluster.get(path), "Established"), "applying the CRDs", List.of(), List.of()));
+            var path =
+                    "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/"
+                            + KubeApiClient.name(crd);
+            await(() ->
+                    new InstallProgress(
+                            ClusterFacts.isTrue(cluster.get(path), "Established"),
+                            "applying the CRDs",
+                            List.of(),
+                            List.of()));
         }
         print("running Helm with the chart " + chart.appVersion());
         helm.deploy(chart, values.tree(), this::printObstacles);
     }
 
-    /** Deletes the revisions with which an interrupted or failed Helm process blocks the release. */
+    /**
+     * Deletes the revisions with which an interrupted or failed Helm process blocks the release.
+     */
     private void recoverRelease() throws IOException, InterruptedException {
         var release = cluster.readRelease();
         for (int poll = 0; release.isPending() && poll < PENDING_POLLS; poll++) {
-            printOnce("the Helm release is %s; waiting in case Helm is still running".formatted(release.status()));
+            printOnce(
+                    "the Helm release is %s; waiting in case Helm is still running"
+                            .formatted(release.status()));
             Thread.sleep(POLL_INTERVAL);
             release = cluster.readRelease();
         }
         for (var revision : release.abandoned()) {
-            print("discarding the unfinished Helm revision %d (%s)".formatted(revision.number(), revision.status()));
+            print(
+                    "discarding the unfinished Helm revision %d (%s)"
+                            .formatted(revision.number(), revision.status()));
             cluster.delete(InstallCluster.NAMESPACED + "secrets/" + revision.secret());
         }
     }
@@ -193,13 +232,19 @@ final class ReleaseSession implements AutoCloseable {
                 cluster.delete(InstallCluster.NAMESPACED + "pods/" + pod);
             }
             var progress = InstallProgress.of(facts);
-            if (!facts.hasFabricRun() && !cluster.get(FabricKeys.RECORD_PATH).isMissingNode() && cluster.get(FabricKeys.SECRET_PATH).isMissingNode()) {
+            if (!facts.hasFabricRun()
+                    && !cluster.get(FabricKeys.RECORD_PATH).isMissingNode()
+                    && cluster.get(FabricKeys.SECRET_PATH).isMissingNode()) {
                 for (var object : facts.all("Pod")) {
                     var pod = AgentPod.of(object);
-                    if (pod.component().equals("cloud") && pod.phase() == AgentPod.Phase.RUNNING
+                    if (pod.component().equals("cloud")
+                            && pod.phase() == AgentPod.Phase.RUNNING
                             && cluster.lastLogLine(pod.name()).contains("the authority Secret")) {
-                        var missing = "%s does not have the authority's keys: pass --keys with their directory, or run 'selvedge uninstall --purge' to start over".formatted(pod.node());
-                        return new InstallProgress(false, progress.summary(), List.of(missing), List.of());
+                        var missing =
+                                "%s does not have the authority's keys: pass --keys with their directory, or run 'selvedge uninstall --purge' to start over"
+                                        .formatted(pod.node());
+                        return new InstallProgress(
+                                false, progress.summary(), List.of(missing), List.of());
                     }
                 }
             }
@@ -221,7 +266,12 @@ final class ReleaseSession implements AutoCloseable {
             try {
                 progress = source.read();
             } catch (IOException failed) {
-                progress = new InstallProgress(false, "waiting for the API server", List.of(CommandFailure.firstLine(failed)), List.of());
+                progress =
+                        new InstallProgress(
+                                false,
+                                "waiting for the API server",
+                                List.of(CommandFailure.firstLine(failed)),
+                                List.of());
             }
             if (progress.isComplete()) {
                 return progress;
@@ -235,10 +285,16 @@ final class ReleaseSession implements AutoCloseable {
             if (System.nanoTime() - lastProgress > options.timeout.toNanos()) {
                 var details = new ArrayList<>(progress.obstacles());
                 details.addAll(progress.notes());
-                throw new CommandException(ExitCode.FAILED,
+                throw new CommandException(
+                        ExitCode.FAILED,
                         "no progress for %d s: %s%s\nRun the same command again to continue."
-                                .formatted(options.timeout.toSeconds(), progress.summary(),
-                                        details.stream().limit(MAX_OBSTACLES).map(each -> "\n  - " + each).collect(Collectors.joining())));
+                                .formatted(
+                                        options.timeout.toSeconds(),
+                                        progress.summary(),
+                                        details.stream()
+                                                .limit(MAX_OBSTACLES)
+                                                .map(each -> "\n  - " + each)
+                                                .collect(Collectors.joining())));
             }
             Thread.sleep(POLL_INTERVAL);
         }

@@ -37,7 +37,9 @@ public final class UninstallCommand implements Callable<Integer> {
               template: { spec: { initContainers: [{ name: leave, env: [{ name: SELVEDGE_PURGE, value: "yes" }] }] } }
             """;
 
-    @Option(names = "--purge", description = "Also delete the authority's keys and the audit log from their host.")
+    @Option(
+            names = "--purge",
+            description = "Also delete the authority's keys and the audit log from their host.")
     private boolean purge;
 
     @Mixin private ConfirmationPrompt prompt = new ConfirmationPrompt();
@@ -56,60 +58,94 @@ public final class UninstallCommand implements Callable<Integer> {
             var values = new ChartValues();
             values.override(release.values(), "");
             boolean deletesAuthority = purge || values.get("uninstall.authority").asBoolean();
-            if (!release.exists() && cluster.get(CLEANUP).isMissingNode() && !(purge && FabricKeys.isInCluster(facts))) {
-                CommandResultPrinter.print(out, "the cluster %s has no Helm release of Selvedge; nothing was changed".formatted(facts.server()));
+            if (!release.exists()
+                    && cluster.get(CLEANUP).isMissingNode()
+                    && !(purge && FabricKeys.isInCluster(facts))) {
+                CommandResultPrinter.print(
+                        out,
+                        "the cluster %s has no Helm release of Selvedge; nothing was changed"
+                                .formatted(facts.server()));
                 return ExitCode.DONE.code();
             }
-            var action = "remove Selvedge%s from the cluster %s and disconnect its pods"
-                    .formatted(deletesAuthority ? ", the authority's keys and the audit log" : "", facts.server());
+            var action =
+                    "remove Selvedge%s from the cluster %s and disconnect its pods"
+                            .formatted(
+                                    deletesAuthority
+                                            ? ", the authority's keys and the audit log"
+                                            : "",
+                                    facts.server());
             if (options.dryRun.isSet()) {
                 return options.dryRun.report(out, "would " + action);
             }
             prompt.confirm(action);
-            var node = release.exists() ? ValueDetector.authorityNode(values) : facts.keyRecord().path("node").asText("the authority's host");
+            var node =
+                    release.exists()
+                            ? ValueDetector.authorityNode(values)
+                            : facts.keyRecord().path("node").asText("the authority's host");
             if (release.exists()) {
                 if (facts.hasFabricRun()) {
-                    cluster.apply(FabricKeys.record(values.text("cluster.name"), node, facts.keyRecord().path("root").asText()));
+                    cluster.apply(
+                            FabricKeys.record(
+                                    values.text("cluster.name"),
+                                    node,
+                                    facts.keyRecord().path("root").asText()));
                 }
                 // The hooks need the release's images, which may never have been available.
-                uninstallRelease(session, /* runHooks= */ !InstallProgress.hasNeverStarted(cluster.readProgress()));
+                uninstallRelease(
+                        session,
+                        /* runHooks= */ !InstallProgress.hasNeverStarted(cluster.readProgress()));
             }
             cluster.delete(FabricKeys.SECRET_PATH);
             cluster.delete(InstallCluster.NAMESPACED + "secrets/cluster-token");
             var remains = new ArrayList<String>();
             var cleanup = cluster.get(CLEANUP);
             if (deletesAuthority && cleanup.isMissingNode()) {
-                remains.add("no cleanup pods exist, so %s retains any files of the authority: run 'rm -r /etc/selvedge /var/lib/selvedge' on that host".formatted(node));
+                remains.add(
+                        "no cleanup pods exist, so %s retains any files of the authority: run 'rm -r /etc/selvedge /var/lib/selvedge' on that host"
+                                .formatted(node));
             } else if (deletesAuthority && !FabricKeys.isPurging(cleanup)) {
                 cluster.patch(cleanup, PatchType.STRATEGIC_MERGE, ChartValues.parse(PURGE_PATCH));
             }
             if (deletesAuthority || FabricKeys.isPurging(cleanup)) {
                 cluster.delete(FabricKeys.RECORD_PATH);
             } else if (!cluster.get(FabricKeys.RECORD_PATH).isMissingNode()) {
-                remains.add("the authority's keys and the audit log on %s, and the ConfigMap kube-system/%s; 'selvedge install' reuses them".formatted(node, FabricKeys.RECORD));
+                remains.add(
+                        "the authority's keys and the audit log on %s, and the ConfigMap kube-system/%s; 'selvedge install' reuses them"
+                                .formatted(node, FabricKeys.RECORD));
             }
             if (cleanup.isMissingNode()) {
                 if (!values.get("uninstall.hosts").asBoolean(true)) {
-                    remains.add("the tunnels and keys on all hosts, because uninstall.hosts is false");
+                    remains.add(
+                            "the tunnels and keys on all hosts, because uninstall.hosts is false");
                 }
             } else if (options.noWait) {
-                remains.add("the DaemonSet selvedge/uninstall, which is cleaning the hosts; run 'selvedge uninstall' again to wait for it");
+                remains.add(
+                        "the DaemonSet selvedge/uninstall, which is cleaning the hosts; run 'selvedge uninstall' again to wait for it");
             } else {
-                var offline = session.await(() -> InstallProgress.ofCleanup(cluster.readProgress())).notes();
+                var offline =
+                        session.await(() -> InstallProgress.ofCleanup(cluster.readProgress()))
+                                .notes();
                 if (offline.isEmpty()) {
                     cluster.delete(CLEANUP);
                 }
                 remains.addAll(offline);
             }
-            remains.add("the namespace selvedge, with the list of revoked nodes; after all hosts are clean: kubectl delete namespace selvedge");
-            remains.add("the CRDs with your Communities, the role labels of the Nodes, and the keys on this workstation");
-            remains.add("any node affinity that keeps the CNI plugin or kube-proxy off the edges; the edges need a CNI plugin again");
-            CommandResultPrinter.print(out, "uninstalled Selvedge; the following remains:", remains.toArray(String[]::new));
+            remains.add(
+                    "the namespace selvedge, with the list of revoked nodes; after all hosts are clean: kubectl delete namespace selvedge");
+            remains.add(
+                    "the CRDs with your Communities, the role labels of the Nodes, and the keys on this workstation");
+            remains.add(
+                    "any node affinity that keeps the CNI plugin or kube-proxy off the edges; the edges need a CNI plugin again");
+            CommandResultPrinter.print(
+                    out,
+                    "uninstalled Selvedge; the following remains:",
+                    remains.toArray(String[]::new));
         }
         return ExitCode.DONE.code();
     }
 
-    private static void uninstallRelease(ReleaseSession session, boolean runHooks) throws IOException, InterruptedException {
+    private static void uninstallRelease(ReleaseSession session, boolean runHooks)
+            throws IOException, InterruptedException {
         session.print("running Helm to uninstall the release");
         try {
             session.helm().uninstall(runHooks, session::printObstacles);
@@ -117,9 +153,12 @@ public final class UninstallCommand implements Callable<Integer> {
             if (session.cluster().readRelease().exists()) {
                 throw failed;
             }
-            // Only a hook has failed. The last hook cleans the Nodes, and needs a running connector.
+            // Only a hook has failed. The last hook cleans the Nodes, and needs a running
+            // connector.
             session.print("warning: " + failed.getMessage());
-            session.print("cleaned %d Nodes from this workstation".formatted(new NodeCleanup(session.cluster().client()).run()));
+            session.print(
+                    "cleaned %d Nodes from this workstation"
+                            .formatted(new NodeCleanup(session.cluster().client()).run()));
         }
     }
 }

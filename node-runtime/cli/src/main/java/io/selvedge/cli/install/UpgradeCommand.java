@@ -34,28 +34,42 @@ public final class UpgradeCommand implements Callable<Integer> {
         var out = spec.commandLine().getOut();
         try (var session = new ReleaseSession(options, spec.commandLine().getErr())) {
             var release = session.readRelease();
-            var installed = release.deployed().orElseThrow(() ->
-                    new CommandException(ExitCode.NOT_FOUND, "this cluster has no complete Helm release of Selvedge: run 'selvedge install'"));
+            var installed =
+                    release.deployed()
+                            .orElseThrow(() ->
+                                    new CommandException(
+                                            ExitCode.NOT_FOUND,
+                                            "this cluster has no complete Helm release of Selvedge: run 'selvedge install'"));
             var facts = session.cluster().readFacts();
             var values = session.values(release, given);
             ReleaseSession.requireNoProblems(ValueDetector.rejectedChanges(facts, values));
-            var failed = session.report(PreflightChecks.checkTools(facts, session.probe(List.of())), given);
+            var failed =
+                    session.report(
+                            PreflightChecks.checkTools(facts, session.probe(List.of())), given);
             var version = session.chart().appVersion();
             if (options.dryRun.isSet()) {
                 out.print(values.toYaml());
                 out.flush();
                 ReleaseSession.requirePassed(failed);
-                return options.dryRun.report(spec.commandLine().getErr(),
-                        "would apply the CRDs and upgrade from %s to %s".formatted(installed.appVersion(), version));
+                return options.dryRun.report(
+                        spec.commandLine().getErr(),
+                        "would apply the CRDs and upgrade from %s to %s"
+                                .formatted(installed.appVersion(), version));
             }
             ReleaseSession.requirePassed(failed);
             session.helm().validate(session.chart(), values.tree(), facts.version());
             session.deploy(values);
             if (options.noWait) {
-                CommandResultPrinter.print(out, "started the upgrade to " + version, "to follow it, run 'selvedge rollout'");
+                CommandResultPrinter.print(
+                        out,
+                        "started the upgrade to " + version,
+                        "to follow it, run 'selvedge rollout'");
             } else {
                 var progress = session.awaitHealthy();
-                CommandResultPrinter.print(out, "upgraded Selvedge to %s; %s".formatted(version, progress.summary()), progress.notes().toArray(String[]::new));
+                CommandResultPrinter.print(
+                        out,
+                        "upgraded Selvedge to %s; %s".formatted(version, progress.summary()),
+                        progress.notes().toArray(String[]::new));
             }
         }
         return ExitCode.DONE.code();

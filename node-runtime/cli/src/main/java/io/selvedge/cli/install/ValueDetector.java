@@ -39,8 +39,16 @@ final class ValueDetector {
     private static final String UNSUPPORTED_CNIS =
             "cilium|anetd|weave-net|kindnet|aws-node|azure-cns|antrea-agent|kube-router|kube-ovn-cni|ovnkube-node|terway.*";
     private static final List<Cidr> PRIVATE_RANGES =
-            ClusterFacts.cidrs(List.of("10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "100.64.0.0/10",
-                    "127.0.0.0/8", "169.254.0.0/16", "fc00::/7", "fe80::/10"));
+            ClusterFacts.cidrs(
+                    List.of(
+                            "10.0.0.0/8",
+                            "172.16.0.0/12",
+                            "192.168.0.0/16",
+                            "100.64.0.0/10",
+                            "127.0.0.0/8",
+                            "169.254.0.0/16",
+                            "fc00::/7",
+                            "fe80::/10"));
 
     /**
      * The options that are not Helm values.
@@ -49,7 +57,8 @@ final class ValueDetector {
      * @param edges the Nodes to label as edges; null if the user named none
      * @param needsAuthorityNode whether the authority must run on another Node than the connector
      */
-    record Choices(@Nullable String framework, @Nullable List<String> edges, boolean needsAuthorityNode) {}
+    record Choices(
+            @Nullable String framework, @Nullable List<String> edges, boolean needsAuthorityNode) {}
 
     private final ClusterFacts facts;
     private final ChartValues values;
@@ -76,8 +85,10 @@ final class ValueDetector {
             values.addDefaults(presets.apply(framework), "the preset for " + framework);
         }
         if (facts.named("Deployment", "fabedge-operator") instanceof ObjectNode operator) {
-            new FabEdgeOperator(operator).chartValues()
-                    .forEach((key, value) -> values.detect("cluster." + key, value, "FabEdge's operator"));
+            new FabEdgeOperator(operator)
+                    .chartValues()
+                    .forEach((key, value) ->
+                            values.detect("cluster." + key, value, "FabEdge's operator"));
         }
         detectName();
         detectCni(framework);
@@ -105,15 +116,24 @@ final class ValueDetector {
         var errors = new ArrayList<String>();
         var name = fabric.at("/metadata/name").asText(record.path("fabric").asText());
         if (!name.isEmpty() && !name.equals(values.text("cluster.name"))) {
-            errors.add("this cluster has the fabric %1$s, which cannot be renamed: use the name %1$s, or run 'selvedge uninstall --purge' first".formatted(name));
+            errors.add(
+                    "this cluster has the fabric %1$s, which cannot be renamed: use the name %1$s, or run 'selvedge uninstall --purge' first"
+                            .formatted(name));
         }
-        var node = fabric.isMissingNode()
-                ? record.path("node").asText()
-                : fabric.at("/metadata/annotations").path("selvedge.io/authority-node").asText(fabric.at("/spec/connectors/0/node").asText());
+        var node =
+                fabric.isMissingNode()
+                        ? record.path("node").asText()
+                        : fabric.at("/metadata/annotations")
+                                .path("selvedge.io/authority-node")
+                                .asText(fabric.at("/spec/connectors/0/node").asText());
         var planned = authorityNode(values);
-        if (!planned.isEmpty() && !planned.equals(node) && !facts.named("Node", node).isMissingNode()) {
-            errors.add(("the authority's keys are on %s, so the authority cannot run on %s: use the earlier Node, restore a"
-                            + " backup (docs/how-to/back-up-and-restore.md), or run 'selvedge uninstall --purge' first").formatted(node, planned));
+        if (!planned.isEmpty()
+                && !planned.equals(node)
+                && !facts.named("Node", node).isMissingNode()) {
+            errors.add(
+                    ("the authority's keys are on %s, so the authority cannot run on %s: use the earlier Node, restore a"
+                                    + " backup (docs/how-to/back-up-and-restore.md), or run 'selvedge uninstall --purge' first")
+                            .formatted(node, planned));
         }
         return errors;
     }
@@ -124,10 +144,12 @@ final class ValueDetector {
                 || !facts.named("Deployment", "cloudcore").isMissingNode()) {
             return "kubeedge";
         }
-        if (nodes.stream().anyMatch(node -> ClusterFacts.labels(node).has("openyurt.io/is-edge-worker"))) {
+        if (nodes.stream()
+                .anyMatch(node -> ClusterFacts.labels(node).has("openyurt.io/is-edge-worker"))) {
             return "openyurt";
         }
-        if (nodes.stream().anyMatch(node -> ClusterFacts.labels(node).has("superedge.io/node-edge"))) {
+        if (nodes.stream()
+                .anyMatch(node -> ClusterFacts.labels(node).has("superedge.io/node-edge"))) {
             return "superedge";
         }
         return facts.version().contains("k3s") ? "k3s" : "none";
@@ -144,18 +166,30 @@ final class ValueDetector {
 
     private void detectName() {
         values.detect("cluster.name", KubeApiClient.name(facts.fabric()), "the existing Fabric");
-        values.detect("cluster.name", facts.keyRecord().path("fabric").asText(), "the earlier installation");
+        values.detect(
+                "cluster.name",
+                facts.keyRecord().path("fabric").asText(),
+                "the earlier installation");
         var kubeadm = kubeadm().path("clusterName").asText();
-        values.detect("cluster.name", kubeadm.equals("kubernetes") ? "" : dnsLabel(kubeadm), "kubeadm-config");
+        values.detect(
+                "cluster.name",
+                kubeadm.equals("kubernetes") ? "" : dnsLabel(kubeadm),
+                "kubeadm-config");
         values.detect("cluster.name", dnsLabel(facts.contextCluster()), "the kubeconfig");
         var name = values.text("cluster.name");
-        if (require("cluster.name", "the name of the fabric", "--name NAME") && !dnsLabel(name).equals(name)) {
-            problems.add("the name '%s' is invalid: pass --name with up to 63 lower-case letters, digits and '-'".formatted(name));
+        if (require("cluster.name", "the name of the fabric", "--name NAME")
+                && !dnsLabel(name).equals(name)) {
+            problems.add(
+                    "the name '%s' is invalid: pass --name with up to 63 lower-case letters, digits and '-'"
+                            .formatted(name));
         }
     }
 
     private static String dnsLabel(String name) {
-        var label = name.substring(name.lastIndexOf('/') + 1).toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9-]+", "-");
+        var label =
+                name.substring(name.lastIndexOf('/') + 1)
+                        .toLowerCase(Locale.ROOT)
+                        .replaceAll("[^a-z0-9-]+", "-");
         return label.substring(0, Math.min(label.length(), 63)).replaceAll("^-+|-+$", "");
     }
 
@@ -168,7 +202,9 @@ final class ValueDetector {
             values.set(CNI, facts.fabric().at("/spec/cloudCNI").asText(), "the existing Fabric");
         }
         for (var cni : List.of("flannel", "calico")) {
-            facts.cniDaemonSets(cni).forEach(set -> values.detect(CNI, cni, "DaemonSet " + KubeApiClient.name(set)));
+            facts.cniDaemonSets(cni)
+                    .forEach(
+                            set -> values.detect(CNI, cni, "DaemonSet " + KubeApiClient.name(set)));
         }
         if (isK3s(framework) && !facts.k3sFlag("flannel-backend").equals("none")) {
             values.detect(CNI, "flannel", "the built-in Flannel of k3s");
@@ -178,40 +214,63 @@ final class ValueDetector {
         }
         var unsupported = facts.daemonSets(UNSUPPORTED_CNIS);
         if (!unsupported.isEmpty()) {
-            problems.add(("the cluster runs the CNI plugin %s, but cloud nodes can keep only Flannel or Calico:"
-                            + " remove the plugin, or pass --cni if it is not in use")
-                    .formatted(KubeApiClient.name(unsupported.getFirst())));
+            problems.add(
+                    ("the cluster runs the CNI plugin %s, but cloud nodes can keep only Flannel or Calico:"
+                                    + " remove the plugin, or pass --cni if it is not in use")
+                            .formatted(KubeApiClient.name(unsupported.getFirst())));
         } else if (!FabricKeys.isInCluster(facts)
-                && facts.nodes().stream().anyMatch(node -> !isEdge(node) && ClusterFacts.isTrue(node, "Ready"))) {
+                && facts.nodes().stream()
+                        .anyMatch(node -> !isEdge(node) && ClusterFacts.isTrue(node, "Ready"))) {
             // A kubelet is Ready only if its host has a CNI configuration.
-            problems.add("the cloud nodes have a CNI plugin that was not recognized: pass --cni flannel,"
-                    + " --cni calico, or --cni none to make Selvedge the CNI plugin of all nodes");
+            problems.add(
+                    "the cloud nodes have a CNI plugin that was not recognized: pass --cni flannel,"
+                            + " --cni calico, or --cni none to make Selvedge the CNI plugin of all nodes");
         } else {
             values.set(CNI, "", "no CNI plugin is installed");
         }
     }
 
     private void detectCidrs(String framework) {
-        var pools = calicoPools(facts).stream().map(pool -> pool.at("/spec/cidr").asText()).toList();
+        var pools =
+                calicoPools(facts).stream().map(pool -> pool.at("/spec/cidr").asText()).toList();
         if (values.text(CNI).equals("calico")) {
             values.detect(POD_CIDRS, pools, "Calico's IPPools");
         } else if (values.text(CNI).equals("flannel")) {
             var flannel = facts.document("kube-flannel-cfg", "net-conf.json");
-            var networks = flannel.path("Network").asText() + ","
-                    + (flannel.path("EnableIPv6").asBoolean() ? flannel.path("IPv6Network").asText() : "");
+            var networks =
+                    flannel.path("Network").asText()
+                            + ","
+                            + (flannel.path("EnableIPv6").asBoolean()
+                                    ? flannel.path("IPv6Network").asText()
+                                    : "");
             detectList(POD_CIDRS, networks, "Flannel's configuration");
         }
-        detectList(POD_CIDRS, facts.controlPlaneFlag("kube-controller-manager", "cluster-cidr"), "kube-controller-manager");
+        detectList(
+                POD_CIDRS,
+                facts.controlPlaneFlag("kube-controller-manager", "cluster-cidr"),
+                "kube-controller-manager");
         detectList(POD_CIDRS, kubeadm().at("/networking/podSubnet").asText(), "kubeadm-config");
-        detectList(POD_CIDRS, facts.document("kube-proxy", "config.conf").path("clusterCIDR").asText(), "kube-proxy's configuration");
+        detectList(
+                POD_CIDRS,
+                facts.document("kube-proxy", "config.conf").path("clusterCIDR").asText(),
+                "kube-proxy's configuration");
         values.detect(
                 SERVICE_CIDRS,
-                facts.all("ServiceCIDR").stream().flatMap(each -> ClusterFacts.texts(each.at("/spec/cidrs")).stream()).distinct().toList(),
+                facts.all("ServiceCIDR").stream()
+                        .flatMap(each -> ClusterFacts.texts(each.at("/spec/cidrs")).stream())
+                        .distinct()
+                        .toList(),
                 "the ServiceCIDR objects");
         for (var component : List.of("kube-apiserver", "kube-controller-manager")) {
-            detectList(SERVICE_CIDRS, facts.controlPlaneFlag(component, "service-cluster-ip-range"), component);
+            detectList(
+                    SERVICE_CIDRS,
+                    facts.controlPlaneFlag(component, "service-cluster-ip-range"),
+                    component);
         }
-        detectList(SERVICE_CIDRS, kubeadm().at("/networking/serviceSubnet").asText(), "kubeadm-config");
+        detectList(
+                SERVICE_CIDRS,
+                kubeadm().at("/networking/serviceSubnet").asText(),
+                "kubeadm-config");
         if (isK3s(framework)) {
             detectList(POD_CIDRS, facts.k3sFlag("cluster-cidr"), "the arguments of k3s");
             detectList(SERVICE_CIDRS, facts.k3sFlag("service-cidr"), "the arguments of k3s");
@@ -220,13 +279,17 @@ final class ValueDetector {
         }
         require(POD_CIDRS, "the pod CIDR", "--pod-cidr CIDR");
         require(SERVICE_CIDRS, "the Service CIDR", "--service-cidr CIDR");
-        if (values.text(CNI).equals("calico") && !values.has("cluster.edgePodCIDR") && !values.has("cluster.edgePodCIDR6")) {
+        if (values.text(CNI).equals("calico")
+                && !values.has("cluster.edgePodCIDR")
+                && !values.has("cluster.edgePodCIDR6")) {
             proposeEdgePools(pools);
         }
     }
 
     static List<ObjectNode> calicoPools(ClusterFacts facts) {
-        return facts.all("IPPool").stream().filter(pool -> !pool.at("/spec/disabled").asBoolean()).toList();
+        return facts.all("IPPool").stream()
+                .filter(pool -> !pool.at("/spec/disabled").asBoolean())
+                .toList();
     }
 
     private void detectList(String path, String list, String source) {
@@ -244,15 +307,25 @@ final class ValueDetector {
         for (var family : List.of("", "6")) {
             if (pods.stream().anyMatch(cidr -> cidr.isV6() != family.isEmpty())) {
                 IntStream.iterate(245, octet -> octet > 128, octet -> octet - 1)
-                        .mapToObj(octet -> family.isEmpty() ? "10." + octet + ".0.0/16" : "fd10:" + octet + "::/104")
+                        .mapToObj(octet ->
+                                family.isEmpty()
+                                        ? "10." + octet + ".0.0/16"
+                                        : "fd10:" + octet + "::/104")
                         .filter(cidr -> used.stream().noneMatch(Cidr.parse(cidr)::overlaps))
                         .findFirst()
                         .ifPresentOrElse(
-                                cidr -> values.set("cluster.edgePodCIDR" + family, cidr, "a range that this cluster does not use"),
-                                () -> problems.add("no free range was found for the pods of edges: pass --edge-pod-cidr CIDR"));
+                                cidr ->
+                                        values.set(
+                                                "cluster.edgePodCIDR" + family,
+                                                cidr,
+                                                "a range that this cluster does not use"),
+                                () ->
+                                        problems.add(
+                                                "no free range was found for the pods of edges: pass --edge-pod-cidr CIDR"));
             }
         }
-        notes.add("with Calico, edges need their own pod CIDR; if your network or another cluster uses the proposed range, pass --edge-pod-cidr");
+        notes.add(
+                "with Calico, edges need their own pod CIDR; if your network or another cluster uses the proposed range, pass --edge-pod-cidr");
     }
 
     private static boolean isEdge(JsonNode node) {
@@ -267,12 +340,16 @@ final class ValueDetector {
         var named = Objects.requireNonNullElse(choices.edges(), List.<String>of());
         for (var name : named) {
             if (exists(name, "--edges") && hasCloudRole(facts.named("Node", name))) {
-                problems.add("--edges names %s, which has the label of a cloud node: remove that label first".formatted(name));
+                problems.add(
+                        "--edges names %s, which has the label of a cloud node: remove that label first"
+                                .formatted(name));
             }
         }
         for (var node : facts.nodes()) {
             var name = KubeApiClient.name(node);
-            if (ClusterFacts.labels(node).has(EDGE) || named.contains(name) || (isEdge(node) && !hasCloudRole(node))) {
+            if (ClusterFacts.labels(node).has(EDGE)
+                    || named.contains(name)
+                    || (isEdge(node) && !hasCloudRole(node))) {
                 edges.add(name);
                 label(name, EDGE);
             }
@@ -285,25 +362,41 @@ final class ValueDetector {
     }
 
     private List<ObjectNode> cloudNodes() {
-        return facts.nodes().stream().filter(node -> !edges.contains(KubeApiClient.name(node))).toList();
+        return facts.nodes().stream()
+                .filter(node -> !edges.contains(KubeApiClient.name(node)))
+                .toList();
     }
 
     private void detectConnector(String framework) {
         var path = "cluster.connectorNode";
-        values.detect(path, facts.fabric().at("/spec/connectors/0/node").asText(), "the existing Fabric");
-        var fabEdge = facts.all("Pod").stream()
-                .filter(PreflightChecks::isFabEdgeConnector)
-                .map(pod -> pod.at("/spec/nodeName").asText())
-                .toList();
-        var candidates = cloudNodes().stream()
-                .filter(node -> !fabEdge.contains(KubeApiClient.name(node)))
-                .filter(node -> !KubeApiClient.name(node).equals(values.text("cluster.authorityNode")))
-                .toList();
-        detectOnly(path, candidates, node -> ClusterFacts.labels(node).has(CONNECTOR), "the label " + CONNECTOR);
+        values.detect(
+                path, facts.fabric().at("/spec/connectors/0/node").asText(), "the existing Fabric");
+        var fabEdge =
+                facts.all("Pod").stream()
+                        .filter(PreflightChecks::isFabEdgeConnector)
+                        .map(pod -> pod.at("/spec/nodeName").asText())
+                        .toList();
+        var candidates =
+                cloudNodes().stream()
+                        .filter(node -> !fabEdge.contains(KubeApiClient.name(node)))
+                        .filter(node ->
+                                !KubeApiClient.name(node)
+                                        .equals(values.text("cluster.authorityNode")))
+                        .toList();
+        detectOnly(
+                path,
+                candidates,
+                node -> ClusterFacts.labels(node).has(CONNECTOR),
+                "the label " + CONNECTOR);
         detectOnly(path, candidates, _ -> true, "the only cloud node");
-        detectOnly(path, candidates, node -> !publicAddresses(node).isEmpty(), "the only cloud node with a public address");
+        detectOnly(
+                path,
+                candidates,
+                node -> !publicAddresses(node).isEmpty(),
+                "the only cloud node with a public address");
         var option = "--connector NODE" + oneOf(candidates);
-        if (!require(path, "the connector, the cloud node at which the tunnels end", option) || !exists(values.text(path), path)) {
+        if (!require(path, "the connector, the cloud node at which the tunnels end", option)
+                || !exists(values.text(path), path)) {
             return;
         }
         var name = values.text(path);
@@ -312,26 +405,38 @@ final class ValueDetector {
             problems.add("the connector %s is an edge node: pass %s".formatted(name, option));
         }
         label(name, CONNECTOR);
-        values.get("cluster.moreConnectors").forEach(more -> {
-            if (exists(more.path("node").asText(), "cluster.moreConnectors")) {
-                label(more.path("node").asText(), CONNECTOR);
-            }
-        });
+        values.get("cluster.moreConnectors")
+                .forEach(more -> {
+                    if (exists(more.path("node").asText(), "cluster.moreConnectors")) {
+                        label(more.path("node").asText(), CONNECTOR);
+                    }
+                });
         values.detect(ADDRESSES, publicAddresses(node), "the public address of Node " + name);
         // KubeEdge's edges connect to CloudCore, so the API server's address proves nothing there.
-        var server = facts.document("cluster-info", "kubeconfig").at("/clusters/0/cluster/server").asText(facts.server());
+        var server =
+                facts.document("cluster-info", "kubeconfig")
+                        .at("/clusters/0/cluster/server")
+                        .asText(facts.server());
         for (var address : ClusterFacts.addresses(node, "InternalIP")) {
-            if (!values.has(ADDRESSES) && !framework.equals("kubeedge")
+            if (!values.has(ADDRESSES)
+                    && !framework.equals("kubeedge")
                     && server.matches("https://\\[?" + Pattern.quote(address) + "]?(:.*)?")) {
                 values.set(ADDRESSES, List.of(address), "the address of the API server on " + name);
-                notes.add("%s is a private address; if edges reach %s at another address, pass --connector-address".formatted(address, name));
+                notes.add(
+                        "%s is a private address; if edges reach %s at another address, pass --connector-address"
+                                .formatted(address, name));
             }
         }
-        require(ADDRESSES, "the address at which edges reach " + name, "--connector-address ADDRESS");
+        require(
+                ADDRESSES,
+                "the address at which edges reach " + name,
+                "--connector-address ADDRESS");
     }
 
     private static List<String> publicAddresses(JsonNode node) {
-        var declared = ClusterFacts.split(ClusterFacts.annotation(node, "fabedge.io/node-public-addresses"));
+        var declared =
+                ClusterFacts.split(
+                        ClusterFacts.annotation(node, "fabedge.io/node-public-addresses"));
         var external = ClusterFacts.addresses(node, "ExternalIP");
         if (!declared.isEmpty() || !external.isEmpty()) {
             return declared.isEmpty() ? external : declared;
@@ -344,23 +449,36 @@ final class ValueDetector {
 
     private void detectAuthorityNode() {
         var path = "cluster.authorityNode";
-        var candidates = cloudNodes().stream()
-                .filter(node -> !ClusterFacts.labels(node).has(CONNECTOR) && !labels.containsKey(KubeApiClient.name(node)))
-                .toList();
+        var candidates =
+                cloudNodes().stream()
+                        .filter(node ->
+                                !ClusterFacts.labels(node).has(CONNECTOR)
+                                        && !labels.containsKey(KubeApiClient.name(node)))
+                        .toList();
         var option = "--authority-node NODE" + oneOf(candidates);
         if (choices.needsAuthorityNode()) {
             if (values.text(path).isEmpty()) {
                 values.remove(path);
             }
-            detectOnly(path, candidates, node -> ClusterFacts.labels(node).has(NodeManifestParser.AUTHORITY), "the label " + NodeManifestParser.AUTHORITY);
+            detectOnly(
+                    path,
+                    candidates,
+                    node -> ClusterFacts.labels(node).has(NodeManifestParser.AUTHORITY),
+                    "the label " + NodeManifestParser.AUTHORITY);
             detectOnly(path, candidates, _ -> true, "the only other cloud node");
-            detectOnly(path, candidates, ClusterFacts::isControlPlane, "the only other control plane node");
+            detectOnly(
+                    path,
+                    candidates,
+                    ClusterFacts::isControlPlane,
+                    "the only other control plane node");
             require(path, "the authority's node, a cloud node that is not a connector", option);
         }
         var name = values.text(path);
         if (!name.isEmpty() && exists(name, path)) {
             if (candidates.stream().noneMatch(node -> KubeApiClient.name(node).equals(name))) {
-                problems.add("the authority's node %s is an edge or a connector: pass %s".formatted(name, option));
+                problems.add(
+                        "the authority's node %s is an edge or a connector: pass %s"
+                                .formatted(name, option));
             }
             label(name, NodeManifestParser.AUTHORITY);
         }
@@ -370,14 +488,18 @@ final class ValueDetector {
     private void detectApiServer(String framework) {
         boolean hasProxy =
                 !facts.daemonSets("kube-proxy.*").isEmpty()
-                        || facts.all("Pod").stream().anyMatch(pod -> KubeApiClient.name(pod).startsWith("kube-proxy"))
-                        || (isK3s(framework) && !facts.k3sFlag("disable-kube-proxy").equals("true"));
+                        || facts.all("Pod").stream()
+                                .anyMatch(pod -> KubeApiClient.name(pod).startsWith("kube-proxy"))
+                        || (isK3s(framework)
+                                && !facts.k3sFlag("disable-kube-proxy").equals("true"));
         var slice = facts.named("EndpointSlice", "kubernetes");
         var address = slice.at("/endpoints/0/addresses/0").asText();
         if (!hasProxy && !address.isEmpty() && facts.fabric().isMissingNode()) {
             values.detect(
                     "cluster.apiServer",
-                    (address.contains(":") ? "[" + address + "]" : address) + ":" + slice.at("/ports/0/port").asInt(),
+                    (address.contains(":") ? "[" + address + "]" : address)
+                            + ":"
+                            + slice.at("/ports/0/port").asInt(),
                     "the Service kubernetes, because no kube-proxy was found");
         }
     }
@@ -387,30 +509,49 @@ final class ValueDetector {
      * Node that may be an edge without its label does not become a cloud agent.
      */
     private void assignOtherNodes(String framework) {
-        var others = cloudNodes().stream()
-                .filter(node -> !hasCloudRole(node) && !labels.containsKey(KubeApiClient.name(node)))
-                .toList();
+        var others =
+                cloudNodes().stream()
+                        .filter(node ->
+                                !hasCloudRole(node)
+                                        && !labels.containsKey(KubeApiClient.name(node)))
+                        .toList();
         var names = others.stream().map(KubeApiClient::name).toList();
-        var workers = others.stream().filter(node -> !ClusterFacts.isControlPlane(node)).map(KubeApiClient::name).toList();
+        var workers =
+                others.stream()
+                        .filter(node -> !ClusterFacts.isControlPlane(node))
+                        .map(KubeApiClient::name)
+                        .toList();
         if (others.isEmpty() || !values.has(CNI)) {
             return;
         }
         if (facts.hasFabricRun()) {
-            notes.add("these Nodes have no role and get no Selvedge pod: %s; pass --edges, or label cloud nodes %s="
-                    .formatted(ClusterFacts.summarize(names), values.text(CNI).isEmpty() ? EDGE : NodeManifestParser.CLOUD_AGENT));
+            notes.add(
+                    "these Nodes have no role and get no Selvedge pod: %s; pass --edges, or label cloud nodes %s="
+                            .formatted(
+                                    ClusterFacts.summarize(names),
+                                    values.text(CNI).isEmpty()
+                                            ? EDGE
+                                            : NodeManifestParser.CLOUD_AGENT));
         } else if (values.text(CNI).isEmpty()) {
-            notes.add("the cluster has no other CNI plugin, so these Nodes also become edges: " + ClusterFacts.summarize(names));
+            notes.add(
+                    "the cluster has no other CNI plugin, so these Nodes also become edges: "
+                            + ClusterFacts.summarize(names));
             edges.addAll(names);
             names.forEach(name -> label(name, EDGE));
-        } else if (edges.isEmpty() && choices.edges() == null && !workers.isEmpty() && !framework.equals("kubeedge")) {
-            problems.add("no Node is marked as an edge: pass --edges with the edges among %s, or --edges '' if there are none yet"
-                    .formatted(ClusterFacts.summarize(workers)));
+        } else if (edges.isEmpty()
+                && choices.edges() == null
+                && !workers.isEmpty()
+                && !framework.equals("kubeedge")) {
+            problems.add(
+                    "no Node is marked as an edge: pass --edges with the edges among %s, or --edges '' if there are none yet"
+                            .formatted(ClusterFacts.summarize(workers)));
         } else {
             names.forEach(name -> label(name, NodeManifestParser.CLOUD_AGENT));
         }
     }
 
-    private void detectOnly(String path, List<ObjectNode> nodes, Predicate<JsonNode> test, String source) {
+    private void detectOnly(
+            String path, List<ObjectNode> nodes, Predicate<JsonNode> test, String source) {
         var matching = nodes.stream().filter(test).toList();
         if (matching.size() == 1) {
             values.detect(path, KubeApiClient.name(matching.getFirst()), source);
@@ -420,16 +561,24 @@ final class ValueDetector {
     private static String oneOf(List<ObjectNode> nodes) {
         return nodes.isEmpty()
                 ? " after you have added such a node"
-                : " with one of " + ClusterFacts.summarize(nodes.stream().map(KubeApiClient::name).toList());
+                : " with one of "
+                        + ClusterFacts.summarize(nodes.stream().map(KubeApiClient::name).toList());
     }
 
     private void label(String node, String label) {
         // The value of the connector label selects whether a connector also runs the authority.
         boolean isConnector = label.equals(CONNECTOR);
-        boolean isAgent = isConnector && (choices.needsAuthorityNode() || !values.text("cluster.authorityNode").isEmpty());
+        boolean isAgent =
+                isConnector
+                        && (choices.needsAuthorityNode()
+                                || !values.text("cluster.authorityNode").isEmpty());
         var present = ClusterFacts.labels(facts.named("Node", node)).path(label);
         boolean isAgentNow = present.asText().equals(NodeManifestParser.AS_AGENT);
-        if (present.isMissingNode() || (isAgent != isAgentNow && isConnector && !facts.hasFabricRun() && (isAgent || node.equals(values.text("cluster.connectorNode"))))) {
+        if (present.isMissingNode()
+                || (isAgent != isAgentNow
+                        && isConnector
+                        && !facts.hasFabricRun()
+                        && (isAgent || node.equals(values.text("cluster.connectorNode"))))) {
             labels.put(node, label + "=" + (isAgent ? NodeManifestParser.AS_AGENT : ""));
         }
     }
@@ -437,7 +586,9 @@ final class ValueDetector {
     private boolean exists(String node, String origin) {
         boolean exists = !facts.named("Node", node).isMissingNode();
         if (!exists) {
-            problems.add("%s names the Node '%s', which does not exist: see 'kubectl get nodes'".formatted(origin, node));
+            problems.add(
+                    "%s names the Node '%s', which does not exist: see 'kubectl get nodes'"
+                            .formatted(origin, node));
         }
         return exists;
     }

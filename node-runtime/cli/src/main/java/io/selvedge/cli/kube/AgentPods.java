@@ -81,8 +81,8 @@ public final class AgentPods {
     }
 
     /**
-     * Returns a running pod of the authority. Prefers a ready pod, and then the first node
-     * in alphabetical order, so that consecutive commands use the same pod.
+     * Returns a running pod of the authority. Prefers a ready pod, and then the first node in
+     * alphabetical order, so that consecutive commands use the same pod.
      */
     public Pod authority() throws IOException {
         return running(authorities(), "of the authority");

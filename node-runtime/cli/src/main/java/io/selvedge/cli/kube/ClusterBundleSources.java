@@ -99,7 +99,8 @@ public final class ClusterBundleSources {
 
     private byte[] log(AgentPods.Pod pod, String query) throws IOException {
         try {
-            return Objects.requireNonNullElse(client.fabric8().raw(pod.path() + LOG_QUERY + query), "")
+            return Objects.requireNonNullElse(
+                            client.fabric8().raw(pod.path() + LOG_QUERY + query), "")
                     .getBytes(StandardCharsets.UTF_8);
         } catch (KubernetesClientException failed) {
             throw new IOException(

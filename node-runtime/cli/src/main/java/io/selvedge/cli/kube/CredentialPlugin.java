@@ -118,7 +118,8 @@ final class CredentialPlugin implements OAuthTokenProvider {
             cluster.getExtensions().stream()
                     .filter(each -> each.getName().equals("client.authentication.k8s.io/exec"))
                     .forEach(each ->
-                            info.set("config", KubeApiClient.JSON.valueToTree(each.getExtension())));
+                            info.set(
+                                    "config", KubeApiClient.JSON.valueToTree(each.getExtension())));
         }
         return request;
     }

@@ -25,7 +25,8 @@ public final class DownloadedFile {
     static int create(Path file, Source source) throws IOException {
         if (Files.exists(file)) {
             throw new CommandException(
-                    ExitCode.USAGE, file + " already exists; specify a file that does not exist yet");
+                    ExitCode.USAGE,
+                    file + " already exists; specify a file that does not exist yet");
         }
         return replace(file, source);
     }

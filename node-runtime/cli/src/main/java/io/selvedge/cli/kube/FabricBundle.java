@@ -60,7 +60,8 @@ public final class FabricBundle {
             tasks.add(Executors.callable(() -> collect(name, part, zip)));
         });
         var threads =
-                Executors.newFixedThreadPool(PARALLEL_PARTS, Thread.ofPlatform().daemon().factory());
+                Executors.newFixedThreadPool(
+                        PARALLEL_PARTS, Thread.ofPlatform().daemon().factory());
         try {
             var _ = threads.invokeAll(tasks, timeout.toMillis(), TimeUnit.MILLISECONDS);
         } catch (InterruptedException interrupted) {
@@ -109,8 +110,10 @@ public final class FabricBundle {
                 var content = zip.readNBytes(remaining + 1);
                 remaining -= content.length;
                 var name = entry.getName();
-                if (remaining < 0 || !name.matches("(\\w[\\w.:+@-]{0,99}/){0,4}\\w[\\w.:+@-]{0,99}")) {
-                    throw new IOException("the node's bundle is too large or has an invalid file name");
+                if (remaining < 0
+                        || !name.matches("(\\w[\\w.:+@-]{0,99}/){0,4}\\w[\\w.:+@-]{0,99}")) {
+                    throw new IOException(
+                            "the node's bundle is too large or has an invalid file name");
                 }
                 files.put(name, content);
             }

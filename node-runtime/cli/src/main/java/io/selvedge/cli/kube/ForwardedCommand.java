@@ -93,15 +93,15 @@ public final class ForwardedCommand {
     }
 
     public void addArgument(String argument) {
-        arguments.add(arguments.contains("--") ? arguments.indexOf("--") : arguments.size(), argument);
+        arguments.add(
+                arguments.contains("--") ? arguments.indexOf("--") : arguments.size(), argument);
     }
 
     /** Sends manifest files, and adds their directory as the last argument. */
     public void addManifests(Map<String, byte[]> manifests) {
         manifests.forEach((name, content) ->
                 addContent(
-                        Path.of(name.replaceFirst("(?<!\\.ya?ml|\\.json)$", ".yaml"))
-                                .getFileName(),
+                        Path.of(name.replaceFirst("(?<!\\.ya?ml|\\.json)$", ".yaml")).getFileName(),
                         content));
         arguments.add(".");
     }
@@ -151,8 +151,9 @@ public final class ForwardedCommand {
     private String addFile(Path local) throws IOException {
         var path = local.normalize();
         if (path.isAbsolute() || path.startsWith("..") || path.toString().isEmpty()) {
-            path = Objects.requireNonNullElse(
-                    local.toAbsolutePath().normalize().getFileName(), Path.of("root"));
+            path =
+                    Objects.requireNonNullElse(
+                            local.toAbsolutePath().normalize().getFileName(), Path.of("root"));
         }
         if (!names.add(path.toString()) || path.toString().startsWith("-")) {
             path = Path.of(String.valueOf(names.size())).resolve(path);
@@ -181,7 +182,8 @@ public final class ForwardedCommand {
     private void addContent(Path name, byte[] content) {
         if (name.toString().contains("\n")) {
             throw new CommandException(
-                    ExitCode.USAGE, "the name of %s contains a line break; rename it".formatted(name));
+                    ExitCode.USAGE,
+                    "the name of %s contains a line break; rename it".formatted(name));
         }
         files.writeBytes((content.length + ":" + name + "\n").getBytes(StandardCharsets.UTF_8));
         files.writeBytes(content);

@@ -26,7 +26,8 @@ public final class HintRewriter extends OutputStream {
             Pattern.compile("(?<='|: )(?:kubectl )?selvedge (?=(?<words>[a-z][^'\n]*))");
     private static final Pattern OTHER_TARGET_BEFORE =
             Pattern.compile("\\b(on|in) (the |that |each |its )?[\\w.-]+( cluster)?(, run)?:? '?$");
-    private static final Pattern OTHER_TARGET_AFTER = Pattern.compile("^'( printed)? (on|there)\\b");
+    private static final Pattern OTHER_TARGET_AFTER =
+            Pattern.compile("^'( printed)? (on|there)\\b");
 
     private final OutputStream out;
     private final Function<String, Optional<List<String>>> options;
@@ -96,7 +97,10 @@ public final class HintRewriter extends OutputStream {
         var pairs = added.get();
         for (int i = 0; i < pairs.size() && !words.startsWith("cluster join"); i += 2) {
             if (!words.contains(pairs.get(i))) {
-                command.append(' ').append(pairs.get(i)).append(' ').append(quote(pairs.get(i + 1)));
+                command.append(' ')
+                        .append(pairs.get(i))
+                        .append(' ')
+                        .append(quote(pairs.get(i + 1)));
             }
         }
         var bytes = command.toString().getBytes(Charset.defaultCharset());

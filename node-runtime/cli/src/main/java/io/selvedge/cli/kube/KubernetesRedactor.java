@@ -20,7 +20,10 @@ final class KubernetesRedactor {
         if (json instanceof ObjectNode object) {
             object.remove(LAST_APPLIED);
             for (var field : List.copyOf(object.properties())) {
-                var name = field.getKey().equals("value") ? object.path("name").asText() : field.getKey();
+                var name =
+                        field.getKey().equals("value")
+                                ? object.path("name").asText()
+                                : field.getKey();
                 if (field.getValue().isTextual() && SECRET_NAME.matcher(name).matches()) {
                     object.put(field.getKey(), "REDACTED");
                 }

@@ -21,7 +21,8 @@ import picocli.CommandLine.Spec;
 /** Implements {@code selvedge net-tool}, which starts a debugging pod on a node. */
 @Command(
         name = "net-tool",
-        description = "Start a debugging pod with bash, ip, ss, nft and fping on a Kubernetes node.",
+        description =
+                "Start a debugging pod with bash, ip, ss, nft and fping on a Kubernetes node.",
         footer = {"  selvedge net-tool edge1", "  selvedge net-tool edge1 --host"})
 public final class NetToolCommand implements Callable<Integer> {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
@@ -87,7 +88,8 @@ public final class NetToolCommand implements Callable<Integer> {
             }
             CommandResultPrinter.print(
                     out,
-                    "%s is running with address %s".formatted(name, pod.at("/status/podIP").asText()),
+                    "%s is running with address %s"
+                            .formatted(name, pod.at("/status/podIP").asText()),
                     "to use it: %s exec -it %s -- bash".formatted(kubectl, name),
                     "to delete it: %s delete pod %s".formatted(kubectl, name));
         }
@@ -100,7 +102,10 @@ public final class NetToolCommand implements Callable<Integer> {
         pod.withObject("/spec").put("nodeName", node).put("hostNetwork", host);
         pod.withObject("/spec/containers/0").put("image", workloads.path("image").asText());
         for (var secret : workloads.path("imagePullSecrets")) {
-            pod.withObject("/spec").withArrayProperty("imagePullSecrets").addObject().put("name", secret.asText());
+            pod.withObject("/spec")
+                    .withArrayProperty("imagePullSecrets")
+                    .addObject()
+                    .put("name", secret.asText());
         }
         return pod;
     }

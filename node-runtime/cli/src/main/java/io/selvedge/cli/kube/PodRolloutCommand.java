@@ -39,7 +39,8 @@ public final class PodRolloutCommand implements Callable<Integer> {
     @Parameters(
             arity = "0..1",
             paramLabel = "SECONDS",
-            description = "Exit with 1 after this time without progress (default: ${DEFAULT-VALUE}).")
+            description =
+                    "Exit with 1 after this time without progress (default: ${DEFAULT-VALUE}).")
     private int seconds = 300;
 
     @Override
@@ -101,7 +102,8 @@ public final class PodRolloutCommand implements Callable<Integer> {
                 }
                 return Optional.of(
                         "the authority's pod is not running; %s: see '%s logs %s'"
-                                .formatted(reason, String.join(" ", cluster.kubectl()), pod.name()));
+                                .formatted(
+                                        reason, String.join(" ", cluster.kubectl()), pod.name()));
             }
         }
         return Optional.empty();

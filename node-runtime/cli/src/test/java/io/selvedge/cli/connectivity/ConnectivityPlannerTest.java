@@ -36,7 +36,10 @@ class ConnectivityPlannerTest {
             node.putObject("health").put("state", "healthy");
             List.of(roles).forEach(node.putArray("roles")::add);
             var object = ProbeObjects.named("v1", "Node", name);
-            object.withArray("/status/conditions").addObject().put("type", "Ready").put("status", "True");
+            object.withArray("/status/conditions")
+                    .addObject()
+                    .put("type", "Ready")
+                    .put("status", "True");
             nodes.add(object);
             return this;
         }
@@ -46,7 +49,11 @@ class ConnectivityPlannerTest {
         }
 
         Fixture tunnel(String low, String high, String state) {
-            status.withArray("tunnels").addObject().put("low", low).put("high", high).put("state", state);
+            status.withArray("tunnels")
+                    .addObject()
+                    .put("low", low)
+                    .put("high", high)
+                    .put("state", state);
             return this;
         }
 
@@ -57,7 +64,11 @@ class ConnectivityPlannerTest {
         }
 
         Fixture peer(String name, String state) {
-            status.withArray("clusters").addObject().put("name", name).put("membership", "joined").put("state", state);
+            status.withArray("clusters")
+                    .addObject()
+                    .put("name", name)
+                    .put("membership", "joined")
+                    .put("state", state);
             return this;
         }
 
@@ -126,15 +137,23 @@ class ConnectivityPlannerTest {
         assertThat(plan.known()).allMatch(result -> result.outcome() == Outcome.SKIPPED);
         assertThat(plan.known().stream().map(CheckResult::path).distinct())
                 .hasSize(PathKind.values().length - 3)
-                .doesNotContain(PathKind.SAME_EDGE, PathKind.SAME_CLOUD_NODE, PathKind.CONNECTOR_EDGE);
+                .doesNotContain(
+                        PathKind.SAME_EDGE, PathKind.SAME_CLOUD_NODE, PathKind.CONNECTOR_EDGE);
     }
 
     @Test
     void testsBrokenAndMissingTunnelsInsteadOfAvoidingThem() {
-        var twoEdges = new Fixture("beijing").edge("e1", "").edge("e2", "").community("c", "e1", "e2");
+        var twoEdges =
+                new Fixture("beijing").edge("e1", "").edge("e2", "").community("c", "e1", "e2");
         assertThat(describe(twoEdges.plan())).contains("unhealthy-tunnel e1 e2");
-        assertThat(describe(twoEdges.tunnel("e1", "e2", "lost").plan())).contains("unhealthy-tunnel e1 e2");
-        assertThat(describe(everyKind().node("e9", "", "edge").tunnel("cloud1", "e9", "down").plan()))
+        assertThat(describe(twoEdges.tunnel("e1", "e2", "lost").plan()))
+                .contains("unhealthy-tunnel e1 e2");
+        assertThat(
+                        describe(
+                                everyKind()
+                                        .node("e9", "", "edge")
+                                        .tunnel("cloud1", "e9", "down")
+                                        .plan()))
                 .contains("unhealthy-tunnel e9 cloud1");
     }
 
@@ -155,7 +174,9 @@ class ConnectivityPlannerTest {
     void testsEachNamedNodeAndNoOthers() {
         var plan = everyKind().edge("e5", "").edge("e6", "").plan("cloud1", "e1", "e5", "e6");
 
-        assertThat(plan.hosts()).extracting(Host::name).containsExactlyInAnyOrder("cloud1", "e1", "e5", "e6");
+        assertThat(plan.hosts())
+                .extracting(Host::name)
+                .containsExactlyInAnyOrder("cloud1", "e1", "e5", "e6");
         assertThat(describe(plan)).contains("connector-edge e5 cloud1", "connector-edge cloud1 e6");
         assertThatThrownBy(() -> everyKind().plan("typo")).hasMessageContaining("no node typo");
     }
@@ -179,7 +200,11 @@ class ConnectivityPlannerTest {
                 .allMatch(path -> path.tests().contains(TestKind.POLICY) == path.to().isEdge());
         assertThat(cluster.plan().known()).anyMatch(result -> result.message().contains("Flannel"));
 
-        cluster.fabric.withObject("spec").put("cloudCNI", "calico").putObject("networkPolicy").put("enabled", false);
+        cluster.fabric
+                .withObject("spec")
+                .put("cloudCNI", "calico")
+                .putObject("networkPolicy")
+                .put("enabled", false);
         assertThat(cluster.plan().paths())
                 .filteredOn(path -> !path.kind().isForbidden())
                 .allMatch(path -> path.tests().contains(TestKind.POLICY) != path.to().isEdge());
@@ -187,7 +212,11 @@ class ConnectivityPlannerTest {
 
     @Test
     void pairsClustersByTheirSharedCommunity() {
-        var host = new Fixture("beijing").peer("shanghai", "direct").edge("e1", "").community("shared", "e1");
+        var host =
+                new Fixture("beijing")
+                        .peer("shanghai", "direct")
+                        .edge("e1", "")
+                        .community("shared", "e1");
         var member =
                 new Fixture("shanghai")
                         .edge("e1", "")
@@ -195,16 +224,26 @@ class ConnectivityPlannerTest {
                         .community("shared", "e1")
                         .community("beijing/shared", "e2");
 
-        assertThat(describe(ConnectivityPlanner.plan(host.facts(false), member.facts(true), ALL, Set.of())))
+        assertThat(
+                        describe(
+                                ConnectivityPlanner.plan(
+                                        host.facts(false), member.facts(true), ALL, Set.of())))
                 .contains("cross-cluster e1 shanghai.e2", "cross-cluster shanghai.e2 e1")
                 .anyMatch(path -> path.startsWith("cross-cluster-no-community"));
-        assertThatThrownBy(() -> ConnectivityPlanner.plan(host.facts(false), host.facts(true), ALL, Set.of()))
+        assertThatThrownBy(() ->
+                        ConnectivityPlanner.plan(
+                                host.facts(false), host.facts(true), ALL, Set.of()))
                 .hasMessageContaining("not another cluster");
     }
 
     @Test
     void reportsTheConnectorsPathWithoutASecondContext() {
-        var plan = new Fixture("beijing").peer("a", "direct").peer("b", "down").peer("c", "unused").plan();
+        var plan =
+                new Fixture("beijing")
+                        .peer("a", "direct")
+                        .peer("b", "down")
+                        .peer("c", "unused")
+                        .plan();
 
         assertThat(plan.known())
                 .filteredOn(result -> result.to().endsWith(".connector"))
@@ -214,15 +253,24 @@ class ConnectivityPlannerTest {
 
     @Test
     void plansOnlyTheSelectedTests() {
-        var plan = ConnectivityPlanner.plan(everyKind().facts(false), null, TestKind.parse(List.of("isolation")), Set.of());
+        var plan =
+                ConnectivityPlanner.plan(
+                        everyKind().facts(false),
+                        null,
+                        TestKind.parse(List.of("isolation")),
+                        Set.of());
 
-        assertThat(plan.preview()).isNotEmpty().allMatch(result -> result.test() == TestKind.ISOLATION);
-        assertThatThrownBy(() -> TestKind.parse(List.of("pods"))).hasMessageContaining("unknown test 'pods'");
+        assertThat(plan.preview())
+                .isNotEmpty()
+                .allMatch(result -> result.test() == TestKind.ISOLATION);
+        assertThatThrownBy(() -> TestKind.parse(List.of("pods")))
+                .hasMessageContaining("unknown test 'pods'");
     }
 
     private static List<String> describe(ConnectivityPlan plan) {
         return plan.paths().stream()
-                .map(path -> "%s %s %s".formatted(path.kind(), path.from().label(), path.to().label()))
+                .map(path ->
+                        "%s %s %s".formatted(path.kind(), path.from().label(), path.to().label()))
                 .toList();
     }
 }

@@ -18,15 +18,27 @@ import org.xml.sax.InputSource;
 
 class ConnectivityReportTest {
     private static final CheckResult PASSED =
-            new CheckResult(TestKind.POD, PathKind.LAN, "e1", "e2", "TCP (IPv4)", Outcome.PASSED, "");
+            new CheckResult(
+                    TestKind.POD, PathKind.LAN, "e1", "e2", "TCP (IPv4)", Outcome.PASSED, "");
     private static final CheckResult FAILED =
-            new CheckResult(TestKind.MTU, PathKind.LAN, "e1", "e2", "bulk transfer", Outcome.FAILED, "<a & \"b\">\033[2J");
+            new CheckResult(
+                    TestKind.MTU,
+                    PathKind.LAN,
+                    "e1",
+                    "e2",
+                    "bulk transfer",
+                    Outcome.FAILED,
+                    "<a & \"b\">\033[2J");
     private static final CheckResult SKIPPED =
-            new CheckResult(TestKind.POD, PathKind.RELAYED, "", "", "", Outcome.SKIPPED, "no relay");
+            new CheckResult(
+                    TestKind.POD, PathKind.RELAYED, "", "", "", Outcome.SKIPPED, "no relay");
 
     private static ConnectivityReport report(CheckResult... results) {
         return new ConnectivityReport(
-                List.of(results), Map.of("e9", "it is cordoned"), "selvedge --context a", Duration.ofSeconds(7));
+                List.of(results),
+                Map.of("e9", "it is cordoned"),
+                "selvedge --context a",
+                Duration.ofSeconds(7));
     }
 
     @Test
@@ -60,12 +72,15 @@ class ConnectivityReportTest {
         var xml =
                 DocumentBuilderFactory.newInstance()
                         .newDocumentBuilder()
-                        .parse(new InputSource(new StringReader(report(PASSED, FAILED, SKIPPED).junit())));
+                        .parse(
+                                new InputSource(
+                                        new StringReader(report(PASSED, FAILED, SKIPPED).junit())));
 
         assertThat(xml.getElementsByTagName("testcase").getLength()).isEqualTo(3);
         assertThat(xml.getElementsByTagName("skipped").getLength()).isEqualTo(1);
         var failure = xml.getElementsByTagName("failure").item(0);
-        assertThat(failure.getAttributes().getNamedItem("message").getNodeValue()).isEqualTo(FAILED.message());
+        assertThat(failure.getAttributes().getNamedItem("message").getNodeValue())
+                .isEqualTo(FAILED.message());
         assertThat(failure.getTextContent()).endsWith("why-not e1 e2");
     }
 

@@ -45,10 +45,16 @@ class ProbeCheckTest {
 
     @Test
     void passesOnAWorkingNetworkInEachFamily() {
-        assertThat(checks).allMatch(check -> evaluate(check, ProbeCheckTest::isOpen).outcome() == Outcome.PASSED);
+        assertThat(checks)
+                .allMatch(check ->
+                        evaluate(check, ProbeCheckTest::isOpen).outcome() == Outcome.PASSED);
         assertThat(checks)
                 .extracting(ProbeCheck::name)
-                .contains("TCP (IPv4)", "UDP (IPv6)", "ClusterIP over UDP (IPv4)", "TCP is dropped (IPv6)")
+                .contains(
+                        "TCP (IPv4)",
+                        "UDP (IPv6)",
+                        "ClusterIP over UDP (IPv4)",
+                        "TCP is dropped (IPv6)")
                 .doesNotContain("ClusterIP over UDP (IPv6)");
     }
 
@@ -57,11 +63,14 @@ class ProbeCheckTest {
         for (var check : checks) {
             var round = check.probe().round();
             Predicate<Probe> serverStopped =
-                    probe -> probe.round() == round && probe.target().equals(check.probe().target());
+                    probe ->
+                            probe.round() == round && probe.target().equals(check.probe().target());
             Predicate<Probe> clientStopped =
                     probe -> probe.round() == round && probe.from().equals(check.probe().from());
             for (var stopped : List.of(serverStopped, clientStopped)) {
-                assertThat(evaluate(check, probe -> isOpen(probe) && !stopped.test(probe)).outcome())
+                assertThat(
+                                evaluate(check, probe -> isOpen(probe) && !stopped.test(probe))
+                                        .outcome())
                         .as("%s", check)
                         .isEqualTo(Outcome.FAILED);
             }
@@ -71,14 +80,16 @@ class ProbeCheckTest {
     @Test
     void isolationAndPolicyChecksFailIfNothingIsFiltered() {
         assertThat(checks)
-                .filteredOn(check -> check.test() == TestKind.ISOLATION || check.test() == TestKind.POLICY)
+                .filteredOn(check ->
+                        check.test() == TestKind.ISOLATION || check.test() == TestKind.POLICY)
                 .isNotEmpty()
                 .allMatch(check -> evaluate(check, _ -> true).outcome() == Outcome.FAILED);
     }
 
     @Test
     void missingAnswersFailTheCheck() {
-        assertThat(checks).allMatch(check -> check.evaluate(Map.of()).message().contains("--timeout"));
+        assertThat(checks)
+                .allMatch(check -> check.evaluate(Map.of()).message().contains("--timeout"));
         var pod = KubeApiClient.JSON.createObjectNode();
         pod.withArray("/status/containerStatuses")
                 .addObject()

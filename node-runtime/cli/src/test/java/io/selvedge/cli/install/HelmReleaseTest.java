@@ -22,14 +22,25 @@ class HelmReleaseTest {
         "superseded uninstalled, '', 0",
         "superseded uninstalled failed, 1 2 3, 3"
     })
-    void discardsOnlyUnfinishedRevisionsAndRetainsTheLastWorkingValues(String history, String discarded, int retained) {
+    void discardsOnlyUnfinishedRevisionsAndRetainsTheLastWorkingValues(
+            String history, String discarded, int retained) {
         var revisions = new ArrayList<HelmRelease.Revision>();
         for (var status : history.split(" ", -1)) {
             int number = revisions.size() + 1;
-            revisions.add(new HelmRelease.Revision("" + number, number, status, "0.1.0", ChartValues.parse("revision: " + number)));
+            revisions.add(
+                    new HelmRelease.Revision(
+                            "" + number,
+                            number,
+                            status,
+                            "0.1.0",
+                            ChartValues.parse("revision: " + number)));
         }
         var release = new HelmRelease(revisions);
-        assertThat(release.abandoned().stream().map(HelmRelease.Revision::secret).collect(Collectors.joining(" "))).isEqualTo(discarded);
+        assertThat(
+                        release.abandoned().stream()
+                                .map(HelmRelease.Revision::secret)
+                                .collect(Collectors.joining(" ")))
+                .isEqualTo(discarded);
         assertThat(release.values().path("revision").asInt()).isEqualTo(retained);
     }
 }

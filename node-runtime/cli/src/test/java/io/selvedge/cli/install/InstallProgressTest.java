@@ -14,9 +14,15 @@ class InstallProgressTest {
             new TestCluster()
                     .node("cloud1", "{ node-role.kubernetes.io/connector: '' }", "")
                     .node("edge1", "{ node-role.kubernetes.io/edge: '' }", "")
-                    .add("Fabric", "beijing", "metadata: { generation: 2 }, status: { %s }".formatted(READY))
+                    .add(
+                            "Fabric",
+                            "beijing",
+                            "metadata: { generation: 2 }, status: { %s }".formatted(READY))
                     .add("DaemonSet", "cloud", "metadata: { generation: 1, uid: u }")
-                    .add("ConfigMap", "operator", "data: { observed: 2/1, state: all pods are up to date }");
+                    .add(
+                            "ConfigMap",
+                            "operator",
+                            "data: { observed: 2/1, state: all pods are up to date }");
 
     @Test
     void readyFabricIsNotEnoughWhileANodeOrTheOperatorIsLate() {
@@ -24,7 +30,8 @@ class InstallProgressTest {
         assertThat(progress().summary()).isEqualTo("1 of 2 nodes are healthy; waiting for edge1");
         pod("edge1", READY);
         assertThat(progress().isComplete()).isTrue();
-        cluster.add("ConfigMap", "operator", "data: { observed: 1/1, state: all pods are up to date }");
+        cluster.add(
+                "ConfigMap", "operator", "data: { observed: 1/1, state: all pods are up to date }");
         assertThat(progress().isComplete()).isFalse();
     }
 
@@ -32,26 +39,45 @@ class InstallProgressTest {
     void waitsForTheTunnelsAndForTheJoinOfAMember() {
         pod("cloud1", READY);
         pod("edge1", READY);
-        cluster.add("Fabric", "beijing", "metadata: { generation: 2 }, status: { conditions: [{ type: Ready, status: 'False', message: lost }] }");
+        cluster.add(
+                "Fabric",
+                "beijing",
+                "metadata: { generation: 2 }, status: { conditions: [{ type: Ready, status: 'False', message: lost }] }");
         assertThat(progress().summary()).endsWith("waiting for the tunnels: lost");
-        cluster.add("Fabric", "beijing", "metadata: { generation: 2, annotations: { selvedge.io/cluster-token-secret: t } }, status: { %s }".formatted(READY));
+        cluster.add(
+                "Fabric",
+                "beijing",
+                "metadata: { generation: 2, annotations: { selvedge.io/cluster-token-secret: t } }, status: { %s }"
+                        .formatted(READY));
         assertThat(progress().summary()).startsWith("waiting to join");
     }
 
     @Test
     void namesPodsThatCannotStart() {
-        pod("cloud1", "conditions: [{ type: PodScheduled, reason: Unschedulable, message: no free ports }]");
-        pod("edge1", "containerStatuses: [{ name: node, state: { waiting: { reason: ImagePullBackOff } } }]");
-        cluster.add("Event", "e", "involvedObject: { name: cloud, uid: u }, message: violates PodSecurity");
+        pod(
+                "cloud1",
+                "conditions: [{ type: PodScheduled, reason: Unschedulable, message: no free ports }]");
+        pod(
+                "edge1",
+                "containerStatuses: [{ name: node, state: { waiting: { reason: ImagePullBackOff } } }]");
+        cluster.add(
+                "Event",
+                "e",
+                "involvedObject: { name: cloud, uid: u }, message: violates PodSecurity");
         assertThat(String.join("\n", progress().obstacles()))
-                .contains("on cloud1 cannot be scheduled: no free ports", "on edge1 cannot pull r/edge:1", "cloud cannot create its pods: violates PodSecurity");
+                .contains(
+                        "on cloud1 cannot be scheduled: no free ports",
+                        "on edge1 cannot pull r/edge:1",
+                        "cloud cannot create its pods: violates PodSecurity");
         assertThat(InstallProgress.hasNeverStarted(cluster.facts())).isFalse();
         cluster.add("Fabric", "beijing", "spec: {}");
         assertThat(InstallProgress.hasNeverStarted(cluster.facts())).isTrue();
     }
 
     private void pod(String node, String status) {
-        cluster.add("Pod", "on-" + node,
+        cluster.add(
+                "Pod",
+                "on-" + node,
                 "metadata: { labels: { selvedge.io/placement: Pods } }, spec: { nodeName: %s, containers: [{ name: node, image: 'r/edge:1' }] }, status: { %s }"
                         .formatted(node, status));
     }

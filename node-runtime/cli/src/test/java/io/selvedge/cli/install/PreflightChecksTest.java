@@ -13,23 +13,37 @@ import org.junit.jupiter.api.Test;
 /** Tests the preflight checks and their fixes. */
 class PreflightChecksTest {
     private static final PreflightChecks.Probes PASSING =
-            new PreflightChecks.Probes("v4.2.0", List.of(), Map.of("edge1", List.of("169.254.25.10")));
+            new PreflightChecks.Probes(
+                    "v4.2.0", List.of(), Map.of("edge1", List.of("169.254.25.10")));
 
     @Test
     void patchRetainsTheExistingAffinityAndResolvesTheFinding() {
-        var cluster = TestCluster.withoutCni().daemonSet("kube-flannel-ds", """
-                { affinity: { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: [
-                  { matchExpressions: [{ key: a, operator: Exists }] },
-                  { matchExpressions: [{ key: b, operator: NotIn, values: [c] }] }] } } } }""");
-        assertThat(findings(cluster, "", PASSING, PreflightFinding.Outcome.FAILED)).contains("kubectl -n kube-system patch daemonset kube-flannel-ds", "NotIn");
-        var patch = new DaemonSetPlacement(cluster.facts().named("DaemonSet", "kube-flannel-ds")).patch();
+        var cluster =
+                TestCluster.withoutCni()
+                        .daemonSet(
+                                "kube-flannel-ds",
+                                """
+                                { affinity: { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: [
+                                  { matchExpressions: [{ key: a, operator: Exists }] },
+                                  { matchExpressions: [{ key: b, operator: NotIn, values: [c] }] }] } } } }\
+                                """);
+        assertThat(findings(cluster, "", PASSING, PreflightFinding.Outcome.FAILED))
+                .contains("kubectl -n kube-system patch daemonset kube-flannel-ds", "NotIn");
+        var patch =
+                new DaemonSetPlacement(cluster.facts().named("DaemonSet", "kube-flannel-ds"))
+                        .patch();
         cluster.add("DaemonSet", "kube-flannel-ds", "spec: " + patch.path("spec"));
         assertThat(findings(cluster, "", PASSING, PreflightFinding.Outcome.FAILED)).isEmpty();
     }
 
     @Test
     void taintKeepsADaemonSetOffAnEdge() {
-        var cluster = TestCluster.typical().node("edge1", "{ node-role.kubernetes.io/edge: '' }", "spec: { taints: [{ key: edge, effect: NoSchedule }] }");
+        var cluster =
+                TestCluster.typical()
+                        .node(
+                                "edge1",
+                                "{ node-role.kubernetes.io/edge: '' }",
+                                "spec: { taints: [{ key: edge, effect: NoSchedule }] }");
         assertThat(new PreflightChecks(cluster.facts(), cluster.plan("")).conflictingDaemonSets())
                 .extracting(set -> KubeApiClient.name(set.daemonSet()))
                 .containsExactly("kube-flannel-ds");
@@ -37,33 +51,73 @@ class PreflightChecksTest {
 
     @Test
     void reportsEveryFailureInOneRun() {
-        var cluster = TestCluster.typical().version("v1.30.9")
-                .add("Namespace", "selvedge", "metadata: { labels: { pod-security.kubernetes.io/enforce: baseline } }")
-                .add("Pod", "turn", "spec: { nodeName: cloud1, containers: [{ ports: [{ hostPort: 3478, protocol: UDP }] }] }")
-                .add("Pod", "harmless", "spec: { nodeName: cloud2, containers: [{ ports: [{ hostPort: 3478, protocol: UDP }] }] }")
-                .add("Deployment", "fabedge-operator", "spec: {}");
+        var cluster =
+                TestCluster.typical()
+                        .version("v1.30.9")
+                        .add(
+                                "Namespace",
+                                "selvedge",
+                                "metadata: { labels: { pod-security.kubernetes.io/enforce: baseline } }")
+                        .add(
+                                "Pod",
+                                "turn",
+                                "spec: { nodeName: cloud1, containers: [{ ports: [{ hostPort: 3478, protocol: UDP }] }] }")
+                        .add(
+                                "Pod",
+                                "harmless",
+                                "spec: { nodeName: cloud2, containers: [{ ports: [{ hostPort: 3478, protocol: UDP }] }] }")
+                        .add("Deployment", "fabedge-operator", "spec: {}");
         var probes = new PreflightChecks.Probes("v3.9.0", List.of("patch nodes"), Map.of());
-        assertThat(findings(cluster, "cluster: { clusterCIDR: [10.96.0.0/16, 10.245.0.0/16, x] }", probes, PreflightFinding.Outcome.FAILED))
-                .contains("Helm v3.9.0", "Kubernetes v1.30.9", "may not patch nodes", "level baseline", "UDP 3478 on cloud1", "selvedge migrate prepare",
-                        "overlaps 10.96.0.0/16", "contains the address of cloud2", "pod CIDR of edge1 is outside", "'x', which is not a CIDR")
+        assertThat(
+                        findings(
+                                cluster,
+                                "cluster: { clusterCIDR: [10.96.0.0/16, 10.245.0.0/16, x] }",
+                                probes,
+                                PreflightFinding.Outcome.FAILED))
+                .contains(
+                        "Helm v3.9.0",
+                        "Kubernetes v1.30.9",
+                        "may not patch nodes",
+                        "level baseline",
+                        "UDP 3478 on cloud1",
+                        "selvedge migrate prepare",
+                        "overlaps 10.96.0.0/16",
+                        "contains the address of cloud2",
+                        "pod CIDR of edge1 is outside",
+                        "'x', which is not a CIDR")
                 .doesNotContain("harmless");
     }
 
     @Test
     void distinguishesAWrongClusterDnsFromAnUnreachableKubelet() {
-        var cluster = TestCluster.typical().node("edge2", "{ node-role.kubernetes.io/edge: '' }", "");
+        var cluster =
+                TestCluster.typical().node("edge2", "{ node-role.kubernetes.io/edge: '' }", "");
         var probes = new PreflightChecks.Probes(null, null, Map.of("edge1", List.of("10.96.0.10")));
-        assertThat(findings(cluster, "", probes, PreflightFinding.Outcome.WARNING)).contains("the pods on edge1 do not use");
-        assertThat(findings(cluster, "", probes, PreflightFinding.Outcome.UNCHECKED)).contains("kubelet configuration of edge2");
+        assertThat(findings(cluster, "", probes, PreflightFinding.Outcome.WARNING))
+                .contains("the pods on edge1 do not use");
+        assertThat(findings(cluster, "", probes, PreflightFinding.Outcome.UNCHECKED))
+                .contains("kubelet configuration of edge2");
         cluster.add("Service", "kube-dns", "spec: { clusterIPs: [10.96.0.10] }");
-        assertThat(findings(cluster, "", probes, PreflightFinding.Outcome.WARNING)).doesNotContain("cluster-dns");
-        assertThat(findings(cluster, "dns: { redirectKubeDNS: false }", probes, PreflightFinding.Outcome.WARNING)).contains("cluster-dns");
+        assertThat(findings(cluster, "", probes, PreflightFinding.Outcome.WARNING))
+                .doesNotContain("cluster-dns");
+        assertThat(
+                        findings(
+                                cluster,
+                                "dns: { redirectKubeDNS: false }",
+                                probes,
+                                PreflightFinding.Outcome.WARNING))
+                .contains("cluster-dns");
     }
 
-    private static String findings(TestCluster cluster, String values, PreflightChecks.Probes probes, PreflightFinding.Outcome outcome) {
-        return new PreflightChecks(cluster.facts(), cluster.plan(values)).run(probes, /* willPatch= */ false).stream()
-                .filter(each -> each.outcome() == outcome)
-                .map(PreflightFinding::text)
-                .collect(Collectors.joining("\n"));
+    private static String findings(
+            TestCluster cluster,
+            String values,
+            PreflightChecks.Probes probes,
+            PreflightFinding.Outcome outcome) {
+        return new PreflightChecks(cluster.facts(), cluster.plan(values))
+                .run(probes, /* willPatch= */ false).stream()
+                        .filter(each -> each.outcome() == outcome)
+                        .map(PreflightFinding::text)
+                        .collect(Collectors.joining("\n"));
     }
 }

@@ -19,11 +19,22 @@ final class TestCluster {
 
     static TestCluster withoutCni() {
         return new TestCluster()
-                .node("cloud1", "{}", "status: { addresses: [{ type: ExternalIP, address: 203.0.113.9 }] }")
-                .node("cloud2", "{}", "status: { addresses: [{ type: InternalIP, address: 10.245.0.2 }] }")
-                .node("edge1", "{ node-role.kubernetes.io/edge: '' }", "spec: { podCIDRs: [10.244.1.0/24] }")
+                .node(
+                        "cloud1",
+                        "{}",
+                        "status: { addresses: [{ type: ExternalIP, address: 203.0.113.9 }] }")
+                .node(
+                        "cloud2",
+                        "{}",
+                        "status: { addresses: [{ type: InternalIP, address: 10.245.0.2 }] }")
+                .node(
+                        "edge1",
+                        "{ node-role.kubernetes.io/edge: '' }",
+                        "spec: { podCIDRs: [10.244.1.0/24] }")
                 .daemonSet("kube-proxy", "{}")
-                .add("ConfigMap", "kubeadm-config",
+                .add(
+                        "ConfigMap",
+                        "kubeadm-config",
                         "data: { ClusterConfiguration: '{ clusterName: beijing, networking: { podSubnet: 10.244.0.0/16, serviceSubnet: 10.96.0.0/12 } }' }");
     }
 
@@ -35,8 +46,11 @@ final class TestCluster {
     /** Adds an object, and replaces any object of the same kind and name. */
     TestCluster add(String kind, String name, String fields) {
         var object = ((ObjectNode) ChartValues.parse("{ " + fields + " }")).put("kind", kind);
-        object.withObject("/metadata").put("name", name).putIfAbsent("namespace", object.textNode("kube-system"));
-        objects.removeIf(each -> each.path("kind").asText().equals(kind) && KubeApiClient.name(each).equals(name));
+        object.withObject("/metadata")
+                .put("name", name)
+                .putIfAbsent("namespace", object.textNode("kube-system"));
+        objects.removeIf(each ->
+                each.path("kind").asText().equals(kind) && KubeApiClient.name(each).equals(name));
         objects.add(object);
         return this;
     }
@@ -50,7 +64,8 @@ final class TestCluster {
     }
 
     ClusterFacts facts() {
-        return new ClusterFacts(version, "https://10.0.0.1:6443", "arn:aws:eks:cluster/Shop_1", objects);
+        return new ClusterFacts(
+                version, "https://10.0.0.1:6443", "arn:aws:eks:cluster/Shop_1", objects);
     }
 
     /** Plans an installation with values that the user has set, given as YAML. */
@@ -62,6 +77,7 @@ final class TestCluster {
         var values = new ChartValues();
         values.set("image.registry", "registry.example", "--registry");
         values.override(ChartValues.parse(given), "--values");
-        return new ValueDetector(facts(), values, choices).plan(each -> PackagedChart.document("frameworks/" + each + ".yaml"));
+        return new ValueDetector(facts(), values, choices)
+                .plan(each -> PackagedChart.document("frameworks/" + each + ".yaml"));
     }
 }

@@ -29,14 +29,23 @@ class ValueDetectorTest {
                         image:
                           registry: "registry.example"
                         """);
-        assertThat(plan.values().rows()).contains(List.of("cluster.name", "beijing", "kubeadm-config"));
+        assertThat(plan.values().rows())
+                .contains(List.of("cluster.name", "beijing", "kubeadm-config"));
         assertThat(plan.labels())
-                .isEqualTo(Map.of("cloud1", "node-role.kubernetes.io/connector=", "cloud2", "node-role.kubernetes.io/cloud-agent="));
+                .isEqualTo(
+                        Map.of(
+                                "cloud1",
+                                "node-role.kubernetes.io/connector=",
+                                "cloud2",
+                                "node-role.kubernetes.io/cloud-agent="));
     }
 
     @Test
     void userValuesOverrideDetectionAndTheTokenIsNeverPrinted() {
-        var plan = TestCluster.typical().plan("cluster: { name: x, connectorNode: cloud2, connectorPublicAddresses: [a.example], initToken: secret }");
+        var plan =
+                TestCluster.typical()
+                        .plan(
+                                "cluster: { name: x, connectorNode: cloud2, connectorPublicAddresses: [a.example], initToken: secret }");
         assertThat(plan.name()).isEqualTo("x");
         assertThat(plan.labels()).containsEntry("cloud2", "node-role.kubernetes.io/connector=");
         assertThat(plan.values().toYaml() + plan.values().rows()).doesNotContain("secret");
@@ -45,59 +54,101 @@ class ValueDetectorTest {
     @Test
     void namesAllMissingOptionsInsteadOfGuessing() {
         var plan = new TestCluster().node("a", "{}", READY).node("b", "{}", READY).plan("");
-        assertThat(String.join("\n", plan.problems())).contains("--cni", "--pod-cidr", "--service-cidr", "--connector NODE with one of a, b");
+        assertThat(String.join("\n", plan.problems()))
+                .contains(
+                        "--cni",
+                        "--pod-cidr",
+                        "--service-cidr",
+                        "--connector NODE with one of a, b");
         assertThat(plan.name()).isEqualTo("shop-1");
-        assertThat(TestCluster.typical().plan("cluster: { connectorNode: cloud2 }").problems()).singleElement().asString().contains("--connector-address");
-        assertThat(TestCluster.withoutCni().daemonSet("cilium", "{}").plan("").problems()).singleElement().asString().contains("cilium");
+        assertThat(TestCluster.typical().plan("cluster: { connectorNode: cloud2 }").problems())
+                .singleElement()
+                .asString()
+                .contains("--connector-address");
+        assertThat(TestCluster.withoutCni().daemonSet("cilium", "{}").plan("").problems())
+                .singleElement()
+                .asString()
+                .contains("cilium");
     }
 
     @Test
     void nodeThatMayBeAnEdgeDoesNotBecomeACloudAgent() {
         var cluster = TestCluster.typical().node("edge1", "{}", "");
         assertThat(cluster.plan("").problems()).singleElement().asString().contains("--edges");
-        assertThat(cluster.plan("", new ValueDetector.Choices(null, List.of("edge1"), false)).labels())
+        assertThat(
+                        cluster.plan("", new ValueDetector.Choices(null, List.of("edge1"), false))
+                                .labels())
                 .containsEntry("edge1", "node-role.kubernetes.io/edge=")
                 .containsEntry("cloud2", "node-role.kubernetes.io/cloud-agent=");
-        cluster.add("Fabric", "beijing", "spec: { cloudCNI: flannel, connectors: [{ node: cloud1 }] }, status: {}");
+        cluster.add(
+                "Fabric",
+                "beijing",
+                "spec: { cloudCNI: flannel, connectors: [{ node: cloud1 }] }, status: {}");
         assertThat(cluster.plan("").labels()).containsOnlyKeys("cloud1");
     }
 
     @Test
     void proposesFreeEdgePoolsForDualStackCalico() {
-        var values = TestCluster.withoutCni()
-                .daemonSet("calico-node", "{}")
-                .add("IPPool", "v4", "spec: { cidr: 10.244.0.0/16 }")
-                .add("IPPool", "v6", "spec: { cidr: 'fd10:245::/64' }")
-                .add("IPPool", "disabled", "spec: { cidr: 10.1.0.0/16, disabled: true }")
-                .add("ServiceCIDR", "kubernetes", "spec: { cidrs: [10.243.0.0/16, 'fd00::/108'] }")
-                .plan("").values();
-        assertThat(values.list("cluster.clusterCIDR")).containsExactly("10.244.0.0/16", "fd10:245::/64");
-        assertThat(values.list("cluster.serviceClusterIPRange")).containsExactly("10.243.0.0/16", "fd00::/108");
+        var values =
+                TestCluster.withoutCni()
+                        .daemonSet("calico-node", "{}")
+                        .add("IPPool", "v4", "spec: { cidr: 10.244.0.0/16 }")
+                        .add("IPPool", "v6", "spec: { cidr: 'fd10:245::/64' }")
+                        .add("IPPool", "disabled", "spec: { cidr: 10.1.0.0/16, disabled: true }")
+                        .add(
+                                "ServiceCIDR",
+                                "kubernetes",
+                                "spec: { cidrs: [10.243.0.0/16, 'fd00::/108'] }")
+                        .plan("")
+                        .values();
+        assertThat(values.list("cluster.clusterCIDR"))
+                .containsExactly("10.244.0.0/16", "fd10:245::/64");
+        assertThat(values.list("cluster.serviceClusterIPRange"))
+                .containsExactly("10.243.0.0/16", "fd00::/108");
         assertThat(values.text("cluster.edgePodCIDR")).isEqualTo("10.242.0.0/16");
         assertThat(values.text("cluster.edgePodCIDR6")).isEqualTo("fd10:244::/104");
     }
 
     @Test
     void readsTheArgumentsOfK3s() {
-        var plan = new TestCluster().version("v1.33.1+k3s1")
-                .add("Node", "server", """
-                        metadata: { annotations: { k3s.io/node-args:
-                          '["server", "--flannel-backend", "none", "--disable-kube-proxy", "--cluster-cidr=10.50.0.0/16"]' } },
-                        status: { addresses: [{ type: InternalIP, address: 10.0.0.1 }] }""")
-                .node("agent", "{}", "")
-                .add("EndpointSlice", "kubernetes", "endpoints: [{ addresses: [10.0.0.1] }], ports: [{ port: 6443 }]")
-                .plan("cluster: { connectorNode: server }");
+        var plan =
+                new TestCluster()
+                        .version("v1.33.1+k3s1")
+                        .add(
+                                "Node",
+                                "server",
+                                """
+                                metadata: { annotations: { k3s.io/node-args:
+                                  '["server", "--flannel-backend", "none", "--disable-kube-proxy", "--cluster-cidr=10.50.0.0/16"]' } },
+                                status: { addresses: [{ type: InternalIP, address: 10.0.0.1 }] }\
+                                """)
+                        .node("agent", "{}", "")
+                        .add(
+                                "EndpointSlice",
+                                "kubernetes",
+                                "endpoints: [{ addresses: [10.0.0.1] }], ports: [{ port: 6443 }]")
+                        .plan("cluster: { connectorNode: server }");
         assertThat(plan.problems()).isEmpty();
         assertThat(plan.edges()).containsExactly("agent");
-        assertThat(plan.values().toYaml()).contains("10.50.0.0/16", "10.43.0.0/16", "cniType: \"\"", "apiServer: \"10.0.0.1:6443\"", "[\"10.0.0.1\"]");
+        assertThat(plan.values().toYaml())
+                .contains(
+                        "10.50.0.0/16",
+                        "10.43.0.0/16",
+                        "cniType: \"\"",
+                        "apiServer: \"10.0.0.1:6443\"",
+                        "[\"10.0.0.1\"]");
     }
 
     @Test
     void appliesThePresetOfTheFramework() {
-        var plan = TestCluster.typical().node("edge2", "{ openyurt.io/is-edge-worker: 'true' }", "").plan("agent: { args: { ENABLE_DNS: 'true' } }");
+        var plan =
+                TestCluster.typical()
+                        .node("edge2", "{ openyurt.io/is-edge-worker: 'true' }", "")
+                        .plan("agent: { args: { ENABLE_DNS: 'true' } }");
         assertThat(plan.framework()).isEqualTo("openyurt");
         assertThat(plan.labels()).containsEntry("edge2", "node-role.kubernetes.io/edge=");
-        assertThat(plan.values().toYaml()).contains("ENABLE_DNS: \"true\"", "ENABLE_PROXY: \"false\"", "placement: \"Pods\"");
+        assertThat(plan.values().toYaml())
+                .contains("ENABLE_DNS: \"true\"", "ENABLE_PROXY: \"false\"", "placement: \"Pods\"");
     }
 
     @Test
@@ -105,15 +156,29 @@ class ValueDetectorTest {
         var plan = TestCluster.typical().plan("", new ValueDetector.Choices(null, null, true));
         assertThat(plan.problems()).isEmpty();
         assertThat(plan.labels())
-                .isEqualTo(Map.of("cloud1", "node-role.kubernetes.io/connector=agent", "cloud2", "node-role.kubernetes.io/selvedge-authority="));
+                .isEqualTo(
+                        Map.of(
+                                "cloud1",
+                                "node-role.kubernetes.io/connector=agent",
+                                "cloud2",
+                                "node-role.kubernetes.io/selvedge-authority="));
     }
 
     @Test
     void retainedAuthorityFixesTheNameAndTheNode() {
-        var cluster = TestCluster.typical().add("ConfigMap", FabricKeys.RECORD, "data: { fabric: earlier, node: cloud1 }");
+        var cluster =
+                TestCluster.typical()
+                        .add(
+                                "ConfigMap",
+                                FabricKeys.RECORD,
+                                "data: { fabric: earlier, node: cloud1 }");
         assertThat(FabricKeys.isInCluster(cluster.facts())).isTrue();
         assertThat(cluster.plan("").name()).isEqualTo("earlier");
-        assertThat(String.join("\n", cluster.plan("cluster: { name: new, connectorNode: cloud2 }").problems()))
+        assertThat(
+                        String.join(
+                                "\n",
+                                cluster.plan("cluster: { name: new, connectorNode: cloud2 }")
+                                        .problems()))
                 .contains("cannot be renamed", "keys are on cloud1");
     }
 }

@@ -106,8 +106,8 @@ public final class AgentRollingUpdate {
 
     /**
      * Selects the next pod to replace. The operator's own pod is never the first to try a new
-     * image, because no operator would be left to roll back a broken image. Neither is a
-     * connector, on which all edges depend.
+     * image, because no operator would be left to roll back a broken image. Neither is a connector,
+     * on which all edges depend.
      */
     private Step next(List<AgentPod> outdated) {
         outdated.sort(

@@ -35,6 +35,7 @@ public record JoinConfig(
      * @param joinEndpoint the join endpoint at that address
      */
     public record PrivateEndpoint(String address, String joinEndpoint) {}
+
     /**
      * The name of the ConfigMap that lists the revoked nodes. It has no owner, so it outlives an
      * uninstall, and a new authority reads it.

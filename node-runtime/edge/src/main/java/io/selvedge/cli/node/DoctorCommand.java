@@ -63,9 +63,7 @@ public final class DoctorCommand implements Callable<Integer> {
         var problems = answer.texts("problems");
         var clusters = ClusterTable.of(answer);
         output.print(
-                out,
-                () -> text(nodes, clusters, policyFindings(answer), problems),
-                answer::fields);
+                out, () -> text(nodes, clusters, policyFindings(answer), problems), answer::fields);
         return firstError(answer).isEmpty() ? ExitCode.DONE : ExitCode.FAILED;
     }
 

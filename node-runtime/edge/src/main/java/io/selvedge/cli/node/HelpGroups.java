@@ -30,7 +30,9 @@ public final class HelpGroups implements IHelpSectionRenderer {
                             "install upgrade uninstall enroll invite join cluster node migrate"
                                     + " clean-nodes"),
                     new Group("Configuration", "get describe validate diff plan apply delete"),
-                    new Group("Status", "status console nodes topology cluster-info convergence history images rollout"),
+                    new Group(
+                            "Status",
+                            "status console nodes topology cluster-info convergence history images rollout"),
                     new Group(
                             "Troubleshooting",
                             "doctor connectivity why-not explain ping service resolve dns-log swanctl"

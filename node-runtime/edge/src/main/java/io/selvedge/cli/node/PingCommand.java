@@ -35,7 +35,10 @@ public final class PingCommand implements Callable<Integer> {
     @Spec private CommandSpec spec = CommandSpec.create();
     @Mixin private final FabricQueryClient api;
 
-    @Parameters(index = "0", paramLabel = "A", description = "Node from which to send the pings, or a pod, which selects its node.")
+    @Parameters(
+            index = "0",
+            paramLabel = "A",
+            description = "Node from which to send the pings, or a pod, which selects its node.")
     private String from = "";
 
     @Parameters(

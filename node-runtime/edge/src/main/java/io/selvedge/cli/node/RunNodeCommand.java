@@ -33,7 +33,11 @@ import picocli.CommandLine.Spec;
 /** Implements {@code selvedge node}, which runs the node agent until the process is terminated. */
 @Command(
         name = "node",
-        subcommands = {NodeInstallCommand.class, NodeUninstallCommand.class, AdoptFabEdgeNodeCommand.class},
+        subcommands = {
+            NodeInstallCommand.class,
+            NodeUninstallCommand.class,
+            AdoptFabEdgeNodeCommand.class
+        },
         description = "Run the node agent. Established tunnels stay up when the agent stops.",
         footer = "  selvedge node --config /etc/selvedge/node.conf")
 public final class RunNodeCommand implements Callable<Integer> {

@@ -59,7 +59,11 @@ public final class ServiceCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        var parameters = new LinkedHashMap<>(Map.of("name", namespace.qualify(name).replaceFirst("^(svc|services?)/", "")));
+        var parameters =
+                new LinkedHashMap<>(
+                        Map.of(
+                                "name",
+                                namespace.qualify(name).replaceFirst("^(svc|services?)/", "")));
         if (from != null) {
             parameters.put("from", namespace.qualify(from));
         }
@@ -95,7 +99,9 @@ public final class ServiceCommand implements Callable<Integer> {
                                                 ? "cannot determine which pods it runs"
                                                 : "gets its list of pods from " + source));
         for (var port : answer.objects("ports")) {
-            var table = new TextTable("POD", "NODE", "ADDRESS", "VERDICT", "SINCE", "REASON").optional("SINCE");
+            var table =
+                    new TextTable("POD", "NODE", "ADDRESS", "VERDICT", "SINCE", "REASON")
+                            .optional("SINCE");
             port.objects("endpoints")
                     .forEach(each ->
                             table.row(

@@ -103,8 +103,7 @@ final class StandardHelp {
         }
         var command = error.getCommandLine();
         if (command.getParent() == null
-                && unmatched.getUnmatched().stream()
-                        .noneMatch(names::contains)
+                && unmatched.getUnmatched().stream().noneMatch(names::contains)
                 && unmatched.getUnmatched().stream()
                         .limit(1)
                         .anyMatch(HelpGroups::isProductCommand)) {

@@ -108,7 +108,8 @@ public final class SupportBundleCommand implements Callable<Integer> {
             throws IOException {
         var bytes = new ByteArrayOutputStream();
         try (var zip = new ZipOutputStream(bytes)) {
-            for (var source : sources(settings, new CommandRunner(prefix, TIMEOUT), log).entrySet()) {
+            for (var source :
+                    sources(settings, new CommandRunner(prefix, TIMEOUT), log).entrySet()) {
                 String text;
                 try {
                     text = source.getValue().read();
@@ -167,7 +168,8 @@ public final class SupportBundleCommand implements Callable<Integer> {
         sources.put(
                 "node.log",
                 log == null
-                        ? outputOf(host, "journalctl", "--unit=selvedge", "--lines=5000", "--no-pager")
+                        ? outputOf(
+                                host, "journalctl", "--unit=selvedge", "--lines=5000", "--no-pager")
                         : () -> BoundedFileReader.tail(log, LOG_MAX));
         var flights = settings.dataDir().resolve(FlightRecordWriter.DIRECTORY);
         for (var name : Objects.requireNonNullElse(flights.toFile().list(), new String[0])) {

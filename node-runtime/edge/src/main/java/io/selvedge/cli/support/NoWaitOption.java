@@ -16,9 +16,8 @@ public final class NoWaitOption {
     public static final String NAME = "--no-wait";
 
     /**
-     * The time in milliseconds that a command waits for nodes if the option is set.
-     * The output should appear within 200 ms, and startup and printing use the rest of that
-     * time.
+     * The time in milliseconds that a command waits for nodes if the option is set. The output
+     * should appear within 200 ms, and startup and printing use the rest of that time.
      */
     private static final String QUICK_DEADLINE_MILLIS = "50";
 

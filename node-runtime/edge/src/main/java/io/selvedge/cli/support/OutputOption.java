@@ -58,9 +58,7 @@ public final class OutputOption {
 
     /** Formats one item of a stream in a structured format: a JSON line or a YAML document. */
     public String streamItem(JsonFieldReader item) throws IOException {
-        return format == Format.json
-                ? item.line() + "\n"
-                : "---\n" + YamlText.of(item.fields());
+        return format == Format.json ? item.line() + "\n" : "---\n" + YamlText.of(item.fields());
     }
 
     /** Returns the text between two complete results of a command that keeps running. */

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
-
 package io.selvedge.node.cluster;
 
 import io.selvedge.model.IpAddress;

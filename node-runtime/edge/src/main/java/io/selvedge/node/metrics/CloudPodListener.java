@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
-
 package io.selvedge.node.metrics;
 
 import io.selvedge.model.IpAddress;
@@ -67,7 +66,9 @@ final class CloudPodListener implements Runnable {
         } catch (IOException failed) {
             statusRegistry
                     .warnings()
-                    .raise(WARNING_KEY, "cloud pods cannot read the metrics: " + failed.getMessage());
+                    .raise(
+                            WARNING_KEY,
+                            "cloud pods cannot read the metrics: " + failed.getMessage());
         }
     }
 

@@ -153,8 +153,8 @@ final class ReportRouter implements BiConsumer<IpAddress, Bytes> {
 
     /**
      * Returns whether a node is a gateway to which this node may send its reports. Messages from
-     * such a gateway are exempt from the message rate limit, because this node needs a response
-     * to each report.
+     * such a gateway are exempt from the message rate limit, because this node needs a response to
+     * each report.
      */
     private boolean isOwnGateway(View currentView, Subject node, NodeGrant grant) {
         var own = currentView.grant(self);

@@ -67,7 +67,8 @@ class TargetOptionAppenderTest {
         assertPrinted(
                 "in a pod: selvedge print a -- ls", "in a pod: selvedge print a --lab demo -- ls");
         assertPrinted(
-                "run 'selvedge print a > new.yaml'", "run 'selvedge print a --lab demo > new.yaml'");
+                "run 'selvedge print a > new.yaml'",
+                "run 'selvedge print a --lab demo > new.yaml'");
     }
 
     @Test

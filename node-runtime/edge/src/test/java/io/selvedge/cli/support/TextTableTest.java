@@ -34,7 +34,11 @@ class TextTableTest {
         var table =
                 new TextTable("NODE", "SINCE", "PEER", "PROBLEM")
                         .optional("SINCE")
-                        .row(name, "2026-01-01 00:00:00", name, "no reply from the peer ".repeat(9));
+                        .row(
+                                name,
+                                "2026-01-01 00:00:00",
+                                name,
+                                "no reply from the peer ".repeat(9));
         for (int columns = 35; columns < 200; columns++) {
             int limit = columns;
             assertThat(table.format(columns).lines()).allMatch(line -> line.length() <= limit);

@@ -232,7 +232,8 @@ class DiagnosticsServiceTest {
         assertThat(problem(cloud, "ndoe2"))
                 .isEqualTo("node 'ndoe2' not found; did you mean node2?");
         assertThat(problem(cloud, "elsewhere"))
-                .endsWith("run 'selvedge nodes' to list the nodes, or 'selvedge get pods' for pods");
+                .endsWith(
+                        "run 'selvedge nodes' to list the nodes, or 'selvedge get pods' for pods");
         assertThat(problem(edge1, "edge5")).contains("a cloud node, which knows all nodes");
     }
 

@@ -154,7 +154,8 @@ class PodConnectionDiagnosticsTest {
 
     @Test
     void appliesNamespaceOnlyToPods() {
-        assertThat(whyNot(0, "node1 db:53/udp -n shop")).contains("from node1 to shop/db on 53/udp");
+        assertThat(whyNot(0, "node1 db:53/udp -n shop"))
+                .contains("from node1 to shop/db on 53/udp");
         assertThat(whyNot(0, "10.244.1.5 node/node2 -n shop")).endsWith("exit 0");
         assertThat(whyNot(0, "web db -n other")).contains("pod 'other/web' not found");
         assertThat(node(0).answer(List.of("pods"))).contains("shop/web", "node1", "10.244.1.5");
@@ -163,7 +164,8 @@ class PodConnectionDiagnosticsTest {
     @Test
     void rejectsNameOfPodsInSeveralNamespaces() {
         cloudPods.put(
-                "test/db", new PodIdentity("test", "db", "", new TreeMap<>(), List.of(), List.of()));
+                "test/db",
+                new PodIdentity("test", "db", "", new TreeMap<>(), List.of(), List.of()));
         assertThat(whyNot(0, "web db")).contains("several namespaces", "shop/db or test/db");
     }
 
