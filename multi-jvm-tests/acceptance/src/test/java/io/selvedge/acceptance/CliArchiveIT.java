@@ -70,7 +70,7 @@ class CliArchiveIT {
     void runsAsKubectlPlugin() {
         var plugin = asUser(NO_CLASS_ARCHIVE, unpacked + "/bin/kubectl-selvedge", "--help");
         assertThat(plugin.code()).isZero();
-        assertThat(plugin.out()).startsWith("Usage: ");
+        assertThat(plugin.out()).startsWith("Usage: kubectl selvedge ");
 
         var completion =
                 asUser(NO_CLASS_ARCHIVE, unpacked + "/bin/kubectl_complete-selvedge", "sta");

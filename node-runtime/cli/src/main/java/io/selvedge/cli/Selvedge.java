@@ -194,7 +194,15 @@ public final class Selvedge {
         if (!forCluster) {
             extension.customizeHelp(line);
         }
+        if (isPlugin()) {
+            usePluginSynopsis(line);
+        }
         return line;
+    }
+
+    private static void usePluginSynopsis(CommandLine line) {
+        line.getCommandSpec().usageMessage().synopsisHeading("Usage: kubectl ");
+        line.getSubcommands().values().forEach(Selvedge::usePluginSynopsis);
     }
 
     private static Object createCommand(String name) {
