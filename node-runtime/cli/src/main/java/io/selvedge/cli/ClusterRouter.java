@@ -128,7 +128,7 @@ final class ClusterRouter {
             root.setOut(writer(text ? hints(out, false) : out));
             return local.execute(call);
         }
-        if (name.matches(node == null ? "join|node.*" : "join|node")) {
+        if (name.matches(node == null ? "join|node( .*)?" : "join|node")) {
             throw new CommandException(
                     ExitCode.USAGE,
                     "the command '%s' changes a host; run it on that host as root, without kubectl, --kubeconfig or --context"

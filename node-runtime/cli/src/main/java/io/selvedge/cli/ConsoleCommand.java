@@ -191,6 +191,11 @@ final class ConsoleCommand implements Callable<Integer> {
     }
 
     private void show(JsonFieldReader link, int localPort, boolean reachable, String... hints) {
+        // Any other text, such as "@example.org/", could make the link refer to another host.
+        if (!link.text("path").startsWith("/")) {
+            throw new CommandException(
+                    ExitCode.FAILED, "the node returned an invalid link; run 'selvedge doctor'");
+        }
         var url = "http://127.0.0.1:%d%s".formatted(localPort, link.text("path"));
         var out = spec.commandLine().getOut();
         if (output.isStructured()) {

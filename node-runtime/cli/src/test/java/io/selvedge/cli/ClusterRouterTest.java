@@ -52,7 +52,7 @@ class ClusterRouterTest {
         server.responses.put(
                 FABRICS,
                 list(
-                        "{'metadata': {'generation': 2}, 'spec': {'workloads': {'image': 'edge:1', 'imagePullSecrets': ['pull']}}}"));
+                        "{'metadata': {'generation': 2}, 'spec': {'connectors': [{'node': 'cloud1'}], 'workloads': {'image': 'edge:1', 'imagePullSecrets': ['pull']}}}"));
         program("selvedge", "echo \"$POD: $*\"");
     }
 
@@ -68,6 +68,40 @@ class ClusterRouterTest {
         assertThat(run("--node edge1 swanctl -- --node x").out())
                 .isEqualTo("pod-edge1: swanctl -- --node x\n");
         assertThat(run("doctor -n other").code()).isEqualTo(2);
+    }
+
+    @Test
+    void usesOnlyThePodOnTheFabricsAuthorityNode() throws IOException {
+        var others = pod("attacker", "cloud") + "," + pod("cloud0", "cloud");
+        var unready = pod("cloud1", "cloud").replace("'ready': true", "'ready': false");
+        server.responses.put(PODS + ",.*=cloud", list(others + "," + unready));
+        assertThat(run("nodes").out()).isEqualTo("pod-cloud1: nodes\n");
+
+        server.responses.put(PODS + ",.*=cloud", list(others));
+        var backup = Files.writeString(directory.resolve("backup.tar"), "keys");
+        server.requests.clear();
+        assertFails("restore " + backup, 3, "of the authority on the node cloud1");
+        assertThat(server.requests).noneMatch(request -> request.contains("/exec"));
+
+        server.responses.put(
+                FABRICS,
+                list(
+                        "{'metadata': {'annotations': {'selvedge.io/authority-node': 'cloud0'}}, 'spec': {'connectors': [{'node': 'attacker'}]}}"));
+        assertThat(run("nodes").out()).isEqualTo("pod-cloud0: nodes\n");
+    }
+
+    @Test
+    void ignoresPodsThatAKubeletCreated() throws IOException {
+        var mirror =
+                pod("edge1", "cloud")
+                        .replace(
+                                "'labels'",
+                                "'annotations': {'kubernetes.io/config.mirror': ''}, 'labels'");
+        server.responses.put(PODS + "&.*=edge1", list(mirror));
+        server.responses.put(PODS, list(mirror));
+        var backup = Files.writeString(directory.resolve("backup.tar"), "keys");
+        assertFails("restore --node edge1 " + backup, 3, "no Selvedge pod on the node edge1");
+        assertThat(run("images").out()).doesNotContain("edge1");
     }
 
     @Test
@@ -200,7 +234,7 @@ class ClusterRouterTest {
                 "login",
                 "echo warning >&2; [[ $KUBERNETES_EXEC_INFO = *ExecCredential* ]] && echo '{\"status\": {\"token\": \"'$#'\"}}'");
         assertThat(run("status").code()).isZero();
-        assertThat(server.requests).hasSize(2).allMatch(request -> request.contains("Bearer 1"));
+        assertThat(server.requests).hasSize(3).allMatch(request -> request.contains("Bearer 1"));
         program("login", "exit 7");
         assertFails("status", 4, "exited with 7");
     }

@@ -57,6 +57,11 @@ public final class AgentPods {
             return component().equals("cloud");
         }
 
+        /** Returns whether a kubelet created the pod, so that none of its fields is trusted. */
+        boolean isMirror() {
+            return json.at("/metadata/annotations").has("kubernetes.io/config.mirror");
+        }
+
         String component() {
             return json.at("/metadata/labels/app.kubernetes.io~1component").asText();
         }
@@ -81,14 +86,21 @@ public final class AgentPods {
     }
 
     /**
-     * Returns a running pod of the authority. Prefers a ready pod, and then the first node in
-     * alphabetical order, so that consecutive commands use the same pod.
+     * Returns the running pod of the authority, on the node that the Fabric specifies. Labels alone
+     * do not identify this pod: a kubelet can create a pod with any labels, and further cloud pods
+     * do not have the authority's directory.
      */
     public Pod authority() throws IOException {
-        return running(authorities(), "of the authority");
+        var fabric = fabric();
+        var node =
+                fabric.at("/metadata/annotations/selvedge.io~1authority-node")
+                        .asText(fabric.at("/spec/connectors/0/node").asText());
+        return running(
+                cloudPods().stream().filter(pod -> pod.node().equals(node)).toList(),
+                "of the authority on the node " + node);
     }
 
-    List<Pod> authorities() throws IOException {
+    List<Pod> cloudPods() throws IOException {
         return list(",app.kubernetes.io/component%3Dcloud");
     }
 
@@ -160,6 +172,7 @@ public final class AgentPods {
     private List<Pod> list(String filter) throws IOException {
         return client.list(PATH + "?labelSelector=selvedge.io/placement" + filter).stream()
                 .map(Pod::new)
+                .filter(pod -> !pod.isMirror())
                 .sorted(Comparator.comparing(Pod::node))
                 .toList();
     }

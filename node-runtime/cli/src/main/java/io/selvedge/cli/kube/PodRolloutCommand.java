@@ -89,7 +89,7 @@ public final class PodRolloutCommand implements Callable<Integer> {
     /** Describes a failing pod of the authority, and deletes that pod if it is outdated. */
     private Optional<String> checkAuthority(KubeApiClient client, JsonNode daemonSet)
             throws IOException {
-        for (var pod : new AgentPods(client).authorities()) {
+        for (var pod : new AgentPods(client).cloudPods()) {
             for (var waiting : pod.json().path("status").findValues("waiting")) {
                 var reason = waiting.path("reason").asText();
                 if (!reason.matches(".*(BackOff|Err|Invalid).*")) {
