@@ -359,6 +359,7 @@ class InstallCommandsIT {
                                     Stream.of(
                                             "install",
                                             "--registry=registry.example",
+                                            "--connector=cloud1",
                                             "--keys=" + keys),
                                     Stream.of(arguments))
                             .toArray(String[]::new));

@@ -29,6 +29,12 @@ record FabricKeys(Path directory) {
     static final String RECORD_PATH = "/api/v1/namespaces/kube-system/configmaps/" + RECORD;
     static final String SECRET_PATH = InstallCluster.NAMESPACED + "secrets/authority";
 
+    /** The file that marks keys that a cluster has received. */
+    private static final String DELIVERED = "delivered";
+
+    /** The file that marks keys that an Internet-facing host has received. */
+    private static final String EXPOSED = "delivered-to-connector";
+
     /**
      * Returns the default directory. Its name includes the cluster's UID, as names often repeat.
      */
@@ -59,6 +65,20 @@ record FabricKeys(Path directory) {
                                 && !each.path("value").asText().isEmpty());
     }
 
+    /**
+     * Returns whether the Secret still contains the first keys of the cluster, so that no host has
+     * an authority. The authority deletes the Secret after it has stored the keys, and a Secret of
+     * a later installation is newer than the record.
+     */
+    static boolean areOnlyInSecret(ClusterFacts facts, JsonNode secret) {
+        var created = "/metadata/creationTimestamp";
+        var recorded = facts.named("ConfigMap", RECORD).at(created).asText();
+        return !facts.hasFabricRun()
+                && !secret.isMissingNode()
+                && !facts.keyRecord().path("root").asText().isEmpty()
+                && secret.at(created).asText().compareTo(recorded) <= 0;
+    }
+
     /** Returns the record of the keys. The root public key is empty if it is unknown. */
     static ObjectNode record(String fabric, String node, String root) {
         var record = InstallCluster.object("v1", "ConfigMap", "kube-system/" + RECORD);
@@ -68,6 +88,38 @@ record FabricKeys(Path directory) {
 
     boolean exist() {
         return Files.isDirectory(authority());
+    }
+
+    /** Records that a cluster has received the keys, so that they are not reused after a purge. */
+    void markDelivered(boolean toConnector) throws IOException {
+        var marker = directory.resolve(toConnector ? EXPOSED : DELIVERED);
+        // A directory that the user has named can be on read-only storage.
+        if (Files.notExists(marker) && Files.isWritable(directory)) {
+            Files.createFile(
+                    marker,
+                    PosixFilePermissions.asFileAttribute(
+                            PosixFilePermissions.fromString("rw-------")));
+        }
+    }
+
+    boolean wereOnConnector() {
+        return Files.exists(directory.resolve(EXPOSED));
+    }
+
+    /** Returns whether the keys belong to a fabric that the cluster no longer has. */
+    boolean areFromEarlierFabric(ClusterFacts facts) {
+        return !isInCluster(facts)
+                && (wereOnConnector() || Files.exists(directory.resolve(DELIVERED)));
+    }
+
+    /** Renames the directory and returns its new path. Backups may still need these keys. */
+    Path retire() throws IOException {
+        for (int number = 1; ; number++) {
+            var target = directory.resolveSibling(directory.getFileName() + ".purged-" + number);
+            if (!Files.exists(target)) {
+                return Files.move(directory, target);
+            }
+        }
     }
 
     /** Creates the missing keys. An interrupted call leaves no partial keys. */

@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -39,6 +40,24 @@ final class HelmRunner implements AutoCloseable {
         } catch (IOException | CommandException _) {
             return "";
         }
+    }
+
+    /** Returns a process on this host that may be changing the release, in any cluster. */
+    static Optional<ProcessHandle> findDeployingProcess() {
+        return ProcessHandle.allProcesses()
+                .filter(process -> {
+                    var info = process.info();
+                    return isDeploying(
+                            info.command().orElse(""),
+                            info.arguments().map(List::of).orElse(List.of()));
+                })
+                .findFirst();
+    }
+
+    static boolean isDeploying(String program, List<String> arguments) {
+        return program.startsWith("helm", program.lastIndexOf('/') + 1)
+                && arguments.contains("selvedge")
+                && arguments.stream().anyMatch(List.of("install", "upgrade", "rollback")::contains);
     }
 
     /**

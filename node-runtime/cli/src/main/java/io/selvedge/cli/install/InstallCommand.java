@@ -148,8 +148,8 @@ public final class InstallCommand implements Callable<Integer> {
         requireChoice("--profile", profile, "production");
         var givenToken = readToken();
         try (var session = new ReleaseSession(options, spec.commandLine().getErr())) {
-            var facts = session.cluster().readFacts();
             var release = session.readRelease();
+            var facts = session.cluster().readFacts();
             requireSameVersion(release, session.chart());
             if (!options.dryRun.isSet()
                     && !facts.fabric().isMissingNode()
@@ -169,7 +169,8 @@ public final class InstallCommand implements Callable<Integer> {
                             edges == null
                                     ? null
                                     : edges.stream().filter(edge -> !edge.isEmpty()).toList(),
-                            values.text("profile").equals("production"));
+                            values.text("profile").equals("production"),
+                            release.deployed().isPresent());
             var plan =
                     new ValueDetector(facts, values, choices)
                             .plan(each -> PackagedChart.document("frameworks/" + each + ".yaml"));
@@ -187,6 +188,9 @@ public final class InstallCommand implements Callable<Integer> {
             }
             ReleaseSession.requirePassed(failed);
             session.helm().validate(session.chart(), values.tree(), facts.version());
+            if (!release.exists()) {
+                requireNoUnfinishedPurge(session.cluster(), facts);
+            }
             var keys = prepareKeys(session, facts, plan);
             prepareCluster(
                     session, facts, plan, willPatch ? checks.conflictingDaemonSets() : List.of());
@@ -225,6 +229,18 @@ public final class InstallCommand implements Callable<Integer> {
                     ExitCode.FAILED,
                     "Selvedge %s is already installed: run 'selvedge upgrade' to change it to %s"
                             .formatted(installed, chart.appVersion()));
+        }
+    }
+
+    /** Plain Helm and an interrupted purge leave the record of keys that are being deleted. */
+    private static void requireNoUnfinishedPurge(InstallCluster cluster, ClusterFacts facts)
+            throws IOException {
+        if (FabricKeys.isPurging(facts.named("DaemonSet", "uninstall"))
+                && !facts.keyRecord().isMissingNode()
+                && cluster.get(FabricKeys.SECRET_PATH).isMissingNode()) {
+            throw new CommandException(
+                    ExitCode.FAILED,
+                    "the earlier authority is being deleted: run 'selvedge uninstall --purge' to finish that first");
         }
     }
 
@@ -335,6 +351,21 @@ public final class InstallCommand implements Callable<Integer> {
                 keyDirectory == null
                         ? FabricKeys.inHome(plan.name(), facts)
                         : new FabricKeys(keyDirectory.toAbsolutePath());
+        if (keys.areFromEarlierFabric(facts)) {
+            if (keyDirectory == null) {
+                session.print("moved the keys of the purged fabric to " + keys.retire());
+            } else if (keys.wereOnConnector()
+                    && plan.values().text("profile").equals("production")) {
+                throw new CommandException(
+                        ExitCode.USAGE,
+                        "a connector has stored the keys in %s, so the production profile needs new keys: pass --keys with a new directory"
+                                .formatted(keys.directory()));
+            } else {
+                session.print(
+                        "warning: an earlier installation used the keys in %s; for new keys, pass --keys with a new directory"
+                                .formatted(keys.directory()));
+            }
+        }
         if (keys.exist() && facts.hasFabricRun() && keys.areUnusedIn(facts)) {
             session.print(
                     "warning: the fabric runs with other keys than those in " + keys.directory());
@@ -403,6 +434,9 @@ public final class InstallCommand implements Callable<Integer> {
         }
         if (facts.keyRecord().isMissingNode()) {
             cluster.apply(FabricKeys.record(plan.name(), plan.authorityNode(), root));
+        }
+        if (keys != null) {
+            keys.markDelivered(plan.authorityNode().equals(plan.connector()));
         }
     }
 

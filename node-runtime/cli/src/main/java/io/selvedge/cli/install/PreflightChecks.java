@@ -33,9 +33,11 @@ final class PreflightChecks {
                     "cni",
                     "kube-proxy",
                     "cluster-dns",
-                    "nodes");
+                    "nodes",
+                    "production");
     static final String ENFORCE_LABEL = "pod-security.kubernetes.io/enforce";
 
+    private static final String CONNECTOR_TAINT = "selvedge.io/connector";
     private static final String NODE_DNS = "169.254.25.10";
     private static final Pattern VERSION = Pattern.compile("v?(\\d{1,4})\\.(\\d{1,4})");
 
@@ -76,6 +78,9 @@ final class PreflightChecks {
         checkKubeProxy(willPatch);
         checkClusterDns(probes.clusterDns());
         checkNodes();
+        if (values.text("profile").equals("production")) {
+            checkProduction();
+        }
         return findings;
     }
 
@@ -508,6 +513,33 @@ final class PreflightChecks {
                     "label each edge " + NodeManifestParser.EDGE + "=");
         }
         passIfUnchanged(before, "nodes", "all nodes are online");
+    }
+
+    /** Checks that root access to a connector gives no credentials of the cluster. */
+    private void checkProduction() {
+        int before = findings.size();
+        var connectors = new TreeSet<>(List.of(plan.connector()));
+        values.get("cluster.moreConnectors")
+                .forEach(more -> connectors.add(more.path("node").asText()));
+        for (var name : connectors) {
+            var node = facts.named("Node", name);
+            if (ClusterFacts.isControlPlane(node)) {
+                fail(
+                        "production",
+                        "the connector %s is a control plane node, so its host has the credentials of the cluster"
+                                .formatted(name),
+                        "use a worker node as the connector, for example with --connector NODE");
+            } else if (node.at("/spec/taints")
+                    .valueStream()
+                    .noneMatch(taint -> taint.path("key").asText().equals(CONNECTOR_TAINT))) {
+                warn(
+                        "production",
+                        "other pods can run on the connector %s, which exposes their Secrets"
+                                .formatted(name),
+                        "kubectl taint node %s %s=:NoSchedule".formatted(name, CONNECTOR_TAINT));
+            }
+        }
+        passIfUnchanged(before, "production", "the connectors are tainted worker nodes");
     }
 
     /** A Node without a CNI plugin reports Ready=False, so only Unknown means offline. */

@@ -11,10 +11,13 @@ import io.selvedge.kube.model.AgentPod;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.format.DateTimeFormatterBuilder;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Set;
 import java.util.stream.Collectors;
 
@@ -29,7 +32,13 @@ final class ReleaseSession implements AutoCloseable {
 
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
 
-    /** The time for a Helm process that may still run to finish its revision. */
+    /** The Lease that a command renews while its Helm process runs. */
+    private static final String LEASE = "selvedge-install";
+
+    private static final String LEASE_PATH =
+            "/apis/coordination.k8s.io/v1/namespaces/selvedge/leases/" + LEASE;
+
+    /** The number of polls without a sign of its owner after which a revision is abandoned. */
     private static final int PENDING_POLLS = 10;
 
     private static final int MAX_OBSTACLES = 5;
@@ -40,6 +49,9 @@ final class ReleaseSession implements AutoCloseable {
     private final HelmRunner helm;
     private final PackagedChart chart = new PackagedChart();
     private final Set<String> printed = new HashSet<>();
+
+    /** The release from which this command has derived its values. */
+    private HelmRelease baseline = new HelmRelease(List.of());
 
     ReleaseSession(ReleaseOptions options, PrintWriter err) throws IOException {
         this.options = options;
@@ -65,15 +77,70 @@ final class ReleaseSession implements AutoCloseable {
         err.flush();
     }
 
-    /** Reads the release, and rejects a release whose uninstall was interrupted. */
-    HelmRelease readRelease() throws IOException {
-        var release = cluster.readRelease();
+    /**
+     * Reads the release after any other process has finished its revision, and rejects a release
+     * whose uninstall was interrupted.
+     */
+    HelmRelease readRelease() throws IOException, InterruptedException {
+        var release = options.dryRun.isSet() ? cluster.readRelease() : awaitOtherProcess();
         if (release.status().equals("uninstalling")) {
             throw new CommandException(
                     ExitCode.FAILED,
                     "an uninstall was interrupted: run 'selvedge uninstall' to finish it");
         }
+        baseline = release;
         return release;
+    }
+
+    /** Returns the release when it is not pending, or when no process appears to own it. */
+    private HelmRelease awaitOtherProcess() throws IOException, InterruptedException {
+        long start = System.nanoTime();
+        var release = cluster.readRelease();
+        var renewal = release.isPending() ? readRenewal() : "";
+        int idlePolls = 0;
+        while (release.isPending() && idlePolls < PENDING_POLLS) {
+            var previous = renewal;
+            renewal = readRenewal();
+            var owner =
+                    renewal.equals(previous)
+                            ? HelmRunner.findDeployingProcess()
+                                    .map(process -> "the Helm process " + process.pid())
+                                    .orElse("")
+                            : "another selvedge command";
+            idlePolls = owner.isEmpty() ? idlePolls + 1 : 0;
+            if (!owner.isEmpty() && System.nanoTime() - start > options.timeout.toNanos()) {
+                throw new CommandException(
+                        ExitCode.FAILED,
+                        "%s is still changing the Helm release, and nothing was changed: run this command again when it has finished"
+                                .formatted(owner));
+            }
+            printOnce(
+                    "the Helm release is %s; waiting %s"
+                            .formatted(
+                                    release.status(),
+                                    owner.isEmpty()
+                                            ? "in case Helm is still running"
+                                            : "for " + owner));
+            Thread.sleep(POLL_INTERVAL);
+            release = cluster.readRelease();
+        }
+        return release;
+    }
+
+    /** Callers only compare the times for equality, so the workstations' clocks may differ. */
+    private String readRenewal() throws IOException {
+        return cluster.get(LEASE_PATH).at("/spec/renewTime").asText();
+    }
+
+    private void renewLease() {
+        var lease = InstallCluster.object("coordination.k8s.io/v1", "Lease", "selvedge/" + LEASE);
+        var microTime = new DateTimeFormatterBuilder().appendInstant(6).toFormatter(Locale.ROOT);
+        lease.putObject("spec").put("renewTime", microTime.format(Instant.now()));
+        try {
+            cluster.apply(lease);
+        } catch (IOException failed) {
+            printOnce("warning: " + CommandFailure.firstLine(failed));
+        }
     }
 
     /**
@@ -100,6 +167,11 @@ final class ReleaseSession implements AutoCloseable {
                 release.deployed()
                         .filter(each -> !each.appVersion().equals(chart.appVersion()))
                         .isPresent();
+        var digests =
+                IMAGES.stream()
+                        .map(image -> image + ".digest")
+                        .filter(path -> isNewVersion && !values.text(path).isEmpty())
+                        .toList();
         if (isNewVersion || (given.tag != null && !given.tag.equals(values.text("image.tag")))) {
             unpinImages(values);
         }
@@ -111,7 +183,21 @@ final class ReleaseSession implements AutoCloseable {
         values.setOption("image.registry", given.registry, "--registry");
         values.setOption("image.tag", given.tag, "--tag");
         values.setOption("image.pullSecrets", given.pullSecrets, "--pull-secret");
+        if (given.tag == null) {
+            requireDigests(digests, values);
+        }
         return values;
+    }
+
+    /** Rejects values that would select a previously pinned image by its mutable tag. */
+    static void requireDigests(List<String> paths, ChartValues values) {
+        var missing = paths.stream().filter(path -> values.text(path).isEmpty()).toList();
+        if (!missing.isEmpty()) {
+            throw new CommandException(
+                    ExitCode.USAGE,
+                    "the release pins its images by digest, and nothing was changed: pass --values with the new %s, or --tag to use a tag instead"
+                            .formatted(String.join(", ", missing)));
+        }
     }
 
     /**
@@ -187,20 +273,21 @@ final class ReleaseSession implements AutoCloseable {
                             List.of()));
         }
         print("running Helm with the chart " + chart.appVersion());
-        helm.deploy(chart, values.tree(), this::printObstacles);
+        helm.deploy(chart, values.tree(), () -> {
+            renewLease();
+            printObstacles();
+        });
     }
 
     /**
      * Deletes the revisions with which an interrupted or failed Helm process blocks the release.
      */
-    private void recoverRelease() throws IOException, InterruptedException {
+    private void recoverRelease() throws IOException {
         var release = cluster.readRelease();
-        for (int poll = 0; release.isPending() && poll < PENDING_POLLS; poll++) {
-            printOnce(
-                    "the Helm release is %s; waiting in case Helm is still running"
-                            .formatted(release.status()));
-            Thread.sleep(POLL_INTERVAL);
-            release = cluster.readRelease();
+        if (!release.equals(baseline)) {
+            throw new CommandException(
+                    ExitCode.FAILED,
+                    "another process has changed the Helm release: run this command again");
         }
         for (var revision : release.abandoned()) {
             print(

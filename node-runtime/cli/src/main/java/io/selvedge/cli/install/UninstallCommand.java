@@ -7,9 +7,13 @@ import io.selvedge.cli.kube.ConfirmationPrompt;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.CommandResultPrinter;
 import io.selvedge.cli.support.ExitCode;
+import io.selvedge.intent.IntentAssembler;
+import io.selvedge.kube.client.KubeApiClient;
 import io.selvedge.kube.setup.NodeCleanup;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.List;
+import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -28,6 +32,7 @@ import picocli.CommandLine.Spec;
         footer = {"  selvedge uninstall", "  selvedge uninstall --purge --yes"})
 public final class UninstallCommand implements Callable<Integer> {
     private static final String CLEANUP = InstallCluster.DAEMON_SETS + "/uninstall";
+    private static final String TOKEN_PATH = InstallCluster.NAMESPACED + "secrets/cluster-token";
 
     /** Makes the cleanup pods delete the authority too, on all nodes at the same time. */
     private static final String PURGE_PATCH =
@@ -58,9 +63,21 @@ public final class UninstallCommand implements Callable<Integer> {
             var values = new ChartValues();
             values.override(release.values(), "");
             boolean deletesAuthority = purge || values.get("uninstall.authority").asBoolean();
+            var secret = cluster.get(FabricKeys.SECRET_PATH);
+            boolean hasCleanup = !cluster.get(CLEANUP).isMissingNode();
+            requireOwnFabric(facts, release);
+            if (purge && release.exists() && !values.get("uninstall.hosts").asBoolean(true)) {
+                throw new CommandException(
+                        ExitCode.FAILED,
+                        "--purge cannot reach the hosts, because uninstall.hosts is false: run 'selvedge upgrade --set uninstall.hosts=true' first");
+            }
             if (!release.exists()
-                    && cluster.get(CLEANUP).isMissingNode()
-                    && !(purge && FabricKeys.isInCluster(facts))) {
+                    && !hasCleanup
+                    && secret.isMissingNode()
+                    && cluster.get(TOKEN_PATH).isMissingNode()) {
+                if (purge && FabricKeys.isInCluster(facts)) {
+                    throw purgeFailure(facts, facts.keyRecord().path("node").asText());
+                }
                 CommandResultPrinter.print(
                         out,
                         "the cluster %s has no Helm release of Selvedge; nothing was changed"
@@ -95,14 +112,21 @@ public final class UninstallCommand implements Callable<Integer> {
                         session,
                         /* runHooks= */ !InstallProgress.hasNeverStarted(cluster.readProgress()));
             }
-            cluster.delete(FabricKeys.SECRET_PATH);
-            cluster.delete(InstallCluster.NAMESPACED + "secrets/cluster-token");
             var remains = new ArrayList<String>();
             var cleanup = cluster.get(CLEANUP);
+            boolean hasNoAuthority =
+                    cleanup.isMissingNode()
+                            && (!FabricKeys.isInCluster(facts)
+                                    || FabricKeys.areOnlyInSecret(facts, secret));
+            if (hasNoAuthority) {
+                cluster.delete(FabricKeys.RECORD_PATH);
+            }
+            cluster.delete(FabricKeys.SECRET_PATH);
+            cluster.delete(TOKEN_PATH);
             if (deletesAuthority && cleanup.isMissingNode()) {
-                remains.add(
-                        "no cleanup pods exist, so %s retains any files of the authority: run 'rm -r /etc/selvedge /var/lib/selvedge' on that host"
-                                .formatted(node));
+                if (!hasNoAuthority) {
+                    throw purgeFailure(facts, node);
+                }
             } else if (deletesAuthority && !FabricKeys.isPurging(cleanup)) {
                 cluster.patch(cleanup, PatchType.STRATEGIC_MERGE, ChartValues.parse(PURGE_PATCH));
             }
@@ -142,6 +166,40 @@ public final class UninstallCommand implements Callable<Integer> {
                     remains.toArray(String[]::new));
         }
         return ExitCode.DONE.code();
+    }
+
+    /** Rejects a fabric that would continue to run, because no Helm release contains it. */
+    static void requireOwnFabric(ClusterFacts facts, HelmRelease release) {
+        var fabric = facts.fabric();
+        if (release.exists()
+                || fabric.isMissingNode()
+                || fabric.path("metadata").has("deletionTimestamp")) {
+            return;
+        }
+        boolean isInterrupted =
+                ClusterFacts.annotation(fabric, "meta.helm.sh/release-name").equals("selvedge");
+        throw new CommandException(
+                ExitCode.FAILED,
+                "the Fabric %s does not belong to a Helm release named selvedge, and nothing was changed: %s"
+                        .formatted(
+                                KubeApiClient.name(fabric),
+                                isInterrupted
+                                        ? "run 'selvedge install --no-wait' to restore the release first"
+                                        : "remove it with the tool that created it"));
+    }
+
+    /** Returns the error for a purge that no cleanup pod can perform. */
+    static CommandException purgeFailure(ClusterFacts facts, String authorityNode) {
+        var hosts = new TreeSet<>(List.of(authorityNode));
+        facts.nodes().stream()
+                .filter(node -> ClusterFacts.labels(node).has(IntentAssembler.CONNECTOR_LABEL))
+                .forEach(node -> hosts.add(KubeApiClient.name(node)));
+        return new CommandException(
+                ExitCode.FAILED,
+                ("Selvedge is uninstalled, but its keys were not purged, because no cleanup pods exist: run 'selvedge install'"
+                                + " and then this command, or run 'rm -r /etc/selvedge /var/lib/selvedge' on %s and then"
+                                + " 'kubectl -n kube-system delete configmap %s'")
+                        .formatted(String.join(", ", hosts), FabricKeys.RECORD));
     }
 
     private static void uninstallRelease(ReleaseSession session, boolean runHooks)

@@ -56,9 +56,14 @@ final class ValueDetector {
      * @param framework the edge framework; null to detect it
      * @param edges the Nodes to label as edges; null if the user named none
      * @param needsAuthorityNode whether the authority must run on another Node than the connector
+     * @param isDeployed whether the values are those of a deployed release, whose unset optional
+     *     values must stay unset
      */
     record Choices(
-            @Nullable String framework, @Nullable List<String> edges, boolean needsAuthorityNode) {}
+            @Nullable String framework,
+            @Nullable List<String> edges,
+            boolean needsAuthorityNode,
+            boolean isDeployed) {}
 
     private final ClusterFacts facts;
     private final ChartValues values;
@@ -81,10 +86,13 @@ final class ValueDetector {
      */
     InstallPlan plan(Function<String, JsonNode> presets) {
         var framework = Objects.requireNonNullElseGet(choices.framework(), this::framework);
-        if (!framework.equals("none") && !framework.equals("k3s")) {
+        if (!framework.equals("none")
+                && !framework.equals("k3s")
+                && (!choices.isDeployed() || choices.framework() != null)) {
             values.addDefaults(presets.apply(framework), "the preset for " + framework);
         }
-        if (facts.named("Deployment", "fabedge-operator") instanceof ObjectNode operator) {
+        if (!choices.isDeployed()
+                && facts.named("Deployment", "fabedge-operator") instanceof ObjectNode operator) {
             new FabEdgeOperator(operator)
                     .chartValues()
                     .forEach((key, value) ->
@@ -131,8 +139,9 @@ final class ValueDetector {
                 && !planned.equals(node)
                 && !facts.named("Node", node).isMissingNode()) {
             errors.add(
-                    ("the authority's keys are on %s, so the authority cannot run on %s: use the earlier Node, restore a"
-                                    + " backup (docs/how-to/back-up-and-restore.md), or run 'selvedge uninstall --purge' first")
+                    ("the authority's keys are on %1$s, so the authority cannot run on %2$s: use %1$s, or run 'selvedge uninstall --purge'"
+                                    + " first. If %1$s is lost, run 'kubectl delete node %1$s', repeat this command, and then"
+                                    + " restore a backup (docs/how-to/back-up-and-restore.md)")
                             .formatted(node, planned));
         }
         return errors;
@@ -367,6 +376,17 @@ final class ValueDetector {
                 .toList();
     }
 
+    /**
+     * Returns whether a Node that is not marked as an edge may receive keys without the user's
+     * choice. A Node without a role may be an unlabeled edge. Its addresses prove nothing, because
+     * its own kubelet writes them.
+     */
+    private boolean isKnownCloudNode(JsonNode node) {
+        return ClusterFacts.isControlPlane(node)
+                || hasCloudRole(node)
+                || (!edges.isEmpty() && facts.nodes().size() - edges.size() == 1);
+    }
+
     private void detectConnector(String framework) {
         var path = "cluster.connectorNode";
         values.detect(
@@ -388,12 +408,14 @@ final class ValueDetector {
                 candidates,
                 node -> ClusterFacts.labels(node).has(CONNECTOR),
                 "the label " + CONNECTOR);
-        detectOnly(path, candidates, _ -> true, "the only cloud node");
+        if (candidates.size() == 1) {
+            detectOnly(path, candidates, this::isKnownCloudNode, "the only cloud node");
+        }
         detectOnly(
                 path,
                 candidates,
-                node -> !publicAddresses(node).isEmpty(),
-                "the only cloud node with a public address");
+                node -> isKnownCloudNode(node) && !publicAddresses(node).isEmpty(),
+                "the only known cloud node with a public address");
         var option = "--connector NODE" + oneOf(candidates);
         if (!require(path, "the connector, the cloud node at which the tunnels end", option)
                 || !exists(values.text(path), path)) {
@@ -465,7 +487,9 @@ final class ValueDetector {
                     candidates,
                     node -> ClusterFacts.labels(node).has(NodeManifestParser.AUTHORITY),
                     "the label " + NodeManifestParser.AUTHORITY);
-            detectOnly(path, candidates, _ -> true, "the only other cloud node");
+            if (candidates.size() == 1) {
+                detectOnly(path, candidates, this::isKnownCloudNode, "the only other cloud node");
+            }
             detectOnly(
                     path,
                     candidates,

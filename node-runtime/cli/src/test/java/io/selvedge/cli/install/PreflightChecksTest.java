@@ -109,6 +109,23 @@ class PreflightChecksTest {
                 .contains("cluster-dns");
     }
 
+    @Test
+    void productionProfileNeedsTaintedWorkersAsConnectors() {
+        var cluster = TestCluster.typical();
+        var failed = PreflightFinding.Outcome.FAILED;
+        var warning = PreflightFinding.Outcome.WARNING;
+        assertThat(findings(cluster, "", PASSING, failed)).doesNotContain("production");
+        assertThat(findings(cluster, "profile: production", PASSING, failed))
+                .contains("the connector cloud1 is a control plane node");
+        var values =
+                "{ profile: production, cluster: { connectorNode: cloud2, moreConnectors: [{ node: cloud1 }] } }";
+        assertThat(findings(cluster, values, PASSING, failed)).contains("the connector cloud1");
+        assertThat(findings(cluster, values, PASSING, warning))
+                .contains("kubectl taint node cloud2 selvedge.io/connector=:NoSchedule");
+        cluster.node("cloud2", "{}", "spec: { taints: [{ key: selvedge.io/connector }] }");
+        assertThat(findings(cluster, values, PASSING, warning)).doesNotContain("production");
+    }
+
     private static String findings(
             TestCluster cluster,
             String values,

@@ -21,7 +21,7 @@ final class TestCluster {
         return new TestCluster()
                 .node(
                         "cloud1",
-                        "{}",
+                        "{ node-role.kubernetes.io/control-plane: '' }",
                         "status: { addresses: [{ type: ExternalIP, address: 203.0.113.9 }] }")
                 .node(
                         "cloud2",
@@ -70,7 +70,7 @@ final class TestCluster {
 
     /** Plans an installation with values that the user has set, given as YAML. */
     InstallPlan plan(String given) {
-        return plan(given, new ValueDetector.Choices(null, null, false));
+        return plan(given, new ValueDetector.Choices(null, null, false, false));
     }
 
     InstallPlan plan(String given, ValueDetector.Choices choices) {

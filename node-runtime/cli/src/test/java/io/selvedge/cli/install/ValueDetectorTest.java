@@ -76,7 +76,7 @@ class ValueDetectorTest {
         var cluster = TestCluster.typical().node("edge1", "{}", "");
         assertThat(cluster.plan("").problems()).singleElement().asString().contains("--edges");
         assertThat(
-                        cluster.plan("", new ValueDetector.Choices(null, List.of("edge1"), false))
+                        cluster.plan("", new ValueDetector.Choices(null, List.of("edge1"), false, false))
                                 .labels())
                 .containsEntry("edge1", "node-role.kubernetes.io/edge=")
                 .containsEntry("cloud2", "node-role.kubernetes.io/cloud-agent=");
@@ -85,6 +85,36 @@ class ValueDetectorTest {
                 "beijing",
                 "spec: { cloudCNI: flannel, connectors: [{ node: cloud1 }] }, status: {}");
         assertThat(cluster.plan("").labels()).containsOnlyKeys("cloud1");
+    }
+
+    @Test
+    void nodeThatMayBeAnEdgeDoesNotBecomeTheConnector() {
+        var address = "status: { addresses: [{ type: ExternalIP, address: 198.51.100.7 }] }";
+        var cluster =
+                new TestCluster()
+                        .node("master", "{ node-role.kubernetes.io/control-plane: '' }", "")
+                        .node("unlabeled", "{}", address);
+        assertThat(cluster.plan("").connector()).isEmpty();
+        cluster.node("edge1", "{ node-role.kubernetes.io/edge: '' }", "");
+        assertThat(cluster.plan("").connector()).isEmpty();
+        assertThat(cluster.plan("cluster: { authorityNode: master }").connector()).isEmpty();
+        cluster.node("unlabeled", "{ node-role.kubernetes.io/cloud-agent: '' }", address);
+        assertThat(cluster.plan("").connector()).isEqualTo("unlabeled");
+
+        var single = new TestCluster().node("only", "{}", address);
+        assertThat(single.plan("").connector()).isEmpty();
+        single.node("edge1", "{ node-role.kubernetes.io/edge: '' }", "");
+        assertThat(single.plan("").connector()).isEqualTo("only");
+    }
+
+    @Test
+    void deployedReleaseGetsAPresetOnlyOnRequest() {
+        var cluster =
+                TestCluster.typical().node("edge2", "{ openyurt.io/is-edge-worker: 'true' }", "");
+        var detected = new ValueDetector.Choices(null, null, false, true);
+        assertThat(cluster.plan("", detected).values().toYaml()).doesNotContain("placement");
+        var requested = new ValueDetector.Choices("openyurt", null, false, true);
+        assertThat(cluster.plan("", requested).values().toYaml()).contains("placement");
     }
 
     @Test
@@ -153,7 +183,12 @@ class ValueDetectorTest {
 
     @Test
     void productionProfileSeparatesTheAuthorityFromTheConnector() {
-        var plan = TestCluster.typical().plan("", new ValueDetector.Choices(null, null, true));
+        var production = new ValueDetector.Choices(null, null, true, false);
+        assertThat(TestCluster.typical().plan("", production).problems())
+                .singleElement()
+                .asString()
+                .contains("--authority-node NODE with one of cloud2");
+        var plan = TestCluster.typical().plan("cluster: { authorityNode: cloud2 }", production);
         assertThat(plan.problems()).isEmpty();
         assertThat(plan.labels())
                 .isEqualTo(
@@ -179,6 +214,6 @@ class ValueDetectorTest {
                                 "\n",
                                 cluster.plan("cluster: { name: new, connectorNode: cloud2 }")
                                         .problems()))
-                .contains("cannot be renamed", "keys are on cloud1");
+                .contains("cannot be renamed", "keys are on cloud1", "kubectl delete node cloud1");
     }
 }
