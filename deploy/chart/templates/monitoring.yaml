@@ -21,6 +21,11 @@ metadata: { name: selvedge, namespace: selvedge, labels: {{ .Values.monitoring.l
 spec:
   selector: { matchLabels: { app.kubernetes.io/name: selvedge } }
   attachMetadata: { node: true }
+  # These limits bound a scrape of a stolen edge, and leave room for a connector with 10,000 tunnels.
+  sampleLimit: 200000
+  labelLimit: 64
+  labelNameLengthLimit: 128
+  labelValueLengthLimit: 1024
   podMetricsEndpoints:
   - port: ike # selects one target for each pod; the address is replaced below
     path: /metrics

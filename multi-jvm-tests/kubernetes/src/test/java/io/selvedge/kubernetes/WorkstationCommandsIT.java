@@ -97,11 +97,47 @@ class WorkstationCommandsIT {
     }
 
     @Test
+    void usesTheNamespaceOfTheOptionOrTheContext() throws Exception {
+        kubectl("create namespace shop");
+        var config = Files.copy(KUBERNETES.get().kubeconfig(), directory.resolve("shop"));
+        kubectl("config set-context --current --namespace=shop --kubeconfig=" + config);
+        var policy = MANIFESTS.substring(MANIFESTS.indexOf("---"));
+        var file = Files.writeString(directory.resolve("policy.yaml"), policy);
+        var inShop = "--kubeconfig " + config;
+        assertThat(selvedge(0, inShop + " apply -f " + file))
+                .contains("using the context", "NetworkPolicy/shop/db created");
+        assertThat(selvedge(0, inShop + " apply -n selvedge -f " + file))
+                .contains("NetworkPolicy/selvedge/db created");
+        assertThat(selvedge(0, inShop + " delete netpol db")).contains("shop/db deleted");
+        kubectl("delete -n selvedge networkpolicy db");
+
+        Files.writeString(
+                file,
+                "{apiVersion: v1, kind: Namespace, metadata: {name: shop, labels: {new: label}}}\n"
+                        + policy.replace("db }", "db, namespace: shop }")
+                                .replace("podSelector", "podSelecter"));
+        assertThat(selvedge(2, "apply -n other -f " + file)).contains("not in the namespace other");
+        assertThat(selvedge(4, "apply -f " + file)).contains("podSelecter");
+        assertThat(kubectl("get namespaces -l new -o name")).isBlank();
+    }
+
+    @Test
+    void deletesNodeOnlyAfterConfirmation() throws Exception {
+        KUBERNETES.get().apply("apiVersion: v1\nkind: Node\nmetadata: { name: edge9 }\n");
+        assertThat(selvedge(2, "delete node edge9"))
+                .contains("add --yes to delete Node/edge9 in the context");
+        assertThat(selvedge(0, "delete node edge9 --yes")).contains("Node/edge9 deleted");
+    }
+
+    @Test
     void explainsForbiddenExecAndListsNodesThatCannotBeReached() throws Exception {
         kubectl("create -n selvedge serviceaccount viewer");
         kubectl("create -n selvedge role viewer --verb=list --resource=pods");
         kubectl(
                 "create -n selvedge rolebinding viewer --role=viewer --serviceaccount=selvedge:viewer");
+        kubectl("create clusterrole viewer --verb=list --resource=fabrics.selvedge.io");
+        kubectl(
+                "create clusterrolebinding viewer --clusterrole=viewer --serviceaccount=selvedge:viewer");
         assertThat(
                         selvedge(
                                 4,

@@ -48,6 +48,11 @@ abstract sealed class AbstractRolloutCommand implements Callable<Integer> {
                             + " (default: ${DEFAULT-VALUE}).")
     private Duration timeout = Duration.ZERO;
 
+    @Option(
+            names = {"-y", "--yes"},
+            description = "Do not ask for confirmation before changing a Kubernetes cluster.")
+    boolean confirmed;
+
     abstract ProposedChange proposal(LocalAuthorityPaths location) throws IOException;
 
     @Override
@@ -99,8 +104,15 @@ abstract sealed class AbstractRolloutCommand implements Callable<Integer> {
                                 + " updated in that file.")
         private Path path = Path.of("");
 
+        @Mixin private NamespaceOption namespace = new NamespaceOption();
+
         @Override
         ProposedChange proposal(LocalAuthorityPaths location) throws IOException {
+            if (namespace.name() != null) {
+                throw new CommandException(
+                        ExitCode.USAGE,
+                        "-n can be used only with Kubernetes: set metadata.namespace in the file");
+            }
             return ProposedChange.of(location, path, null);
         }
     }

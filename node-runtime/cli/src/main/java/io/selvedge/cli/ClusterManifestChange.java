@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.selvedge.cli.kube.AgentPods;
+import io.selvedge.cli.kube.ConfirmationPrompt;
 import io.selvedge.cli.kube.ForwardedCommand;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.CommandFailure;
@@ -57,6 +58,7 @@ final class ClusterManifestChange {
     private final PrintWriter out;
     private final PrintWriter err;
     private final boolean dryRun;
+    private final boolean replacesLab;
     private AgentPods.@Nullable Pod authority;
 
     /** An object to write, with the API path of its collection. */
@@ -74,8 +76,18 @@ final class ClusterManifestChange {
         }
     }
 
+    /**
+     * Prepares the command.
+     *
+     * @param replacesLab whether the cluster is the target only because no lab is running
+     */
     ClusterManifestChange(
-            KubeApiClient client, ParseResult parsed, PrintWriter out, PrintWriter err) {
+            KubeApiClient client,
+            boolean replacesLab,
+            ParseResult parsed,
+            PrintWriter out,
+            PrintWriter err) {
+        this.replacesLab = replacesLab;
         this.client = client;
         this.pods = new AgentPods(client);
         this.parsed = parsed;
@@ -87,7 +99,7 @@ final class ClusterManifestChange {
     int apply(InputStream in) throws IOException, InterruptedException {
         var path = parsed.matchedOptionValue("--file", Path.of(""));
         var files = ForwardedCommand.readManifests(path, in);
-        var targets = parse(files, "default");
+        var targets = parse(files);
         var before = latestChange();
         var preview = new ForwardedCommand(List.of("diff"));
         preview.addManifests(files);
@@ -96,7 +108,8 @@ final class ClusterManifestChange {
         }
         var newNamespaces = new HashSet<String>();
         for (var target : targets) {
-            if (target.kind() == IntentKind.NAMESPACE) {
+            if (target.kind() == IntentKind.NAMESPACE
+                    && client.send("GET", target.path(), null).isMissingNode()) {
                 newNamespaces.add(KubeApiClient.name(target.json()));
             }
             // A dry run fails in a namespace that does not exist yet.
@@ -107,6 +120,7 @@ final class ClusterManifestChange {
         if (dryRun) {
             return report("apply", targets);
         }
+        announce("apply", targets, false);
         boolean changed = false;
         for (var target : targets) {
             var old = client.send("GET", target.path(), null);
@@ -133,11 +147,9 @@ final class ClusterManifestChange {
         var targets =
                 path == null
                         ? ObjectSelector.parse(words, namespace).stream()
-                                .map(ClusterManifestChange::target)
+                                .map(this::target)
                                 .toList()
-                        : parse(
-                                ForwardedCommand.readManifests(path, in),
-                                Objects.requireNonNullElse(namespace, "default"));
+                        : parse(ForwardedCommand.readManifests(path, in));
         var before = latestChange();
         for (var target : targets) {
             if (target.kind() == IntentKind.FABRIC || target.kind() == IntentKind.NAMESPACE) {
@@ -168,6 +180,12 @@ final class ClusterManifestChange {
             }
             return report("delete", targets);
         }
+        announce(
+                "delete",
+                targets,
+                targets.stream()
+                        .map(Target::kind)
+                        .anyMatch(kind -> kind == IntentKind.NODE || kind == IntentKind.CLUSTER));
         for (var target : targets) {
             var _ = client.send("DELETE", target.path(), null);
             out.println(target.title() + " deleted");
@@ -176,8 +194,27 @@ final class ClusterManifestChange {
     }
 
     private int report(String verb, List<Target> targets) {
+        return new DryRunOption().report(out, "would " + describe(verb, targets));
+    }
+
+    private String describe(String verb, List<Target> targets) {
         var titles = targets.stream().map(Target::title).collect(Collectors.joining(", "));
-        return new DryRunOption().report(out, "would %s %s".formatted(verb, titles));
+        return "%s %s in %s".formatted(verb, titles, client);
+    }
+
+    /** Prints the cluster before the first write, and asks for confirmation if that is needed. */
+    private void announce(String verb, List<Target> targets, boolean isPermanent) {
+        if ((isPermanent || replacesLab) && !parsed.matchedOptionValue("--yes", false)) {
+            new ConfirmationPrompt().confirm(describe(verb, targets));
+        }
+        err.println("using " + client);
+    }
+
+    /** Returns the namespace of objects that specify none, as kubectl selects it. */
+    private String defaultNamespace() {
+        return parsed.matchedOptionValue(
+                "--namespace",
+                Objects.requireNonNullElse(client.fabric8().getNamespace(), "default"));
     }
 
     /** Applies an object on the server, and returns its resource version. */
@@ -213,6 +250,13 @@ final class ClusterManifestChange {
         int code = command.run(pods, authority, text, text);
         if (code == ExitCode.REFUSED.code() || dryRun) {
             (code == 0 ? out : err).append(text.toString(StandardCharsets.UTF_8)).flush();
+        } else if (code != 0) {
+            err.println(
+                    "warning: the authority cannot check this change: "
+                            + text.toString(StandardCharsets.UTF_8)
+                                    .lines()
+                                    .findFirst()
+                                    .orElse("the check exited with " + code));
         }
         return code != ExitCode.REFUSED.code();
     }
@@ -271,7 +315,8 @@ final class ClusterManifestChange {
         return ExitCode.DONE.code();
     }
 
-    private static List<Target> parse(Map<String, byte[]> files, String namespace) {
+    private List<Target> parse(Map<String, byte[]> files) {
+        var namespace = defaultNamespace();
         var targets = new ArrayList<Target>();
         files.forEach((file, content) -> {
             try {
@@ -297,10 +342,20 @@ final class ClusterManifestChange {
         if (targets.isEmpty()) {
             throw new CommandException(ExitCode.USAGE, "the manifests contain no objects");
         }
+        for (var target : targets) {
+            if (parsed.hasMatchedOption("--namespace")
+                    && target.kind().isNamespaced()
+                    && !target.json().at("/metadata/namespace").asText().equals(namespace)) {
+                throw new CommandException(
+                        ExitCode.USAGE,
+                        "%s is not in the namespace %s; omit -n, or change metadata.namespace"
+                                .formatted(target.title(), namespace));
+            }
+        }
         return targets;
     }
 
-    private static Target target(ObjectSelector selector) {
+    private Target target(ObjectSelector selector) {
         var json = KubeApiClient.JSON.createObjectNode().put("kind", selector.kind());
         if (selector.name() == null) {
             throw new CommandException(
@@ -308,7 +363,9 @@ final class ClusterManifestChange {
         }
         json.putObject("metadata").put("name", selector.name());
         return target(
-                "the command", json, Objects.requireNonNullElse(selector.namespace(), "default"));
+                "the command",
+                json,
+                Objects.requireNonNullElse(selector.namespace(), defaultNamespace()));
     }
 
     private static Target target(String source, JsonNode json, String defaultNamespace) {

@@ -39,7 +39,8 @@ import picocli.CommandLine.ParseResult;
  */
 final class ClusterRouter {
     /** The commands for which {@code -n selvedge} selects objects, as it does for kubectl. */
-    private static final List<String> OBJECT_COMMANDS = List.of("get", "describe", "delete");
+    private static final List<String> OBJECT_COMMANDS =
+            List.of("get", "describe", "apply", "delete");
 
     private final ClusterArguments given;
     private final InputStream in;
@@ -128,7 +129,7 @@ final class ClusterRouter {
             root.setOut(writer(text ? hints(out, false) : out));
             return local.execute(call);
         }
-        if (name.matches(node == null ? "join|node( .*)?" : "join|node")) {
+        if (name.matches(node == null ? "join|node( .*)?" : "node")) {
             throw new CommandException(
                     ExitCode.USAGE,
                     "the command '%s' changes a host; run it on that host as root, without kubectl, --kubeconfig or --context"
@@ -138,7 +139,7 @@ final class ClusterRouter {
                 name.equals("validate")
                         ? parsed.matchedArgs().isEmpty()
                         : ClusterOptionsHelp.isForwarded(command);
-        if (!needsNode && !(node != null && name.matches("version|node .*"))) {
+        if (!needsNode && !(node != null && name.matches("version|join|node .*"))) {
             return local.execute(call);
         }
         return runInCluster(call, name, text);
@@ -152,18 +153,20 @@ final class ClusterRouter {
                 var podErr = hints(err, true)) {
             var pods = new AgentPods(client);
             if (name.equals("apply") || name.equals("delete")) {
+                boolean replacesLab =
+                        !given.cluster().isGiven()
+                                && Selvedge.extension().commands().names().contains("lab");
                 var change =
-                        new ClusterManifestChange(client, parsed, writer(podOut), writer(podErr));
+                        new ClusterManifestChange(
+                                client, replacesLab, parsed, writer(podOut), writer(podErr));
                 return name.equals("apply") ? change.apply(in) : change.delete(in);
             }
             var pod = pods.onNode(given.value("--node"));
             var forwarded = ForwardedCommand.of(call, in);
             boolean dryRun = DryRunOption.isSetIn(command);
-            if (command.userObject() instanceof RevokeCommand revoke
-                    && !dryRun
-                    && !parsed.hasMatchedOption("--yes")) {
+            if (command.userObject() instanceof RevokeCommand revoke && !dryRun) {
                 revoke.confirmIn(client.toString());
-                forwarded.addArgument("--yes");
+                forwarded.replaceYesOption(RevokeCommand.CONFIRMED_VARIABLE);
             }
             var invited =
                     name.equals("cluster invite") && !dryRun ? createCluster(client, parsed) : null;

@@ -38,6 +38,9 @@ import picocli.CommandLine.Spec;
             "  selvedge revoke 3f0a91c2 --yes"
         })
 final class RevokeCommand implements Callable<Integer> {
+    /** The environment variable that is set if the user has confirmed on a workstation. */
+    static final String CONFIRMED_VARIABLE = "SELVEDGE_REVOKE_CONFIRMED";
+
     @Mixin private CloudNodeOptions node = new CloudNodeOptions();
 
     @Mixin private ConfirmationPrompt prompt = new ConfirmationPrompt();
@@ -76,7 +79,9 @@ final class RevokeCommand implements Callable<Integer> {
                     spec.commandLine().getOut(),
                     "would permanently revoke the keys and invitations of " + name);
         }
-        prompt.confirm("permanently revoke the keys of " + name);
+        if (System.getenv(CONFIRMED_VARIABLE) == null) {
+            prompt.confirm("permanently revoke the keys of " + name);
+        }
         var key = enrollment.revoke(name);
         if (key == null) {
             CommandResultPrinter.print(

@@ -67,6 +67,9 @@ class ClusterRouterTest {
         assertThat(run("get svc -n selvedge").out()).contains("get svc --namespace=selvedge");
         assertThat(run("--node edge1 swanctl -- --node x").out())
                 .isEqualTo("pod-edge1: swanctl -- --node x\n");
+        assertThat(run("--node edge1 join X --folder " + directory).out())
+                .isEqualTo("pod-edge1: join X --folder " + directory + "\n");
+        assertFails("join X", 2, "run it on that host");
         assertThat(run("doctor -n other").code()).isEqualTo(2);
     }
 
@@ -102,6 +105,9 @@ class ClusterRouterTest {
         var backup = Files.writeString(directory.resolve("backup.tar"), "keys");
         assertFails("restore --node edge1 " + backup, 3, "no Selvedge pod on the node edge1");
         assertThat(run("images").out()).doesNotContain("edge1");
+        server.responses.put("GET /api/v1/nodes/cloud1", "{}");
+        server.responses.put("GET .*/net-tool-cloud1", mirror.replace('\'', '"'));
+        assertFails("net-tool cloud1", 4, "kubelet of edge1");
     }
 
     @Test
@@ -133,6 +139,10 @@ class ClusterRouterTest {
         var file = directory.resolve("journal.gz");
         program("selvedge", "echo half >$3; exit 3");
         assertThat(run("authority export " + file).code()).isEqualTo(3);
+        assertThat(file).doesNotExist();
+        program("selvedge", "echo would export");
+        assertThat(run("authority export --dry-run " + file))
+                .isEqualTo(new Result(0, "would export\n", ""));
         assertThat(file).doesNotExist();
         program("selvedge", "echo rows >$3; echo exported");
         assertThat(run("authority export " + file)).isEqualTo(new Result(0, "", "exported\n"));
@@ -197,11 +207,28 @@ class ClusterRouterTest {
     }
 
     @Test
-    void revokeNeedsConfirmationOnTheWorkstation() {
+    void revokeNeedsConfirmationOnTheWorkstation() throws IOException {
         assertThat(run("revoke edge1").err()).contains("add --yes", "edge1 in the context test");
         assertThat(server.requests).noneMatch(request -> request.contains("/exec"));
-        assertThat(run("revoke edge1 --yes").out()).isEqualTo("pod-cloud1: revoke edge1 --yes\n");
+        program("selvedge", "echo \"$POD: $* $SELVEDGE_REVOKE_CONFIRMED\"");
+        assertThat(run("revoke edge1 --yes").out()).isEqualTo("pod-cloud1: revoke edge1 1\n");
+        assertThat(run("revoke -y edge1").out()).isEqualTo("pod-cloud1: revoke edge1 1\n");
+        assertThat(run("revoke edge1 --yes=false").code()).isEqualTo(2);
         assertThat(run("revoke edge1 --dry-run=server").code()).isZero();
+    }
+
+    @Test
+    void applyWarnsIfTheAuthorityCannotCheckTheChange() throws IOException {
+        program("selvedge", "[ $1 = diff ] && { echo too old; exit 1; }; echo {}");
+        var community = "{apiVersion: fabedge.io/v1alpha1, kind: Community, metadata: {name: a}}";
+        assertThat(run("apply -f -", community).err())
+                .contains("warning: the authority cannot check this change: too old");
+    }
+
+    @Test
+    void connectivityTestAcceptsKubectlValuesOfDryRun() {
+        server.responses.clear();
+        assertFails("connectivity test --dry-run=client", 5, "Selvedge is not installed");
     }
 
     @Test
@@ -312,6 +339,11 @@ class ClusterRouterTest {
         assertThat(files.get("not-collected.txt")).startsWith("nodes/edge1/: ").hasLineCount(1);
         assertThat(files.toString()).doesNotContain("hunter2");
         assertThat(server.requests).noneMatch(request -> request.contains("/secrets"));
+
+        server.responses.put("GET .*/pod-edge1/log.*", "x".repeat(33 << 20));
+        assertThat(run("support-bundle --to " + file).err())
+                .containsPattern("logs/pod-edge1.log.*too much data");
+        server.responses.remove("GET .*/pod-edge1/log.*");
 
         writeNodeBundle("../../.bashrc");
         assertThat(run("support-bundle --to " + file).err()).contains("invalid file name");

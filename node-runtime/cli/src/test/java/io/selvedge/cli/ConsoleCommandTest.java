@@ -39,11 +39,20 @@ class ConsoleCommandTest {
         assertThat(JsonSchemas.violations("console.schema.json", json)).isEmpty();
     }
 
+    @Test
+    void rejectsLinkToAnotherHost() throws IOException {
+        assertThat(run(LINK.replace("/login", "@example.org/login"), 1)).isEmpty();
+    }
+
     private String run(String... options) throws IOException {
+        return run(LINK, 0, options);
+    }
+
+    private String run(String link, int exitCode, String... options) throws IOException {
         var socket = directory.resolve("node.sock");
         var handler =
                 LineServer.Handler.of(
-                        line -> line.equals(ConsoleServer.LINK_REQUEST) ? LINK : "{}");
+                        line -> line.equals(ConsoleServer.LINK_REQUEST) ? link : "{}");
         try (var _ = LineServer.open(socket, handler)) {
             var arguments =
                     Stream.concat(
@@ -56,7 +65,7 @@ class ConsoleCommandTest {
                             .toArray(String[]::new);
             var out = new StringWriter();
             var line = Selvedge.commandLine(arguments).setOut(new PrintWriter(out));
-            assertThat(line.execute(arguments)).isZero();
+            assertThat(line.execute(arguments)).isEqualTo(exitCode);
             return out.toString();
         }
     }

@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Periodically runs a {@link CertificateRenewer} to renew node certificates, and reports its
@@ -42,16 +43,12 @@ record CertificateRenewalLoop(CertificateRenewer renewer, NodeAuthority.Host hos
     private void round() {
         var now = Instant.now();
         var seen = host.lastSeen().get();
-        // Only a connector has tunnels to all nodes and so receives responses from all of them. Any
-        // other cloud node assumes that a node is reachable even if it has never responded.
-        var defaultLastSeen = host.identity().grant().isConnector() ? Instant.MIN : now;
+        boolean isConnector = host.identity().grant().isConnector();
         try {
             var rejections =
                     renewer.renewDue(
                             this::grants,
-                            node ->
-                                    seen.getOrDefault(node, defaultLastSeen)
-                                            .isAfter(now.minus(MAX_LAST_SEEN_AGE)),
+                            node -> isReachable(isConnector, seen.get(node), now),
                             now);
             if (rejections.isEmpty()) {
                 host.faults().clear(FAULT_KEY);
@@ -67,6 +64,15 @@ record CertificateRenewalLoop(CertificateRenewer renewer, NodeAuthority.Host hos
         } catch (IOException | RuntimeException failed) {
             host.faults().raise(FAULT_KEY, "failed to renew certificates: " + failed.getMessage());
         }
+    }
+
+    /**
+     * Returns whether to attempt a renewal. Only a connector has tunnels to all nodes and so
+     * receives regular responses. Any other cloud node assumes that every node is reachable,
+     * because it may not have queried a node since the node came back online.
+     */
+    static boolean isReachable(boolean isConnector, @Nullable Instant lastSeen, Instant now) {
+        return !isConnector || (lastSeen != null && lastSeen.isAfter(now.minus(MAX_LAST_SEEN_AGE)));
     }
 
     private List<NodeGrant> grants() {

@@ -6,6 +6,7 @@ import io.selvedge.cli.kube.AgentPods;
 import io.selvedge.cli.kube.KubernetesOptions;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.CommandGroup;
+import io.selvedge.cli.support.DryRunOption;
 import io.selvedge.cli.support.DurationArgument;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.OutputOption;
@@ -97,11 +98,11 @@ public final class ConnectivityCommand extends CommandGroup {
                 description = "Also write the results to this file as JUnit XML.")
         private @Nullable Path junitFile;
 
-        @Option(names = "--dry-run", description = "Show the selected paths without starting pods.")
-        private boolean dryRun;
+        @Mixin private DryRunOption dryRunOption = new DryRunOption();
 
         @Override
         public Integer call() throws IOException {
+            boolean dryRun = dryRunOption.isSet();
             var selected = TestKind.parse(tests);
             if (timeout.isZero() || timeout.compareTo(MAX_TIMEOUT) > 0) {
                 throw new CommandException(ExitCode.USAGE, "--timeout must be between 1s and 1d");

@@ -2,19 +2,21 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.kube;
 
-import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.selvedge.intent.IntentKind;
 import io.selvedge.kube.client.KubeApiClient;
 import io.selvedge.kube.client.KubeApiConnectionConfig;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.io.OutputStream;
+import java.net.HttpURLConnection;
+import java.nio.channels.Channels;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
-import java.util.Objects;
+import java.util.concurrent.ExecutionException;
 
 /** Adds the objects, events, logs and node bundles of a Kubernetes cluster to a support bundle. */
 public final class ClusterBundleSources {
@@ -97,15 +99,45 @@ public final class ClusterBundleSources {
         return zip.bytes.toByteArray();
     }
 
+    /** Reads a log with a limit on this host, because a stolen edge may ignore limitBytes. */
     private byte[] log(AgentPods.Pod pod, String query) throws IOException {
+        var http = client.fabric8().getHttpClient();
+        var server = client.fabric8().getMasterUrl().toString().replaceFirst("/$", "");
+        var request = http.newHttpRequestBuilder().uri(server + pod.path() + LOG_QUERY + query);
+        var log = new BoundedBuffer();
+        var channel = Channels.newChannel(log);
         try {
-            return Objects.requireNonNullElse(
-                            client.fabric8().raw(pod.path() + LOG_QUERY + query), "")
-                    .getBytes(StandardCharsets.UTF_8);
-        } catch (KubernetesClientException failed) {
-            throw new IOException(
-                    KubeApiConnectionConfig.describe(failed, "use an account that may read logs"),
-                    failed);
+            var response =
+                    http.consumeBytes(
+                                    request.build(),
+                                    (chunks, body) -> {
+                                        for (var chunk : chunks) {
+                                            channel.write(chunk);
+                                        }
+                                        body.consume();
+                                    })
+                            .get();
+            try {
+                if (response.code() == HttpURLConnection.HTTP_FORBIDDEN) {
+                    throw new IOException("permission denied; use an account that may read logs");
+                }
+                if (response.isSuccessful()) {
+                    response.body().consume();
+                    response.body().done().get();
+                } else if (response.code() != HttpURLConnection.HTTP_NOT_FOUND) {
+                    throw new IOException(
+                            "the API server cannot read the log (HTTP %d)"
+                                    .formatted(response.code()));
+                }
+            } finally {
+                response.body().cancel();
+            }
+            return log.bytes.toByteArray();
+        } catch (ExecutionException failed) {
+            throw new IOException(KubeApiConnectionConfig.describe(failed), failed);
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+            throw new InterruptedIOException("interrupted");
         }
     }
 
@@ -132,7 +164,7 @@ public final class ClusterBundleSources {
         @Override
         public void write(byte[] data, int offset, int length) throws IOException {
             if (bytes.size() + length > FabricBundle.MAX_PART_BYTES) {
-                throw new IOException("the node's bundle is too large");
+                throw new IOException("the node sent too much data");
             }
             bytes.write(data, offset, length);
         }

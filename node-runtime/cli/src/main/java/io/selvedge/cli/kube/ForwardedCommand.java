@@ -3,6 +3,7 @@
 package io.selvedge.cli.kube;
 
 import io.selvedge.cli.support.CommandException;
+import io.selvedge.cli.support.DryRunOption;
 import io.selvedge.cli.support.ExitCode;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -36,7 +37,14 @@ public final class ForwardedCommand {
 
     /** The options whose files stay in the pod, so that no private key is ever uploaded. */
     private static final Set<String> POD_PATHS =
-            Set.of("--config", "--socket", "--enrollment", "--key", "--root-key", "--from");
+            Set.of(
+                    "--config",
+                    "--socket",
+                    "--enrollment",
+                    "--folder",
+                    "--key",
+                    "--root-key",
+                    "--from");
 
     /** Takes the name of an output file, or an empty word, followed by the command. */
     private static final String WITH_FILES =
@@ -61,6 +69,7 @@ public final class ForwardedCommand {
     private final List<String> arguments;
     private final ByteArrayOutputStream files = new ByteArrayOutputStream();
     private final Set<String> names = new HashSet<>();
+    private final List<String> environment = new ArrayList<>();
     private byte[] input = new byte[0];
     private @Nullable Path output;
 
@@ -82,7 +91,9 @@ public final class ForwardedCommand {
                 if (value.equals("-")) {
                     command.input = read(stdin, "the standard input");
                 } else if (isLocalPath && writes && argument.isPositional()) {
-                    command.output = Path.of(value);
+                    if (!DryRunOption.isSetIn(line.getCommandSpec())) {
+                        command.output = Path.of(value);
+                    }
                     command.replace(value, Path.of(value).getFileName().toString());
                 } else if (isLocalPath && Files.exists(Path.of(value))) {
                     command.replace(value, command.addFile(Path.of(value)));
@@ -92,9 +103,10 @@ public final class ForwardedCommand {
         return command;
     }
 
-    public void addArgument(String argument) {
-        arguments.add(
-                arguments.contains("--") ? arguments.indexOf("--") : arguments.size(), argument);
+    /** Sets an environment variable instead of {@code --yes}, which older pods reject. */
+    public void replaceYesOption(String variable) {
+        arguments.removeIf(word -> word.matches("(-y|--yes)(=.*)?"));
+        environment.add(variable + "=1");
     }
 
     /** Sends manifest files, and adds their directory as the last argument. */
@@ -134,6 +146,10 @@ public final class ForwardedCommand {
         var columns = Integer.getInteger("selvedge.columns");
         if (columns != null) {
             command.addAll(List.of("env", "SELVEDGE_COLUMNS=" + columns));
+        }
+        if (!environment.isEmpty()) {
+            command.add("env");
+            command.addAll(environment);
         }
         command.add("selvedge");
         command.addAll(arguments);

@@ -69,6 +69,11 @@ public final class NetToolCommand implements Callable<Integer> {
             var pod = client.send("GET", path, null);
             if (pod.isMissingNode()) {
                 pod = client.send("POST", AgentPods.PATH, manifest(name, workloads));
+            } else if (new AgentPods.Pod(pod).isMirror()) {
+                throw new CommandException(
+                        ExitCode.REFUSED,
+                        "the pod %s was created by the kubelet of %s and cannot be trusted; check that node"
+                                .formatted(name, new AgentPods.Pod(pod).node()));
             } else if (pod.at("/spec/hostNetwork").asBoolean() != host) {
                 throw new CommandException(
                         ExitCode.FAILED,
