@@ -57,9 +57,11 @@ class CrdFieldsTest {
                 imagePullSecrets: [registry]
                 arguments: { log-level: "5" }
                 edges: Pods
+                metrics: true
                 resources:
                   edge: { requests: { cpu: 1 }, limits: { cpu: 2 } }
                   cloudAgent: { requests: { cpu: 3 }, limits: { cpu: 4 } }
+                  connector: { requests: { cpu: 5 }, limits: { cpu: 6 } }
             """;
 
     /** The fields in the spec of a Cluster that a controller writes, and that configure nothing. */
@@ -129,6 +131,7 @@ class CrdFieldsTest {
                 read(manifest).declarations().stream().map(DeclaredObject::content).toList(),
                 PodTemplates.agent(PodTemplates.EDGE, workloads),
                 PodTemplates.agent("cloud-agent", workloads),
+                PodTemplates.agent(PodTemplates.CONNECTOR, workloads),
                 workloads.usesBarePods());
     }
 
