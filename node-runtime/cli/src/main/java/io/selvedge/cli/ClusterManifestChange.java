@@ -146,9 +146,7 @@ final class ClusterManifestChange {
         }
         var targets =
                 path == null
-                        ? ObjectSelector.parse(words, namespace).stream()
-                                .map(this::target)
-                                .toList()
+                        ? ObjectSelector.parse(words, namespace).stream().map(this::target).toList()
                         : parse(ForwardedCommand.readManifests(path, in));
         var before = latestChange();
         for (var target : targets) {

@@ -273,10 +273,13 @@ final class ReleaseSession implements AutoCloseable {
                             List.of()));
         }
         print("running Helm with the chart " + chart.appVersion());
-        helm.deploy(chart, values.tree(), () -> {
-            renewLease();
-            printObstacles();
-        });
+        helm.deploy(
+                chart,
+                values.tree(),
+                () -> {
+                    renewLease();
+                    printObstacles();
+                });
     }
 
     /**

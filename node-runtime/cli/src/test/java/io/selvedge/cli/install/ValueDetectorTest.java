@@ -76,7 +76,10 @@ class ValueDetectorTest {
         var cluster = TestCluster.typical().node("edge1", "{}", "");
         assertThat(cluster.plan("").problems()).singleElement().asString().contains("--edges");
         assertThat(
-                        cluster.plan("", new ValueDetector.Choices(null, List.of("edge1"), false, false))
+                        cluster.plan(
+                                        "",
+                                        new ValueDetector.Choices(
+                                                null, List.of("edge1"), false, false))
                                 .labels())
                 .containsEntry("edge1", "node-role.kubernetes.io/edge=")
                 .containsEntry("cloud2", "node-role.kubernetes.io/cloud-agent=");
