@@ -123,7 +123,6 @@ final class ConsoleCommand implements Callable<Integer> {
     }
 
     private int forwardFromCluster() throws IOException, InterruptedException {
-        int local = freePort();
         try (var client = kubernetes.connect()) {
             var pods = new AgentPods(client);
             var pod = pods.authority();
@@ -135,6 +134,8 @@ final class ConsoleCommand implements Callable<Integer> {
                                 .formatted(pod.name(), answer.err().strip()));
             }
             var link = new JsonFieldReader(JSON.std.mapFrom(answer.out()));
+            // On the authority's host, the console has just started to listen on the default port.
+            int local = freePort();
             try (var forward = pods.portForward(pod, (int) link.number("port"), local)) {
                 requireConsole(forward.getLocalPort(), pod.name());
                 show(link, forward.getLocalPort(), true, "to stop forwarding the port: Ctrl-C");
