@@ -21,6 +21,12 @@ import org.jspecify.annotations.Nullable;
 
 /** Creates a Kubernetes client from a user's kubeconfig files, which it merges as kubectl does. */
 final class KubeconfigLoader {
+    /**
+     * The timeout for a connection, including the first TLS handshake of this JVM. It is longer than
+     * the timeout of a node, because a command does not retry.
+     */
+    private static final int CONNECT_TIMEOUT_MILLIS = 15_000;
+
     private KubeconfigLoader() {}
 
     static KubeApiClient connect(KubernetesOptions options) throws IOException {
@@ -60,9 +66,10 @@ final class KubeconfigLoader {
         if (plugin != null) {
             plugin.authenticate(config);
         }
+        var limited = KubeApiConnectionConfig.withLimits(config);
+        limited.setConnectionTimeout(CONNECT_TIMEOUT_MILLIS);
         return new KubeApiClient(
-                KubeApiConnectionConfig.withLimits(config),
-                "the context %s (%s)".formatted(name, cluster.getServer()));
+                limited, "the context %s (%s)".formatted(name, cluster.getServer()));
     }
 
     /** Returns the names of all contexts, sorted. */

@@ -10,6 +10,7 @@ import io.selvedge.file.SecretFile;
 import java.io.IOException;
 import java.io.StringReader;
 import java.net.ConnectException;
+import java.net.http.HttpConnectTimeoutException;
 import java.net.HttpURLConnection;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -126,6 +127,7 @@ public record KubeApiConnectionConfig(@Nullable Path kubeconfig) {
                         : Objects.requireNonNullElse(failed.getMessage(), failed.toString());
         return switch (failed) {
             case ConnectException _ -> "failed to connect";
+            case HttpConnectTimeoutException _ -> "failed to connect: timed out";
             case CertificateException _ when !message.startsWith(UNTRUSTED_CERTIFICATE) ->
                     "%s (%s): check the CA in the kubeconfig and the clocks of both hosts"
                             .formatted(UNTRUSTED_CERTIFICATE, message);
