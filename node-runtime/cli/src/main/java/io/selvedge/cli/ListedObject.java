@@ -65,7 +65,8 @@ record ListedObject(
                 cells.put("DETAIL", StatusCommand.detail(live));
                 cells.put("CAUSE", live.text("cause"));
             }
-            case "Community" -> cells.put("MEMBERS", spec.list("members"));
+            case "Community" ->
+                    cells.put("MEMBERS", (declared == null ? live : spec).list("members"));
             case "Service" -> {
                 cells.put("ADDRESSES", live.list("clusterIps"));
                 cells.put("PORTS", live.list("ports"));
