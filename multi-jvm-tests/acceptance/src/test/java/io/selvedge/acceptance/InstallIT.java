@@ -170,7 +170,7 @@ class InstallIT {
 
     private String commandLine(String arguments) {
         return ("setpriv --reuid=65534 --regid=65534 --clear-groups env -i --chdir=%1$s HOME=%1$s PATH=%1$s"
-                        + " %2$s/bin/java -cp dist/edge.jar:dist/selvedge.jar io.selvedge.cli.Selvedge %3$s")
+                        + " %2$s/bin/java @dist/cli.jvmoptions -cp dist/selvedge.jar io.selvedge.cli.Selvedge %3$s")
                 .formatted(home, System.getProperty("java.home"), arguments);
     }
 

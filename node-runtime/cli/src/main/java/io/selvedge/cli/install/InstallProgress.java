@@ -118,8 +118,11 @@ record InstallProgress(
                         + ClusterFacts.summarize(offline);
         return new InstallProgress(
                 waiting.isEmpty(),
-                "%d hosts are clean; waiting for %s"
-                        .formatted(clean.size(), ClusterFacts.summarize(waiting)),
+                "%d of %d hosts are clean; waiting for %s"
+                        .formatted(
+                                clean.size(),
+                                clean.size() + waiting.size(),
+                                ClusterFacts.summarize(waiting)),
                 obstacles(facts),
                 offline.isEmpty() ? List.of() : List.of(note));
     }

@@ -24,7 +24,8 @@ record PreflightFinding(Outcome outcome, String check, String message, String fi
     }
 
     String text() {
+        var prefix = outcome == Outcome.UNCHECKED ? "if necessary: " : "fix: ";
         return "  %-11s  %s: %s".formatted(outcome.label, check, message)
-                + (fix.isEmpty() ? "" : "\n" + " ".repeat(15) + "fix: " + fix);
+                + (fix.isEmpty() ? "" : "\n" + " ".repeat(15) + prefix + fix);
     }
 }
