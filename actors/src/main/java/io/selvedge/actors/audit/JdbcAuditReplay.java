@@ -126,9 +126,9 @@ public final class JdbcAuditReplay implements AuditReplay {
     private Mirror load(Instant now) {
         requireRoom(changesSince(RelationalIntervalTree.NEVER).count());
         var facts = new HashMap<Part, DatedFact>();
-        var sql = "SELECT %s FROM standing WHERE fork = %d";
         streamRows(
-                sql.formatted(COLUMNS, RelationalIntervalTree.OPEN),
+                "SELECT %s FROM standing WHERE fork = %d"
+                        .formatted(COLUMNS, RelationalIntervalTree.OPEN),
                 row -> {
                     var part = part(row);
                     facts.put(part, fact(part, row));
