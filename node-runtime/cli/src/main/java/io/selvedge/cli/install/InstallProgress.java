@@ -69,7 +69,11 @@ record InstallProgress(
         } else if (!operator.path("observed").asText().equals(generations)) {
             step = "waiting for the operator to observe the release";
         } else if (!operator.path("state").asText().startsWith("all pods are up to date")) {
-            step = operator.path("state").asText();
+            var state = operator.path("state").asText();
+            step = state.replaceFirst("; to continue without waiting, .*", "");
+            if (!step.equals(state)) {
+                notes.add("to skip that node, run 'kubectl -n selvedge delete configmap operator'");
+            }
         } else if (!waiting.isEmpty() || healthy == 0) {
             step = count + "; waiting for " + ClusterFacts.summarize(waiting);
         } else if (excluded.isEmpty() && !ClusterFacts.isTrue(fabric, "Ready")) {
