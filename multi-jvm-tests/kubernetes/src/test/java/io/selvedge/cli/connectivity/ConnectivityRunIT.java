@@ -8,7 +8,7 @@ import static org.awaitility.Awaitility.await;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.selvedge.cli.connectivity.CheckResult.Outcome;
-import io.selvedge.cli.connectivity.ClusterFacts.Host;
+import io.selvedge.cli.connectivity.ConnectivityFacts.Host;
 import io.selvedge.kube.client.KubeApiClient;
 import io.selvedge.kube.client.KubeApiConnectionConfig;
 import io.selvedge.kubernetes.KubernetesServer;
@@ -21,6 +21,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -36,6 +37,9 @@ class ConnectivityRunIT {
 
     private static final String NAMESPACES = "/api/v1/namespaces";
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
+
+    /** The clock of the run. The fake kubelet advances it after it has reported a missing image. */
+    private final AtomicLong nanoClock = new AtomicLong();
 
     private final List<String> progress = new CopyOnWriteArrayList<>();
     private final Set<String> secrets = ConcurrentHashMap.newKeySet();
@@ -66,7 +70,7 @@ class ConnectivityRunIT {
         createNamespace("selvedge-test-killed", Instant.now().minusSeconds(120));
         createNamespace("selvedge-test-running", Instant.now().plus(TIMEOUT));
 
-        var results = runWithKubelet(newRun("image", TIMEOUT));
+        var results = runWithKubelet(newRun("image"));
 
         assertThat(results).noneMatch(result -> result.outcome() == Outcome.FAILED);
         assertThat(
@@ -82,7 +86,7 @@ class ConnectivityRunIT {
 
     @Test
     void failsAndCleansUpIfAServerNeverStarts() throws Exception {
-        var results = runWithKubelet(newRun("missing", Duration.ofSeconds(5)));
+        var results = runWithKubelet(newRun("missing"));
 
         assertThat(results)
                 .noneMatch(result -> result.outcome() == Outcome.PASSED)
@@ -94,7 +98,7 @@ class ConnectivityRunIT {
 
     @Test
     void deletesPodsOfOfflineNodesWhenInterrupted() throws Exception {
-        var run = newRun("image", TIMEOUT);
+        var run = newRun("image");
         var running = new FutureTask<>(run::run);
         Thread.ofVirtual().start(running);
         await().atMost(TIMEOUT).until(() -> testPods().size() == 3);
@@ -106,9 +110,9 @@ class ConnectivityRunIT {
         await().atMost(TIMEOUT).until(running::isDone);
     }
 
-    private ConnectivityRun newRun(String imageOfEdge2, Duration timeout) {
+    private ConnectivityRun newRun(String imageOfEdge2) {
         var facts =
-                new ClusterFacts(
+                new ConnectivityFacts(
                         "beijing",
                         List.of(
                                 host("cloud1", "connector", "image"),
@@ -123,7 +127,11 @@ class ConnectivityRunIT {
                         List.of("registry"));
         var plan = ConnectivityPlanner.plan(facts, null, TestKind.parse(List.of()), Set.of());
         return new ConnectivityRun(
-                plan, List.of(new ConnectivityRun.Target(client, facts)), timeout, progress::add);
+                plan,
+                List.of(new ConnectivityRun.Target(client, facts)),
+                TIMEOUT,
+                nanoClock::get,
+                progress::add);
     }
 
     private static Host host(String name, String role, String image) {
@@ -150,7 +158,7 @@ class ConnectivityRunIT {
         var namespace = NAMESPACES + "/" + pod.at("/metadata/namespace").asText();
         client.list(namespace + "/secrets")
                 .forEach(secret -> secrets.add(KubeApiClient.name(secret)));
-        var arguments = ClusterFacts.texts(pod.at("/spec/containers/0/args"));
+        var arguments = ConnectivityFacts.texts(pod.at("/spec/containers/0/args"));
         var status = pod.withObject("status");
         var state =
                 status.withArray("containerStatuses")
@@ -190,6 +198,9 @@ class ConnectivityRunIT {
                         "PUT",
                         "%s/pods/%s/status".formatted(namespace, KubeApiClient.name(pod)),
                         pod);
+        if (state.has("waiting")) {
+            nanoClock.addAndGet(TIMEOUT.toNanos());
+        }
     }
 
     private static boolean allows(JsonNode policy, JsonNode client, String port) {
@@ -202,10 +213,10 @@ class ConnectivityRunIT {
 
     private void createNamespace(String name, Instant heartbeat) throws IOException {
         var namespace = ProbeObjects.named("v1", "Namespace", name);
-        namespace.withObject("/metadata/labels").put(ProbeNamespace.LABEL, "true");
+        namespace.withObject("/metadata/labels").put(ConnectivityNamespace.LABEL, "true");
         namespace
                 .withObject("/metadata/annotations")
-                .put(ProbeNamespace.HEARTBEAT, heartbeat.toString());
+                .put(ConnectivityNamespace.HEARTBEAT, heartbeat.toString());
         var _ = client.send("POST", NAMESPACES, namespace);
     }
 
@@ -215,7 +226,7 @@ class ConnectivityRunIT {
     }
 
     private List<String> activeNamespaces() throws IOException {
-        return client.list(NAMESPACES + "?labelSelector=" + ProbeNamespace.LABEL).stream()
+        return client.list(NAMESPACES + "?labelSelector=" + ConnectivityNamespace.LABEL).stream()
                 .filter(namespace -> !namespace.path("metadata").has("deletionTimestamp"))
                 .map(KubeApiClient::name)
                 .toList();

@@ -133,7 +133,13 @@ public final class ConnectivityCommand extends CommandGroup {
                 var results =
                         dryRun
                                 ? plan.preview()
-                                : new ConnectivityRun(plan, targets, timeout, this::progress).run();
+                                : new ConnectivityRun(
+                                                plan,
+                                                targets,
+                                                timeout,
+                                                System::nanoTime,
+                                                this::progress)
+                                        .run();
                 var program = new ArrayList<>(cluster.arguments());
                 program.addFirst(KubernetesOptions.program());
                 var report =
@@ -170,7 +176,7 @@ public final class ConnectivityCommand extends CommandGroup {
             }
             return new ConnectivityRun.Target(
                     client,
-                    ClusterFacts.of(
+                    ConnectivityFacts.of(
                             KubeApiClient.JSON.readTree(status.out()),
                             fabric,
                             objects,

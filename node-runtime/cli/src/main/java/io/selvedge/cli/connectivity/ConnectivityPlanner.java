@@ -3,7 +3,7 @@
 package io.selvedge.cli.connectivity;
 
 import io.selvedge.cli.connectivity.CheckResult.Outcome;
-import io.selvedge.cli.connectivity.ClusterFacts.Host;
+import io.selvedge.cli.connectivity.ConnectivityFacts.Host;
 import io.selvedge.cli.connectivity.ConnectivityPlan.TestedPath;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
@@ -31,8 +31,8 @@ final class ConnectivityPlanner {
 
     private record Pair(Host first, Host second) {}
 
-    private final ClusterFacts local;
-    private final @Nullable ClusterFacts remote;
+    private final ConnectivityFacts local;
+    private final @Nullable ConnectivityFacts remote;
     private final Set<TestKind> tests;
     private final boolean restricted;
     private final List<Host> hosts;
@@ -43,8 +43,8 @@ final class ConnectivityPlanner {
     private final List<CheckResult> known = new ArrayList<>();
 
     private ConnectivityPlanner(
-            ClusterFacts local,
-            @Nullable ClusterFacts remote,
+            ConnectivityFacts local,
+            @Nullable ConnectivityFacts remote,
             Set<TestKind> tests,
             Set<String> nodes) {
         this.local = local;
@@ -64,8 +64,8 @@ final class ConnectivityPlanner {
      *     the planner selects the nodes
      */
     static ConnectivityPlan plan(
-            ClusterFacts local,
-            @Nullable ClusterFacts remote,
+            ConnectivityFacts local,
+            @Nullable ConnectivityFacts remote,
             Set<TestKind> tests,
             Set<String> nodes) {
         validate(local, remote, nodes);
@@ -73,7 +73,7 @@ final class ConnectivityPlanner {
     }
 
     private static void validate(
-            ClusterFacts local, @Nullable ClusterFacts remote, Set<String> nodes) {
+            ConnectivityFacts local, @Nullable ConnectivityFacts remote, Set<String> nodes) {
         if (nodes.size() > MAX_NAMED_NODES) {
             throw new CommandException(
                     ExitCode.USAGE, "--nodes accepts at most %d nodes".formatted(MAX_NAMED_NODES));
@@ -340,7 +340,7 @@ final class ConnectivityPlanner {
     /**
      * Reports the result of the connectors' own probes, which needs no access to the other cluster.
      */
-    private void reportConnectorPath(ClusterFacts.PeerCluster peer) {
+    private void reportConnectorPath(ConnectivityFacts.PeerCluster peer) {
         var outcome =
                 switch (peer.state()) {
                     case "direct", "relayed" -> Outcome.PASSED;

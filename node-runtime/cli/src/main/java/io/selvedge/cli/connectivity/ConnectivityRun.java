@@ -4,7 +4,7 @@ package io.selvedge.cli.connectivity;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.selvedge.cli.connectivity.CheckResult.Outcome;
-import io.selvedge.cli.connectivity.ClusterFacts.Host;
+import io.selvedge.cli.connectivity.ConnectivityFacts.Host;
 import io.selvedge.cli.connectivity.ProbeCheck.Probe;
 import io.selvedge.cli.connectivity.ProbeCheck.Round;
 import io.selvedge.kube.client.KubeApiClient;
@@ -20,6 +20,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
@@ -40,15 +41,16 @@ final class ConnectivityRun {
     private static final Duration CLIENT_TIMEOUT = RETRY_PERIOD.multipliedBy(2).plusSeconds(30);
 
     /** A cluster in which the test creates pods. */
-    record Target(KubeApiClient client, ClusterFacts facts) {}
+    record Target(KubeApiClient client, ConnectivityFacts facts) {}
 
     private record PodRef(Host host, String name) {}
 
     private final ConnectivityPlan plan;
     private final Duration timeout;
+    private final LongSupplier nanoClock;
     private final Consumer<String> progress;
     private final long deadline;
-    private final Map<String, ProbeNamespace> namespaces = new LinkedHashMap<>();
+    private final Map<String, ConnectivityNamespace> namespaces = new LinkedHashMap<>();
     private final Map<String, List<String>> pullSecrets = new HashMap<>();
     private final Map<Host, ProbeCheck.Server> servers = new HashMap<>();
     private final Map<Host, String> startFailures = new HashMap<>();
@@ -59,15 +61,17 @@ final class ConnectivityRun {
             ConnectivityPlan plan,
             List<Target> targets,
             Duration timeout,
+            LongSupplier nanoClock,
             Consumer<String> progress) {
         this.plan = plan;
         this.timeout = timeout;
+        this.nanoClock = nanoClock;
         this.progress = progress;
-        this.deadline = System.nanoTime() + timeout.toNanos();
+        this.deadline = nanoClock.getAsLong() + timeout.toNanos();
         for (var target : targets) {
             var name = target.facts().name();
             if (plan.hosts().stream().anyMatch(host -> host.cluster().equals(name))) {
-                namespaces.put(name, new ProbeNamespace(target.client(), progress));
+                namespaces.put(name, new ConnectivityNamespace(target.client(), progress));
                 pullSecrets.put(name, target.facts().pullSecrets());
             }
         }
@@ -82,13 +86,13 @@ final class ConnectivityRun {
             }
             startServers();
             var results = runChecks();
-            namespaces.values().forEach(ProbeNamespace::deleteAbandoned);
+            namespaces.values().forEach(ConnectivityNamespace::deleteAbandoned);
             return results;
         } finally {
             namespaces.values().stream()
-                    .filter(ProbeNamespace::delete)
+                    .filter(ConnectivityNamespace::delete)
                     .toList()
-                    .forEach(ProbeNamespace::awaitDeletion);
+                    .forEach(ConnectivityNamespace::awaitDeletion);
             try {
                 Runtime.getRuntime().removeShutdownHook(cleanup);
             } catch (IllegalStateException shuttingDown) {
@@ -100,7 +104,7 @@ final class ConnectivityRun {
     /** Deletes the test's objects without waiting. The JVM calls this method on Ctrl-C. */
     void abort() {
         progress.accept("interrupted; deleting the test pods");
-        namespaces.values().forEach(ProbeNamespace::delete);
+        namespaces.values().forEach(ConnectivityNamespace::delete);
     }
 
     private void startServers() throws IOException {
@@ -118,7 +122,7 @@ final class ConnectivityRun {
             if (needsServices(host)) {
                 namespace.create("services", ProbeObjects.service(name, true));
                 var service = namespace.create("services", ProbeObjects.service(name, false));
-                addresses = ClusterFacts.texts(service.at("/spec/clusterIPs"));
+                addresses = ConnectivityFacts.texts(service.at("/spec/clusterIPs"));
             }
             clusterIps.put(new PodRef(host, name), addresses);
         }
@@ -186,7 +190,7 @@ final class ConnectivityRun {
                         .collect(
                                 Collectors.groupingBy(
                                         Probe::from, LinkedHashMap::new, Collectors.toList()));
-        if (byHost.isEmpty() || System.nanoTime() - deadline >= 0) {
+        if (byHost.isEmpty() || nanoClock.getAsLong() - deadline >= 0) {
             return;
         }
         progress.accept("checking " + round.subject());
@@ -219,7 +223,7 @@ final class ConnectivityRun {
                 .forEach((ref, pod) -> {
                     var probes = clients.getOrDefault(ref, List.of());
                     // Probes that --timeout has cut short get no answer, and are reported as such.
-                    if (hasEnded(pod) || System.nanoTime() - deadline < 0) {
+                    if (hasEnded(pod) || nanoClock.getAsLong() - deadline < 0) {
                         for (int id = 0; id < probes.size(); id++) {
                             answers.put(probes.get(id), ProbeObjects.answer(pod, id));
                         }
@@ -232,9 +236,9 @@ final class ConnectivityRun {
      */
     private Map<PodRef, JsonNode> await(Set<PodRef> refs, Duration limit, Predicate<JsonNode> done)
             throws IOException {
-        long start = System.nanoTime();
+        long start = nanoClock.getAsLong();
         while (true) {
-            long now = System.nanoTime();
+            long now = nanoClock.getAsLong();
             boolean expired = now - deadline >= 0 || now - start >= limit.toNanos();
             try {
                 var pods = read(refs);
@@ -282,7 +286,7 @@ final class ConnectivityRun {
         return families;
     }
 
-    private ProbeNamespace namespace(Host host) {
+    private ConnectivityNamespace namespace(Host host) {
         return Objects.requireNonNull(namespaces.get(host.cluster()));
     }
 

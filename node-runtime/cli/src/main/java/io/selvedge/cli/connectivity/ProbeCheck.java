@@ -3,7 +3,7 @@
 package io.selvedge.cli.connectivity;
 
 import io.selvedge.cli.connectivity.CheckResult.Outcome;
-import io.selvedge.cli.connectivity.ClusterFacts.Host;
+import io.selvedge.cli.connectivity.ConnectivityFacts.Host;
 import io.selvedge.cli.connectivity.ConnectivityPlan.TestedPath;
 import java.util.ArrayList;
 import java.util.List;

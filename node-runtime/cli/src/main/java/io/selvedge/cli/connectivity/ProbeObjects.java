@@ -4,7 +4,7 @@ package io.selvedge.cli.connectivity;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.selvedge.cli.connectivity.ClusterFacts.Host;
+import io.selvedge.cli.connectivity.ConnectivityFacts.Host;
 import io.selvedge.cli.connectivity.ProbeCheck.Probe;
 import io.selvedge.cli.connectivity.ProbeCheck.Round;
 import io.selvedge.kube.client.KubeApiClient;

@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
 /** Creates a Kubernetes client from a user's kubeconfig files, which it merges as kubectl does. */
 final class KubeconfigLoader {
     /**
-     * The timeout for a connection, including the first TLS handshake of this JVM. It is longer than
-     * the timeout of a node, because a command does not retry.
+     * The timeout for a connection, including the first TLS handshake of this JVM. It is longer
+     * than the timeout of a node, because a command does not retry.
      */
     private static final int CONNECT_TIMEOUT_MILLIS = 15_000;
 

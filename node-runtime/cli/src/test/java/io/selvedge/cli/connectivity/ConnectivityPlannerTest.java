@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.selvedge.cli.connectivity.CheckResult.Outcome;
-import io.selvedge.cli.connectivity.ClusterFacts.Host;
+import io.selvedge.cli.connectivity.ConnectivityFacts.Host;
 import io.selvedge.kube.client.KubeApiClient;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -72,8 +72,8 @@ class ConnectivityPlannerTest {
             return this;
         }
 
-        ClusterFacts facts(boolean remote) {
-            return ClusterFacts.of(status, fabric, nodes, Map.of(), null, remote);
+        ConnectivityFacts facts(boolean remote) {
+            return ConnectivityFacts.of(status, fabric, nodes, Map.of(), null, remote);
         }
 
         ConnectivityPlan plan(String... named) {

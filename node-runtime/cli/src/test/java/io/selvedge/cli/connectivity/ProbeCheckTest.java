@@ -5,7 +5,7 @@ package io.selvedge.cli.connectivity;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.cli.connectivity.CheckResult.Outcome;
-import io.selvedge.cli.connectivity.ClusterFacts.Host;
+import io.selvedge.cli.connectivity.ConnectivityFacts.Host;
 import io.selvedge.cli.connectivity.ProbeCheck.Expectation;
 import io.selvedge.cli.connectivity.ProbeCheck.Probe;
 import io.selvedge.kube.client.KubeApiClient;

@@ -13,8 +13,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the distinction between the keys of a new, a present and a purged fabric. */
 class FabricKeysTest {
-    private final TestCluster recorded =
-            TestCluster.typical()
+    private final InstallFixture recorded =
+            InstallFixture.typical()
                     .add(
                             "ConfigMap",
                             FabricKeys.RECORD,
@@ -23,7 +23,7 @@ class FabricKeysTest {
     @Test
     void purgedKeysAreRetiredAndNeverDeleted(@TempDir Path home) throws IOException {
         var keys = new FabricKeys(home.resolve("beijing"));
-        var purged = TestCluster.typical().facts();
+        var purged = InstallFixture.typical().facts();
         for (int round = 1; round <= 2; round++) {
             keys.create("beijing");
             var root = keys.root();

@@ -10,8 +10,8 @@ import org.junit.jupiter.api.Test;
 class InstallProgressTest {
     private static final String READY = "conditions: [{ type: Ready, status: 'True' }]";
 
-    private final TestCluster cluster =
-            new TestCluster()
+    private final InstallFixture cluster =
+            new InstallFixture()
                     .node("cloud1", "{ node-role.kubernetes.io/connector: '' }", "")
                     .node("edge1", "{ node-role.kubernetes.io/edge: '' }", "")
                     .add(

@@ -19,7 +19,7 @@ class PreflightChecksTest {
     @Test
     void patchRetainsTheExistingAffinityAndResolvesTheFinding() {
         var cluster =
-                TestCluster.withoutCni()
+                InstallFixture.withoutCni()
                         .daemonSet(
                                 "kube-flannel-ds",
                                 """
@@ -39,7 +39,7 @@ class PreflightChecksTest {
     @Test
     void taintKeepsADaemonSetOffAnEdge() {
         var cluster =
-                TestCluster.typical()
+                InstallFixture.typical()
                         .node(
                                 "edge1",
                                 "{ node-role.kubernetes.io/edge: '' }",
@@ -52,7 +52,7 @@ class PreflightChecksTest {
     @Test
     void reportsEveryFailureInOneRun() {
         var cluster =
-                TestCluster.typical()
+                InstallFixture.typical()
                         .version("v1.30.9")
                         .add(
                                 "Namespace",
@@ -91,7 +91,7 @@ class PreflightChecksTest {
     @Test
     void distinguishesAWrongClusterDnsFromAnUnreachableKubelet() {
         var cluster =
-                TestCluster.typical().node("edge2", "{ node-role.kubernetes.io/edge: '' }", "");
+                InstallFixture.typical().node("edge2", "{ node-role.kubernetes.io/edge: '' }", "");
         var probes = new PreflightChecks.Probes(null, null, Map.of("edge1", List.of("10.96.0.10")));
         assertThat(findings(cluster, "", probes, PreflightFinding.Outcome.WARNING))
                 .contains("the pods on edge1 do not use");
@@ -111,7 +111,7 @@ class PreflightChecksTest {
 
     @Test
     void productionProfileNeedsTaintedWorkersAsConnectors() {
-        var cluster = TestCluster.typical();
+        var cluster = InstallFixture.typical();
         var failed = PreflightFinding.Outcome.FAILED;
         var warning = PreflightFinding.Outcome.WARNING;
         assertThat(findings(cluster, "", PASSING, failed)).doesNotContain("production");
@@ -127,7 +127,7 @@ class PreflightChecksTest {
     }
 
     private static String findings(
-            TestCluster cluster,
+            InstallFixture cluster,
             String values,
             PreflightChecks.Probes probes,
             PreflightFinding.Outcome outcome) {

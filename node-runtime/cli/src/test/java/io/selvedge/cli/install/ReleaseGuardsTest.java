@@ -18,7 +18,7 @@ class ReleaseGuardsTest {
     @Test
     void uninstallRejectsAFabricOfAnotherTool() {
         var none = new HelmRelease(List.of());
-        var cluster = TestCluster.typical().add("Fabric", "beijing", "status: {}");
+        var cluster = InstallFixture.typical().add("Fabric", "beijing", "status: {}");
         assertThatThrownBy(() -> UninstallCommand.requireOwnFabric(cluster.facts(), none))
                 .hasMessageContaining("the tool that created it");
         cluster.add("Fabric", "beijing", "metadata: { deletionTimestamp: now }");
@@ -28,7 +28,7 @@ class ReleaseGuardsTest {
     @Test
     void failedPurgeNamesAllHostsWithKeys() {
         var cluster =
-                TestCluster.typical()
+                InstallFixture.typical()
                         .node("cloud2", "{ node-role.kubernetes.io/connector: agent }", "");
         assertThat(UninstallCommand.purgeFailure(cluster.facts(), "cloud1"))
                 .hasMessageContaining("on cloud1, cloud2 and then");

@@ -14,7 +14,7 @@ class ValueDetectorTest {
 
     @Test
     void typicalClusterNeedsOnlyTheRegistry() {
-        var plan = TestCluster.typical().plan("");
+        var plan = InstallFixture.typical().plan("");
         assertThat(plan.problems()).isEmpty();
         assertThat(plan.values().toYaml())
                 .isEqualTo(
@@ -43,7 +43,7 @@ class ValueDetectorTest {
     @Test
     void userValuesOverrideDetectionAndTheTokenIsNeverPrinted() {
         var plan =
-                TestCluster.typical()
+                InstallFixture.typical()
                         .plan(
                                 "cluster: { name: x, connectorNode: cloud2, connectorPublicAddresses: [a.example], initToken: secret }");
         assertThat(plan.name()).isEqualTo("x");
@@ -53,7 +53,7 @@ class ValueDetectorTest {
 
     @Test
     void namesAllMissingOptionsInsteadOfGuessing() {
-        var plan = new TestCluster().node("a", "{}", READY).node("b", "{}", READY).plan("");
+        var plan = new InstallFixture().node("a", "{}", READY).node("b", "{}", READY).plan("");
         assertThat(String.join("\n", plan.problems()))
                 .contains(
                         "--cni",
@@ -61,11 +61,11 @@ class ValueDetectorTest {
                         "--service-cidr",
                         "--connector NODE with one of a, b");
         assertThat(plan.name()).isEqualTo("shop-1");
-        assertThat(TestCluster.typical().plan("cluster: { connectorNode: cloud2 }").problems())
+        assertThat(InstallFixture.typical().plan("cluster: { connectorNode: cloud2 }").problems())
                 .singleElement()
                 .asString()
                 .contains("--connector-address");
-        assertThat(TestCluster.withoutCni().daemonSet("cilium", "{}").plan("").problems())
+        assertThat(InstallFixture.withoutCni().daemonSet("cilium", "{}").plan("").problems())
                 .singleElement()
                 .asString()
                 .contains("cilium");
@@ -73,7 +73,7 @@ class ValueDetectorTest {
 
     @Test
     void nodeThatMayBeAnEdgeDoesNotBecomeACloudAgent() {
-        var cluster = TestCluster.typical().node("edge1", "{}", "");
+        var cluster = InstallFixture.typical().node("edge1", "{}", "");
         assertThat(cluster.plan("").problems()).singleElement().asString().contains("--edges");
         assertThat(
                         cluster.plan(
@@ -94,7 +94,7 @@ class ValueDetectorTest {
     void nodeThatMayBeAnEdgeDoesNotBecomeTheConnector() {
         var address = "status: { addresses: [{ type: ExternalIP, address: 198.51.100.7 }] }";
         var cluster =
-                new TestCluster()
+                new InstallFixture()
                         .node("master", "{ node-role.kubernetes.io/control-plane: '' }", "")
                         .node("unlabeled", "{}", address);
         assertThat(cluster.plan("").connector()).isEmpty();
@@ -104,7 +104,7 @@ class ValueDetectorTest {
         cluster.node("unlabeled", "{ node-role.kubernetes.io/cloud-agent: '' }", address);
         assertThat(cluster.plan("").connector()).isEqualTo("unlabeled");
 
-        var single = new TestCluster().node("only", "{}", address);
+        var single = new InstallFixture().node("only", "{}", address);
         assertThat(single.plan("").connector()).isEmpty();
         single.node("edge1", "{ node-role.kubernetes.io/edge: '' }", "");
         assertThat(single.plan("").connector()).isEqualTo("only");
@@ -113,7 +113,8 @@ class ValueDetectorTest {
     @Test
     void deployedReleaseGetsAPresetOnlyOnRequest() {
         var cluster =
-                TestCluster.typical().node("edge2", "{ openyurt.io/is-edge-worker: 'true' }", "");
+                InstallFixture.typical()
+                        .node("edge2", "{ openyurt.io/is-edge-worker: 'true' }", "");
         var detected = new ValueDetector.Choices(null, null, false, true);
         assertThat(cluster.plan("", detected).values().toYaml()).doesNotContain("placement");
         var requested = new ValueDetector.Choices("openyurt", null, false, true);
@@ -123,7 +124,7 @@ class ValueDetectorTest {
     @Test
     void proposesFreeEdgePoolsForDualStackCalico() {
         var values =
-                TestCluster.withoutCni()
+                InstallFixture.withoutCni()
                         .daemonSet("calico-node", "{}")
                         .add("IPPool", "v4", "spec: { cidr: 10.244.0.0/16 }")
                         .add("IPPool", "v6", "spec: { cidr: 'fd10:245::/64' }")
@@ -145,7 +146,7 @@ class ValueDetectorTest {
     @Test
     void readsTheArgumentsOfK3s() {
         var plan =
-                new TestCluster()
+                new InstallFixture()
                         .version("v1.33.1+k3s1")
                         .add(
                                 "Node",
@@ -175,7 +176,7 @@ class ValueDetectorTest {
     @Test
     void appliesThePresetOfTheFramework() {
         var plan =
-                TestCluster.typical()
+                InstallFixture.typical()
                         .node("edge2", "{ openyurt.io/is-edge-worker: 'true' }", "")
                         .plan("agent: { args: { ENABLE_DNS: 'true' } }");
         assertThat(plan.framework()).isEqualTo("openyurt");
@@ -187,11 +188,11 @@ class ValueDetectorTest {
     @Test
     void productionProfileSeparatesTheAuthorityFromTheConnector() {
         var production = new ValueDetector.Choices(null, null, true, false);
-        assertThat(TestCluster.typical().plan("", production).problems())
+        assertThat(InstallFixture.typical().plan("", production).problems())
                 .singleElement()
                 .asString()
                 .contains("--authority-node NODE with one of cloud2");
-        var plan = TestCluster.typical().plan("cluster: { authorityNode: cloud2 }", production);
+        var plan = InstallFixture.typical().plan("cluster: { authorityNode: cloud2 }", production);
         assertThat(plan.problems()).isEmpty();
         assertThat(plan.labels())
                 .isEqualTo(
@@ -205,7 +206,7 @@ class ValueDetectorTest {
     @Test
     void retainedAuthorityFixesTheNameAndTheNode() {
         var cluster =
-                TestCluster.typical()
+                InstallFixture.typical()
                         .add(
                                 "ConfigMap",
                                 FabricKeys.RECORD,

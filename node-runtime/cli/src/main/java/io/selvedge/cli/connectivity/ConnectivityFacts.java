@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param cloudCni {@code flannel}, {@code calico}, or empty if Selvedge attaches the cloud's pods
  * @param pullSecrets the names of the image pull Secrets in Selvedge's namespace
  */
-record ClusterFacts(
+record ConnectivityFacts(
         String name,
         List<Host> hosts,
         Map<String, String> unavailable,
@@ -81,7 +81,7 @@ record ClusterFacts(
      * @param image the image for all test pods, or null to use the image of each node
      * @param remote whether this is the second cluster of the test
      */
-    static ClusterFacts of(
+    static ConnectivityFacts of(
             JsonNode status,
             JsonNode fabric,
             List<? extends JsonNode> nodes,
@@ -134,7 +134,7 @@ record ClusterFacts(
         }
         hosts.sort(Comparator.comparing(Host::name));
         var policyDefault = fabric.at("/metadata/annotations/selvedge.io~1network-policy").asText();
-        return new ClusterFacts(
+        return new ConnectivityFacts(
                 cluster,
                 hosts,
                 unavailable,

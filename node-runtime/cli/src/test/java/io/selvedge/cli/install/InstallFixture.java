@@ -8,17 +8,17 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** Builds the facts of a cluster from short YAML descriptions. */
-final class TestCluster {
+final class InstallFixture {
     private final List<ObjectNode> objects = new ArrayList<>();
     private String version = "v1.34.3";
 
     /** Returns a kubeadm cluster with Flannel, kube-proxy, two cloud nodes and one edge. */
-    static TestCluster typical() {
+    static InstallFixture typical() {
         return withoutCni().daemonSet("kube-flannel-ds", "{ tolerations: [{ operator: Exists }] }");
     }
 
-    static TestCluster withoutCni() {
-        return new TestCluster()
+    static InstallFixture withoutCni() {
+        return new InstallFixture()
                 .node(
                         "cloud1",
                         "{ node-role.kubernetes.io/control-plane: '' }",
@@ -38,13 +38,13 @@ final class TestCluster {
                         "data: { ClusterConfiguration: '{ clusterName: beijing, networking: { podSubnet: 10.244.0.0/16, serviceSubnet: 10.96.0.0/12 } }' }");
     }
 
-    TestCluster version(String text) {
+    InstallFixture version(String text) {
         version = text;
         return this;
     }
 
     /** Adds an object, and replaces any object of the same kind and name. */
-    TestCluster add(String kind, String name, String fields) {
+    InstallFixture add(String kind, String name, String fields) {
         var object = ((ObjectNode) ChartValues.parse("{ " + fields + " }")).put("kind", kind);
         object.withObject("/metadata")
                 .put("name", name)
@@ -55,11 +55,11 @@ final class TestCluster {
         return this;
     }
 
-    TestCluster node(String name, String labels, String fields) {
+    InstallFixture node(String name, String labels, String fields) {
         return add("Node", name, "metadata: { labels: %s }, %s".formatted(labels, fields));
     }
 
-    TestCluster daemonSet(String name, String podSpec) {
+    InstallFixture daemonSet(String name, String podSpec) {
         return add("DaemonSet", name, "spec: { template: { spec: %s } }".formatted(podSpec));
     }
 

@@ -26,7 +26,7 @@ import java.util.function.Consumer;
  * namespace from that of a killed test. Heartbeats use the API server's clock, because the clocks
  * of workstations may differ. Only {@link #delete} may be called from another thread.
  */
-final class ProbeNamespace {
+final class ConnectivityNamespace {
     static final String LABEL = "selvedge.io/connectivity-test";
     static final String HEARTBEAT = "selvedge.io/heartbeat";
 
@@ -45,7 +45,7 @@ final class ProbeNamespace {
     private boolean requested;
     private boolean deleted;
 
-    ProbeNamespace(KubeApiClient client, Consumer<String> progress) {
+    ConnectivityNamespace(KubeApiClient client, Consumer<String> progress) {
         this.client = client;
         this.progress = progress;
     }
