@@ -97,7 +97,7 @@ select_tests
 [[ -n $seed || -z $full && $only != search ]] || seed=$(((RANDOM << 15 | RANDOM) % 999999999 + 1))
 seed=${seed:-1}
 [ -z "$full" ] || selection+=(-Dselvedge.test.full=true -Dlab.forks=2)
-packages+=(postgresql xinetd)
+packages+=(postgresql xinetd zsh fish)
 if is_in slow "${groups[@]}"; then # for docs/build and deploy/cli/build
   packages+=(python3-venv unzip)
   command -v npm >/dev/null || packages+=(npm)
