@@ -97,7 +97,9 @@ class ConnectivityRunIT {
     }
 
     @Test
-    void deletesPodsOfOfflineNodesWhenInterrupted() throws Exception {
+    void forcesDeletionOnlyOnNodesThatAreNotReadyOrAfterTheTimeout() throws Exception {
+        createNode("edge1", "True");
+        createNode("edge2", "Unknown");
         var run = newRun("image");
         var running = new FutureTask<>(run::run);
         Thread.ofVirtual().start(running);
@@ -105,9 +107,20 @@ class ConnectivityRunIT {
 
         run.abort();
 
-        assertThat(testPods()).isEmpty();
+        assertThat(testPods()).singleElement().satisfies(pod -> {
+            assertThat(pod.at("/spec/nodeName").asText()).isEqualTo("edge1");
+            assertThat(pod.at("/metadata/deletionGracePeriodSeconds").asInt()).isPositive();
+        });
         assertThat(activeNamespaces()).isEmpty();
         await().atMost(TIMEOUT).until(running::isDone);
+        assertThat(testPods()).isEmpty();
+        var _ = client.send("DELETE", "/api/v1/nodes", null);
+    }
+
+    private void createNode(String name, String ready) throws IOException {
+        var node = ProbeObjects.named("v1", "Node", name);
+        node.withArray("/status/conditions").addObject().put("type", "Ready").put("status", ready);
+        var _ = client.send("POST", "/api/v1/nodes", node);
     }
 
     private ConnectivityRun newRun(String imageOfEdge2) {

@@ -157,13 +157,20 @@ record ConnectivityFacts(
     }
 
     private static String obstacle(JsonNode node) {
+        if (!isReady(node)) {
+            return "its Node is not Ready";
+        }
+        return node.at("/spec/unschedulable").asBoolean() ? "it is cordoned" : "";
+    }
+
+    static boolean isReady(JsonNode node) {
         for (var condition : node.at("/status/conditions")) {
             if (condition.path("type").asText().equals("Ready")
                     && condition.path("status").asText().equals("True")) {
-                return node.at("/spec/unschedulable").asBoolean() ? "it is cordoned" : "";
+                return true;
             }
         }
-        return "its Node is not Ready";
+        return false;
     }
 
     private static List<Tunnel> tunnels(JsonNode status) {

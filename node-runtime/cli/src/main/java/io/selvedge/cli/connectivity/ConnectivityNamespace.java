@@ -138,10 +138,12 @@ final class ConnectivityNamespace {
                 var otherName = KubeApiClient.name(other);
                 if (otherName.startsWith(PREFIX)
                         && !otherName.equals(name)
-                        && !isTerminating(other)
                         && heartbeat(other).plus(HEARTBEAT_TIMEOUT).isBefore(serverTime())) {
-                    progress.accept(
-                            "deleting the namespace %s of an aborted test".formatted(otherName));
+                    if (!isTerminating(other)) {
+                        progress.accept(
+                                "deleting the namespace %s of an aborted test"
+                                        .formatted(otherName));
+                    }
                     remove(otherName);
                 }
             }
@@ -171,12 +173,18 @@ final class ConnectivityNamespace {
         }
     }
 
-    /** Waits until Kubernetes has removed the namespace, and reports if that takes too long. */
+    /**
+     * Waits until Kubernetes has removed the namespace. After the timeout, it forces the deletion
+     * of the remaining pods.
+     */
     void awaitDeletion() {
         long deadline = System.nanoTime() + DELETION_TIMEOUT.toNanos();
         try {
             while (!get(path(name)).isMissingNode()) {
                 if (System.nanoTime() - deadline > 0) {
+                    for (var pod : client.list(path(name) + "/pods")) {
+                        forceDelete(name, pod);
+                    }
                     progress.accept("! Kubernetes is still removing the namespace " + name);
                     return;
                 }
@@ -189,16 +197,32 @@ final class ConnectivityNamespace {
         }
     }
 
+    /**
+     * Deletes a namespace and its pods gracefully, so that each kubelet stops its pods before their
+     * objects disappear. Only the pods of nodes that are not Ready are deleted by force, because
+     * they would keep the namespace until the node returns.
+     */
     private void remove(String namespace) throws IOException {
         if (!isTerminating(get(path(namespace)))) {
             var _ = client.send("DELETE", path(namespace), null);
         }
         try {
-            // The namespace would otherwise remain until an offline edge confirms the deletion.
-            var _ = client.send("DELETE", path(namespace) + "/pods?gracePeriodSeconds=0", null);
+            var _ = client.send("DELETE", path(namespace) + "/pods", null);
+            for (var pod : client.list(path(namespace) + "/pods")) {
+                var node = pod.at("/spec/nodeName").asText();
+                if (client.list("/api/v1/nodes?fieldSelector=metadata.name%3D" + node).stream()
+                        .noneMatch(ConnectivityFacts::isReady)) {
+                    forceDelete(namespace, pod);
+                }
+            }
         } catch (IOException failed) {
             progress.accept("! Kubernetes will delete the test pods later: " + failed.getMessage());
         }
+    }
+
+    private void forceDelete(String namespace, JsonNode pod) throws IOException {
+        var path = "%s/pods/%s".formatted(path(namespace), KubeApiClient.name(pod));
+        var _ = client.send("DELETE", path + "?gracePeriodSeconds=0", null);
     }
 
     private static Instant heartbeat(JsonNode namespace) {
