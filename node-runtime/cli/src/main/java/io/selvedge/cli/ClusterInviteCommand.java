@@ -1,0 +1,198 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.cli;
+
+import io.selvedge.apply.LocalAuthorityPaths;
+import io.selvedge.apply.ProposedChange;
+import io.selvedge.cli.support.CommandException;
+import io.selvedge.cli.support.DurationArgument;
+import io.selvedge.cli.support.ExitCode;
+import io.selvedge.cli.support.JsonFieldReader;
+import io.selvedge.enrollment.ClusterInventoryEntry;
+import io.selvedge.enrollment.ClusterInvitations;
+import io.selvedge.enrollment.InvitationIssuer;
+import io.selvedge.enrollment.NodeEnrollment;
+import io.selvedge.intent.directory.ManifestChange;
+import io.selvedge.join.ClusterToken;
+import io.selvedge.join.JoinServerInfo;
+import io.selvedge.node.settings.NodeIdentity;
+import io.selvedge.node.settings.NodeSettings;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Implements {@code selvedge cluster invite}. */
+@Command(
+        name = "invite",
+        description = {
+            "Print a one-time token with which another cluster joins this cluster.",
+            "An unused token is printed again until it expires. With a directory of manifests, the command"
+                    + " adds an empty Cluster if there is none. The running cloud node serves the join."
+        },
+        footer = {
+            "  selvedge cluster invite shanghai",
+            "  selvedge cluster invite shanghai --valid 2d --address cloud.example.org"
+        })
+final class ClusterInviteCommand extends ClusterChangingSubcommand {
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
+    private static final Duration TIMEOUT = Duration.ofSeconds(5);
+
+    @Parameters(paramLabel = "NAME", description = "Name of the other cluster's Fabric.")
+    private String name = "";
+
+    @Option(
+            names = "--valid",
+            paramLabel = "TIME",
+            description =
+                    "Replace the token with a new token that is valid for this time, such as 30m or 2d (default: 12h).")
+    private @Nullable String valid;
+
+    @Option(
+            names = "--address",
+            paramLabel = "HOST",
+            description =
+                    "Address at which the other cluster reaches this node (default: its public addresses in the manifests).")
+    private List<String> addresses = List.of();
+
+    /** A condition that the running cloud node is expected to satisfy within seconds. */
+    private interface Condition {
+        boolean isTrue() throws IOException;
+    }
+
+    @Override
+    void run(LocalAuthorityPaths location, NodeEnrollment enrollment)
+            throws IOException, InterruptedException {
+        var invitations = new ClusterInvitations(enrollment.authority());
+        var validity = valid == null ? null : DurationArgument.parse(valid);
+        invitations.requireInvitable(name, validity);
+        // A member that has just left remains connected for a few seconds.
+        if (!await(
+                () ->
+                        Stream.ofNullable(inventory(location, enrollment).get(name))
+                                .noneMatch(ClusterInventoryEntry::isConnected))) {
+            throw new CommandException(
+                    ExitCode.REFUSED,
+                    "cluster %s is already a member; to let it join again, first run 'selvedge cluster remove %s'"
+                            .formatted(name, name));
+        }
+        var server = server(location.node(), enrollment);
+        if (dryRun.isSet()) {
+            preview("would print a token with which cluster %s can join".formatted(name));
+            return;
+        }
+        declare(location, enrollment);
+        var token = invitations.invite(name, server, validity, Instant.now());
+        if (!await(invitations::isServed)) {
+            warn(
+                    "the cloud node is not serving the join port yet; start the node, or run 'selvedge doctor'");
+        }
+        var conflict =
+                invitations.portConflict(
+                        NodeSettings.port(location.node().all(), "authority.tokens.port"));
+        if (!conflict.isEmpty()) {
+            warn(conflict);
+        }
+        var member = enrollment.authority().clusterSet().read().state().members().get(name);
+        if (member != null && !member.removed()) {
+            warn(
+                    "%s is a member that is not connected; the cluster that uses this token replaces it"
+                            .formatted(name));
+        }
+        var until = token.invitation().expiresAt();
+        output.print(
+                spec.commandLine().getOut(),
+                () ->
+                        "the token for cluster %s is valid until %s; run this on its cloud node:%n%n  selvedge cluster join %s%n"
+                                .formatted(name, JsonFieldReader.time(until), token.text()),
+                () ->
+                        new TreeMap<>(
+                                Map.of(
+                                        "cluster",
+                                        name,
+                                        "host",
+                                        token.host(),
+                                        "token",
+                                        token.text(),
+                                        "expiresAt",
+                                        until.toString())));
+    }
+
+    private JoinServerInfo server(NodeSettings node, NodeEnrollment enrollment)
+            throws IOException {
+        var hosts =
+                addresses.isEmpty()
+                        ? InvitationIssuer.hosts(node.name(), enrollment.effectiveIntent())
+                        : addresses;
+        if (hosts.isEmpty()) {
+            throw new CommandException(
+                    ExitCode.USAGE,
+                    "node %s has no public address in the manifests; use --address to specify where the other cluster can reach it"
+                            .formatted(node.name()));
+        }
+        int port = NodeSettings.port(node.all(), "authority.tokens.port");
+        return new InvitationIssuer(
+                        enrollment,
+                        hosts.stream().map(host -> ClusterToken.address(host, port)).toList(),
+                        NodeIdentity.load(node.enrollment()).grant().ikeKey())
+                .endpoint();
+    }
+
+    /**
+     * Adds the Cluster to a directory of manifests, or waits for it to arrive from Kubernetes.
+     */
+    private void declare(LocalAuthorityPaths location, NodeEnrollment enrollment)
+            throws IOException, InterruptedException {
+        Condition declared =
+                () -> enrollment.effectiveIntent().clusterSet().clusters().containsKey(name);
+        if (location.directories().cluster() != null) {
+            if (!await(declared)) {
+                throw new CommandException(
+                        ExitCode.NOT_FOUND,
+                        "Kubernetes has no valid Cluster named %s; create it with kubectl, or run 'kubectl selvedge cluster invite %s'"
+                                .formatted(name, name));
+            }
+        } else if (!declared.isTrue()) {
+            var file = "cluster-%s.yaml".formatted(name);
+            if (Files.exists(location.directories().intent().resolve(file))) {
+                throw new CommandException(
+                        ExitCode.REFUSED,
+                        "%s exists, but declares no valid Cluster named %s; run 'selvedge get' to see its errors"
+                                .formatted(file, name));
+            }
+            var manifest =
+                    "apiVersion: fabedge.io/v1alpha1\nkind: Cluster\nmetadata:\n  name: \"%s\"\n"
+                            .formatted(name);
+            var change = ManifestChange.put(file, manifest.getBytes(StandardCharsets.UTF_8));
+            var _ = ProposedChange.of(location, change).desired();
+            // A token from before the Cluster was deleted must not become usable again.
+            new ClusterInvitations(enrollment.authority()).cancel(name);
+            change.applyTo(location.directories().intent());
+        }
+    }
+
+    private static boolean await(Condition condition) throws IOException, InterruptedException {
+        long deadline = System.nanoTime() + TIMEOUT.toNanos();
+        while (!condition.isTrue()) {
+            if (System.nanoTime() - deadline > 0) {
+                return false;
+            }
+            Thread.sleep(POLL_INTERVAL);
+        }
+        return true;
+    }
+
+    private void warn(String message) {
+        spec.commandLine().getErr().println("warning: " + message);
+        spec.commandLine().getErr().flush();
+    }
+}

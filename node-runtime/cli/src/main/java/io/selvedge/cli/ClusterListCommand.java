@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.cli;
+
+import io.selvedge.apply.LocalAuthorityPaths;
+import io.selvedge.cli.support.ExitCode;
+import io.selvedge.cli.support.JsonFieldReader;
+import io.selvedge.cli.support.TextTable;
+import io.selvedge.cli.support.WatchOption;
+import io.selvedge.enrollment.ClusterInventoryEntry;
+import io.selvedge.enrollment.ClusterInventoryEntry.Stage;
+import io.selvedge.enrollment.NodeEnrollment;
+import io.selvedge.model.Cidr;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+/** Implements {@code selvedge cluster list}. */
+@Command(
+        name = "list",
+        description =
+                "List this cluster and the other known clusters with their membership and connection.",
+        footer = {"  selvedge cluster list", "  selvedge cluster list -o json"})
+final class ClusterListCommand extends ClusterSubcommand {
+    @Mixin private WatchOption watch = new WatchOption();
+
+    @Override
+    void run(LocalAuthorityPaths location, NodeEnrollment enrollment) throws IOException {
+        watch.run(spec, output, out -> list(out, inventory(location, enrollment).values()));
+    }
+
+    private ExitCode list(PrintWriter out, Collection<ClusterInventoryEntry> clusters) {
+        output.print(
+                out,
+                () -> text(clusters),
+                () -> Map.of("clusters", clusters.stream().map(ClusterListCommand::fields).toList()));
+        return ExitCode.DONE;
+    }
+
+    private static String text(Collection<ClusterInventoryEntry> clusters) {
+        var table =
+                new TextTable(
+                        "CLUSTER",
+                        "ROLE",
+                        "STATE",
+                        "CONNECTION",
+                        "POD CIDRS",
+                        "ZONE",
+                        "REGION",
+                        "COMMUNITIES");
+        var notes = new StringBuilder();
+        for (var each : clusters) {
+            table.row(
+                    each.name(),
+                    role(each),
+                    each.stage().toString(),
+                    connection(each),
+                    each.podCidrs().stream()
+                            .map(Cidr::toString)
+                            .collect(Collectors.joining(",")),
+                    each.zone(),
+                    each.region(),
+                    String.join(",", each.communities()));
+            Stream.of(each.problem(), each.unroutedNote(), each.unreachableHostNote())
+                    .filter(note -> !note.isEmpty())
+                    .forEach(note -> notes.append("%s: %s%n".formatted(each.name(), note)));
+            var expiry = each.tokenExpiresAt();
+            if (expiry != null) {
+                notes.append(
+                        "%s: the token is valid until %s%n"
+                                .formatted(each.name(), JsonFieldReader.time(expiry)));
+            }
+        }
+        return table + (notes.isEmpty() ? "" : "\n" + notes);
+    }
+
+    private static String role(ClusterInventoryEntry cluster) {
+        return cluster.isHost()
+                ? "host"
+                : cluster.stage() == Stage.JOINED || cluster.stage() == Stage.PENDING
+                        ? "member"
+                        : "";
+    }
+
+    private static String connection(ClusterInventoryEntry cluster) {
+        var route = cluster.route();
+        return cluster.isSelf()
+                ? "local"
+                : route == null ? "" : route.name().toLowerCase(Locale.ROOT);
+    }
+
+    private static Map<String, @Nullable Object> fields(ClusterInventoryEntry cluster) {
+        var expiry = cluster.tokenExpiresAt();
+        var fields = new LinkedHashMap<String, @Nullable Object>();
+        fields.put("name", cluster.name());
+        fields.put("role", role(cluster));
+        fields.put("state", cluster.stage().toString());
+        fields.put("connection", connection(cluster));
+        fields.put("podCIDRs", cluster.podCidrs().stream().map(Cidr::toString).toList());
+        fields.put("zone", cluster.zone());
+        fields.put("region", cluster.region());
+        fields.put("communities", List.copyOf(cluster.communities()));
+        fields.put("tokenExpiresAt", expiry == null ? null : expiry.toString());
+        fields.put("problem", cluster.problem());
+        return fields;
+    }
+}
