@@ -176,7 +176,10 @@ public final class JoinCommand implements Callable<Integer> {
                     "%s already exists and was not changed; it must contain: %s"
                             .formatted(config, settings));
         }
-        next.add("to start the node at each boot: selvedge node install --config " + config);
+        // The operator sets this variable in each pod, whose entry point starts the node agent.
+        if (System.getenv("SELVEDGE_COMPONENT") == null) {
+            next.add("to start the node at each boot: selvedge node install --config " + config);
+        }
         return next;
     }
 
