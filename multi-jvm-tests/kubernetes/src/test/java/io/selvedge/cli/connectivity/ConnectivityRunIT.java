@@ -134,6 +134,7 @@ class ConnectivityRunIT {
                         Map.of(),
                         List.of(),
                         List.of(),
+                        List.of(),
                         "",
                         1,
                         true,

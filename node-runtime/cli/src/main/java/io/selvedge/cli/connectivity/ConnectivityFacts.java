@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param hosts the nodes that can run test pods, sorted by name
  * @param unavailable the reason why each of the other nodes cannot run test pods
+ * @param unavailableEdges the edges among those other nodes, sorted by name
  * @param cloudCni {@code flannel}, {@code calico}, or empty if Selvedge attaches the cloud's pods
  * @param pullSecrets the names of the image pull Secrets in Selvedge's namespace
  */
@@ -27,6 +28,7 @@ record ConnectivityFacts(
         String name,
         List<Host> hosts,
         Map<String, String> unavailable,
+        List<String> unavailableEdges,
         List<Tunnel> tunnels,
         List<PeerCluster> clusters,
         String cloudCni,
@@ -103,6 +105,7 @@ record ConnectivityFacts(
         }
         var hosts = new ArrayList<Host>();
         var unavailable = new TreeMap<String, String>();
+        var unavailableEdges = new TreeSet<String>();
         for (var node : status.path("nodes")) {
             var name = node.path("name").asText();
             var object = objects.get(name);
@@ -110,12 +113,15 @@ record ConnectivityFacts(
             if (obstacle.isEmpty() && !node.hasNonNull("health") && !images.containsKey(name)) {
                 obstacle = "Selvedge has never run on it";
             }
-            if (object == null || !obstacle.isEmpty()) {
-                unavailable.put(name, obstacle);
-                continue;
-            }
             var roles = Set.copyOf(texts(node.path("roles")));
             boolean edge = roles.contains("edge");
+            if (object == null || !obstacle.isEmpty()) {
+                unavailable.put(name, obstacle);
+                if (edge) {
+                    unavailableEdges.add(name);
+                }
+                continue;
+            }
             var access = object.at("/metadata/labels").path(CLOUD_ACCESS).asText();
             hosts.add(
                     new Host(
@@ -138,6 +144,7 @@ record ConnectivityFacts(
                 cluster,
                 hosts,
                 unavailable,
+                List.copyOf(unavailableEdges),
                 tunnels(status),
                 peerClusters(status),
                 spec.path("cloudCNI").asText(),

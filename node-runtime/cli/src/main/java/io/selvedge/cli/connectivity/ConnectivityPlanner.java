@@ -118,11 +118,34 @@ final class ConnectivityPlanner {
                 }
             }
         }
+        if (!restricted && edges.isEmpty() && !local.unavailableEdges().isEmpty()) {
+            failWithoutEdges(local.unavailableEdges().getFirst());
+        }
         if (tests.contains(TestKind.POD)) {
             local.clusters().forEach(this::reportConnectorPath);
         }
         paths.sort(Comparator.comparing(TestedPath::kind));
         return new ConnectivityPlan(paths, known);
+    }
+
+    /** Prevents the checks between cloud pods from passing a fabric whose edges are all down. */
+    private void failWithoutEdges(String edge) {
+        var message =
+                "no edge can run test pods; %s cannot, because %s"
+                        .formatted(edge, local.unavailable().get(edge));
+        for (var test : tests) {
+            if (PathKind.CONNECTOR_EDGE.supports(test)) {
+                known.add(
+                        new CheckResult(
+                                test,
+                                PathKind.CONNECTOR_EDGE,
+                                connectorName(),
+                                edge,
+                                "test pods",
+                                Outcome.FAILED,
+                                message));
+            }
+        }
     }
 
     private static boolean isAllowedFrom(TestedPath path, Host host) {
@@ -354,17 +377,20 @@ final class ConnectivityPlanner {
                                 .formatted(
                                         peer.state(),
                                         peer.problem().isEmpty() ? "" : ": " + peer.problem());
-        var connector =
-                filter(local.hosts(), Host::isConnector).stream().map(Host::name).findFirst();
         known.add(
                 new CheckResult(
                         TestKind.POD,
                         PathKind.CROSS_CLUSTER,
-                        connector.orElse(local.name() + ".connector"),
+                        connectorName(),
                         peer.name() + ".connector",
                         "tunnel between the connectors",
                         outcome,
                         message));
+    }
+
+    private String connectorName() {
+        var connectors = filter(local.hosts(), Host::isConnector);
+        return connectors.isEmpty() ? local.name() + ".connector" : connectors.getFirst().name();
     }
 
     private static List<Host> filter(List<Host> all, Predicate<Host> condition) {

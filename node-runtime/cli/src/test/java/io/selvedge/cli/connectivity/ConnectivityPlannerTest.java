@@ -252,6 +252,22 @@ class ConnectivityPlannerTest {
     }
 
     @Test
+    void failsIfThereAreEdgesButNoneCanRunPods() {
+        var cluster = new Fixture("beijing").node("worker", "", "cloud");
+        cluster.nodes.getLast().remove("status");
+        assertThat(cluster.plan().known()).noneMatch(each -> each.outcome() == Outcome.FAILED);
+
+        cluster.edge("e1", "").nodes.getLast().remove("status");
+        assertThat(cluster.plan().known())
+                .filteredOn(each -> each.outcome() == Outcome.FAILED)
+                .isNotEmpty()
+                .allMatch(each -> each.message().endsWith("e1 cannot, because its Node is not Ready"));
+
+        assertThat(cluster.edge("e2", "").plan().known())
+                .noneMatch(each -> each.outcome() == Outcome.FAILED);
+    }
+
+    @Test
     void plansOnlyTheSelectedTests() {
         var plan =
                 ConnectivityPlanner.plan(
