@@ -22,6 +22,7 @@ final class NodeEventMapper {
     static final String DECLARATION_PART = "wanted";
     private static final String ALLOCATION_PART = "allotted";
     private static final String PROBLEM_PART = "problem";
+    private static final int MAX_LISTED_COMMUNITIES = 5;
 
     private NodeEventMapper() {}
 
@@ -29,8 +30,11 @@ final class NodeEventMapper {
         return switch (event) {
             case NodeEvent.Declared(var version, var spec) ->
                     summarize(
-                                    "node %s declared %s"
-                                            .formatted(spec.node().name(), rolesAndSite(spec)))
+                                    "node %s declared %s, in %s"
+                                            .formatted(
+                                                    spec.node().name(),
+                                                    rolesAndSite(spec),
+                                                    communities(spec)))
                             .causedByIntent(version, "declared in a manifest")
                             .withChanges(new AuditFactChange(DECLARATION_PART, fact(spec)))
                             .withName(spec.node().name());
@@ -179,6 +183,16 @@ final class NodeEventMapper {
         return spec.node().site().isEmpty()
                 ? "as " + roles
                 : "as %s at site %s".formatted(roles, spec.node().site());
+    }
+
+    private static String communities(NodeSpec spec) {
+        var names = spec.communities();
+        if (names.size() <= 1) {
+            return names.isEmpty() ? "no Community" : "Community " + names.first();
+        }
+        return names.size() > MAX_LISTED_COMMUNITIES
+                ? names.size() + " Communities"
+                : "Communities " + String.join(", ", names);
     }
 
     private static AuditFact.OfNode fact(NodeSpec spec) {

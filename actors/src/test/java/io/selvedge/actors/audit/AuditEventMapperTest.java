@@ -121,6 +121,12 @@ class AuditEventMapperTest {
                 .startsWith("the node's manifest was deleted (");
     }
 
+    @Test
+    void namesTheCommunitiesOfADeclaredNode() {
+        assertThat(new AuditEventFactory().declared(1, "edge1", "plant", 0).entry().message())
+                .isEqualTo("node edge1 declared as edge at site plant, in Community line");
+    }
+
     private static AuditEvent read(Object event) {
         return AuditEventMapper.read(ANY, 1, event, WRITTEN, "{}");
     }

@@ -15,6 +15,7 @@ import io.selvedge.cli.support.WaitNotice;
 import io.selvedge.cli.support.YamlText;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -67,7 +68,7 @@ final class DescribeCommand implements Callable<Integer> {
 
     @Option(
             names = {"-A", "--all-namespaces"},
-            description = "Search all namespaces, which is the default without -n.")
+            description = "Search all namespaces (default, unless the kubeconfig context sets one).")
     private boolean allNamespaces;
 
     @Mixin private OutputOption output = new OutputOption();
@@ -208,15 +209,33 @@ final class DescribeCommand implements Callable<Integer> {
             return List.of();
         }
         var name = URLEncoder.encode(object.name().replace(':', '|'), StandardCharsets.UTF_8);
-        var events =
+        var entries =
                 lister
                         .queryOrWarn(
                                 "GET /v1/history?name=%s&kind=%s&notes=false&limit=%d"
                                         .formatted(name, kind, 4 * MAX_EVENTS))
-                        .objects("entries")
-                        .stream()
-                        .filter(entry -> !HistoryCommand.isInternal(entry))
-                        .toList();
+                        .objects("entries");
+        return latestEvents(entries, kind.equals("node"));
+    }
+
+    /**
+     * Returns the latest events that tell the user something new. A node is also declared again
+     * when only data changes that the message omits, such as its keys.
+     */
+    static List<JsonFieldReader> latestEvents(List<JsonFieldReader> entries, boolean isNode) {
+        var events = new ArrayList<JsonFieldReader>();
+        var declaration = "";
+        for (var entry : entries) {
+            var event = entry.text("event");
+            boolean repeated =
+                    isNode && event.equals("declared") && entry.text("message").equals(declaration);
+            if (event.equals("declared") || event.equals("removed")) {
+                declaration = entry.text("message");
+            }
+            if (!repeated && !HistoryCommand.isInternal(entry)) {
+                events.add(entry);
+            }
+        }
         return events.subList(Math.max(0, events.size() - MAX_EVENTS), events.size());
     }
 

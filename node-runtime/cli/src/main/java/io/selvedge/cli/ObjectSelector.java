@@ -94,6 +94,10 @@ public record ObjectSelector(String kind, @Nullable String namespace, @Nullable 
         if (kind.equals(KindNames.TUNNEL) && name != null) {
             return List.of(fullName.split(":", -1)).containsAll(List.of(name.split(":", -1)));
         }
+        // The name of a Community that another cluster shares has the form CLUSTER/NAME.
+        if (!KindNames.isNamespaced(kind) && fullName.equals(name)) {
+            return true;
+        }
         return (namespace == null || fullName.startsWith(namespace + "/"))
                 && (name == null || name.equals(fullName.substring(fullName.indexOf('/') + 1)));
     }

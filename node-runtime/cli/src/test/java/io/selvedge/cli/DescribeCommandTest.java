@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.selvedge.cli.support.JsonFieldReader;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+class DescribeCommandTest {
+    @Test
+    void omitsDeclarationsOfANodeThatRepeatThePreviousOne() {
+        var entries =
+                Stream.of(
+                                "declared a",
+                                "published p",
+                                "reported r",
+                                "declared a",
+                                "declared b",
+                                "removed x",
+                                "declared b")
+                        .map(line -> line.split(" ", 2))
+                        .map(it -> new JsonFieldReader(Map.of("event", it[0], "message", it[1])))
+                        .toList();
+
+        assertThat(DescribeCommand.latestEvents(entries, true))
+                .extracting(entry -> entry.text("message"))
+                .containsExactly("a", "r", "b", "x", "b");
+        assertThat(DescribeCommand.latestEvents(entries, false)).hasSize(6);
+    }
+
+    @Test
+    void selectsASharedCommunityByTheNameThatGetPrints() {
+        var selector = ObjectSelector.parse(List.of("community/beijing/line"), null).getFirst();
+
+        assertThat(selector.matches("Community", "beijing/line")).isTrue();
+        assertThat(selector.matches("Community", "line")).isFalse();
+    }
+}
