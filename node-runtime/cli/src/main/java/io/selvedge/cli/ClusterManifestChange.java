@@ -377,12 +377,15 @@ final class ClusterManifestChange {
                             : "%s has a %s without metadata.name"
                                     .formatted(source, kind.kindName()));
         }
+        requirePathSegment(source, "name", KubeApiClient.name(json));
         var version = json.path("apiVersion").asText(kind.apiVersion());
         var metadata = json.withObject("/metadata");
         metadata.remove("managedFields");
         var collection = (version.contains("/") ? "/apis/" : "/api/") + version;
         if (kind.isNamespaced()) {
-            var namespace = metadata.path("namespace").asText(defaultNamespace);
+            var declared = metadata.path("namespace").asText("");
+            var namespace = declared.isEmpty() ? defaultNamespace : declared;
+            requirePathSegment(source, "namespace", namespace);
             metadata.put("namespace", namespace);
             collection += "/namespaces/" + URLEncoder.encode(namespace, StandardCharsets.UTF_8);
         }
@@ -390,5 +393,15 @@ final class ClusterManifestChange {
                 kind,
                 collection + "/" + kind.plural(),
                 ((ObjectNode) json).put("apiVersion", version));
+    }
+
+    /** Rejects a value that would make the object's URL refer to its collection or its parent. */
+    private static void requirePathSegment(String source, String field, String value) {
+        if (value.matches("\\.{0,2}|.*/.*")) {
+            throw new CommandException(
+                    ExitCode.USAGE,
+                    "%s has the invalid %s '%s'; specify the %2$s as in Kubernetes, or use -f for a path"
+                            .formatted(source, field, value));
+        }
     }
 }

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
+import io.selvedge.apply.KindNames;
 import io.selvedge.cli.kube.AgentPods;
 import io.selvedge.cli.kube.ClusterArguments;
 import io.selvedge.cli.kube.ForwardedCommand;
@@ -161,8 +162,12 @@ final class ClusterRouter {
                                 client, replacesLab, parsed, writer(podOut), writer(podErr));
                 return name.equals("apply") ? change.apply(in) : change.delete(in);
             }
-            var pod = pods.onNode(given.value("--node"));
             var forwarded = ForwardedCommand.of(call, in);
+            var namespace = client.fabric8().getNamespace();
+            if (name.matches("get|describe") && namespace != null && lacksNamespace(parsed)) {
+                forwarded.addOption("--namespace=" + namespace);
+            }
+            var pod = pods.onNode(given.value("--node"));
             boolean dryRun = DryRunOption.isSetIn(command);
             if (command.userObject() instanceof RevokeCommand revoke && !dryRun) {
                 revoke.confirmIn(client.toString());
@@ -181,6 +186,19 @@ final class ClusterRouter {
                 }
             }
         }
+    }
+
+    /** Returns whether a command selects namespaced objects, but specifies no namespace. */
+    private static boolean lacksNamespace(ParseResult parsed) {
+        List<String> words = parsed.matchedPositionalValue(0, List.of());
+        if (parsed.hasMatchedOption("--namespace")
+                || parsed.matchedOptionValue("--all-namespaces", false)
+                || words.equals(List.of("all"))) {
+            return false;
+        }
+        var selectors = ObjectSelector.parse(words, null);
+        return selectors.stream().anyMatch(each -> KindNames.isNamespaced(each.kind()))
+                && selectors.stream().allMatch(each -> each.namespace() == null);
     }
 
     /**

@@ -72,7 +72,7 @@ final class GetCommand implements Callable<Integer> {
 
     @Option(
             names = {"-A", "--all-namespaces"},
-            description = "List the objects of all namespaces, which is the default without -n.")
+            description = "List all namespaces (default, unless the kubeconfig context sets one).")
     private boolean allNamespaces;
 
     @Option(

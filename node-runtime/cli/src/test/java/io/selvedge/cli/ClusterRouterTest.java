@@ -74,6 +74,64 @@ class ClusterRouterTest {
     }
 
     @Test
+    void getAndDescribeUseTheNamespaceOfTheContext() throws IOException {
+        assertThat(run("get svc").out()).isEqualTo("pod-cloud1: get svc\n");
+        Files.writeString(
+                kubeconfig,
+                Files.readString(kubeconfig).replace("user: test", "user: test, namespace: shop"));
+        assertThat(run("get no,svc").out()).isEqualTo("pod-cloud1: get --namespace=shop no,svc\n");
+        assertThat(run("describe po web").out()).contains("describe --namespace=shop po web");
+        for (var line :
+                List.of("get", "get all", "get no", "get po -A", "get po -nx", "get po x/web")) {
+            assertThat(run(line).out()).isEqualTo("pod-cloud1: " + line + "\n");
+        }
+    }
+
+    @Test
+    void deleteRejectsNamesThatWouldChangeThePathOfTheRequest() {
+        assertFails("delete community .", 2, "invalid name '.'");
+        assertFails("delete pod ..", 2, "invalid name '..'");
+        assertFails("delete pod ../web", 2, "invalid namespace '..'");
+        assertThat(server.requests).isEmpty();
+    }
+
+    @Test
+    void restoresABackupOnlyToAHostThatHasLostItsFiles() throws IOException {
+        var files = List.of("etc/selvedge/node.conf", "var/lib/selvedge/authority/ca.key");
+        var old = directory.resolve("old");
+        var replacement = Files.createDirectory(directory.resolve("new"));
+        var key = "0123456789".repeat(20_000);
+        for (var file : List.of(files.get(0), files.get(1), "tmp/unrelated")) {
+            Files.createDirectories(old.resolve(file).getParent());
+            Files.writeString(old.resolve(file), key);
+        }
+        var backup = directory.resolve("backup.tar");
+        usePodRoot(old);
+        program("selvedge", "echo rows >$3");
+        assertThat(run("backup " + backup).code()).isZero();
+        assertFails("restore " + backup, 4, "still has its files");
+
+        usePodRoot(replacement);
+        assertThat(run("restore --dry-run " + backup).out()).contains("would restore");
+        assertThat(replacement).isEmptyDirectory();
+        program("selvedge", "echo the import failed >&2; exit 1");
+        assertFails("restore " + backup, 1, "the import failed");
+        assertThat(replacement.resolve(files.getFirst())).doesNotExist();
+
+        program("selvedge", "[ -s $4 ] && cp $5 imported");
+        assertThat(run("restore " + backup).out()).contains("restored the backup");
+        assertThat(replacement.resolve("imported")).hasContent("rows");
+        files.forEach(file -> assertThat(replacement.resolve(file)).hasContent(key));
+    }
+
+    /** Makes the scripts of backup and restore use a directory instead of the pod's root. */
+    private void usePodRoot(Path root) throws IOException {
+        program(
+                "bash",
+                "[[ $2 = 'cd /'$'\\n'* ]] && cd %s && exec /bin/bash $1 \"${2#cd /}\"".formatted(root));
+    }
+
+    @Test
     void usesOnlyThePodOnTheFabricsAuthorityNode() throws IOException {
         var others = pod("attacker", "cloud") + "," + pod("cloud0", "cloud");
         var unready = pod("cloud1", "cloud").replace("'ready': true", "'ready': false");

@@ -103,6 +103,11 @@ public final class ForwardedCommand {
         return command;
     }
 
+    /** Adds an option directly after the name of a top-level command. */
+    public void addOption(String option) {
+        arguments.add(1, option);
+    }
+
     /** Sets an environment variable instead of {@code --yes}, which older pods reject. */
     public void replaceYesOption(String variable) {
         arguments.removeIf(word -> word.matches("(-y|--yes)(=.*)?"));
