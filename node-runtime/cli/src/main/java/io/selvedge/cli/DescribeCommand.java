@@ -219,7 +219,7 @@ final class DescribeCommand implements Callable<Integer> {
     }
 
     /**
-     * Returns the latest events that tell the user something new. A node is also declared again
+     * Returns the latest events that contain new information. A node is also declared again
      * when only data changes that the message omits, such as its keys.
      */
     static List<JsonFieldReader> latestEvents(List<JsonFieldReader> entries, boolean isNode) {
