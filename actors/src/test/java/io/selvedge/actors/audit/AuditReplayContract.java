@@ -7,9 +7,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.selvedge.actors.persistence.Journal;
 import io.selvedge.actors.persistence.JournalException;
+import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.actors.persistence.TestJournals;
 import io.selvedge.model.HealthChange;
 import io.selvedge.model.Report.Stage;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Instant;
@@ -18,10 +20,13 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-class JdbcAuditReplayTest {
+/** Tests the SQL of the console's replay on H2 or PostgreSQL. */
+abstract class AuditReplayContract {
     @TempDir private Path directory;
 
     private final AuditEventFactory factory = new AuditEventFactory();
+
+    abstract JournalSettings settings(Path directory) throws IOException;
 
     @Test
     void agreesWithTheAuditTrailWhileEventsArriveLateAndOutOfOrder() throws Exception {
@@ -71,6 +76,37 @@ class JdbcAuditReplayTest {
     }
 
     @Test
+    void answersForAnEmptyLogAndForTheExtremeTimesOfARequest() throws Exception {
+        var latest = Instant.parse("9999-12-31T23:59:59Z");
+        try (var journal = open()) {
+            var replay = new JdbcAuditReplay(journal.reads());
+            assertThat(replay.current(minute(1)).hasNothing()).isTrue();
+            assertThat(replay.changeAfter(Instant.EPOCH)).isNull();
+            write(journal, factory.declared(1, "edge1", "", 0));
+
+            assertThat(replay.current(minute(2)).nodes()).hasSize(1);
+            assertThat(replay.statusAt(Instant.EPOCH).hasNothing()).isTrue();
+            assertThat(replay.statusAt(latest).nodes()).hasSize(1);
+            assertThat(replay.activity(Instant.EPOCH, latest.toEpochMilli() + 1, 1))
+                    .singleElement()
+                    .matches(activity -> activity.events() > 0);
+            assertThat(replay.activity(latest, 1, 1_000))
+                    .containsOnly(new AuditReplay.Activity(0, 0));
+        }
+    }
+
+    @Test
+    void doesNotCountAFailureThatAReportedCauseImitates() throws Exception {
+        try (var journal = open()) {
+            var cause = "\"health\":\"lost\" '; --";
+            write(journal, factory.tunnelHealth(1, 2, HealthChange.Level.UNKNOWN, cause, 1));
+
+            assertThat(new JdbcAuditReplay(journal.reads()).activity(minute(0), 600_000, 1))
+                    .containsExactly(new AuditReplay.Activity(1, 0));
+        }
+    }
+
+    @Test
     void rejectsStateThatDoesNotFitIntoTheHeap() throws Exception {
         try (var journal = open()) {
             write(journal, factory.declared(1, "edge1", "", 0));
@@ -82,8 +118,8 @@ class JdbcAuditReplayTest {
         }
     }
 
-    private Journal open() throws JournalException {
-        return Journal.open(TestJournals.file(directory), TestJournals.singleNode("c1"));
+    private Journal open() throws IOException, JournalException {
+        return Journal.open(settings(directory), TestJournals.singleNode("c1"));
     }
 
     private static Instant minute(double minute) {
