@@ -281,6 +281,22 @@ class ConsoleIT {
 
     @Test
     @Order(9)
+    void offersOnlyReadOnlyCommandsOfAMessageForCopying() {
+        open("problems");
+        browser.script(
+                """
+                Promise.all([import('/parts/common.js'), import('/vendor/preact.js')]).then(([parts, preact]) => {
+                  const text = "Run 'selvedge revoke edge1', 'selvedge status; id' or 'selvedge history edge1'";
+                  preact.render(preact.h(parts.Remedy, { text }), document.body.appendChild(document.createElement('output')));
+                });
+                """);
+        browser.awaitText("body > output", "revoke");
+        assertThat(browser.texts("body > output .command code"))
+                .containsExactly("selvedge history edge1");
+    }
+
+    @Test
+    @Order(9)
     void rendersNoMessageAsHtml() {
         open("nodes/%3Cmark%3Enode");
         browser.awaitText("main [role=alert]", "<mark>node");

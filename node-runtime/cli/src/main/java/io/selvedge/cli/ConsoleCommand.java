@@ -2,8 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import com.fasterxml.jackson.jr.ob.JSON;
 import io.selvedge.cli.kube.AgentPods;
 import io.selvedge.cli.kube.KubernetesOptions;
@@ -16,12 +14,12 @@ import io.selvedge.console.ConsoleServer;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
-import java.net.Socket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -86,7 +84,7 @@ final class ConsoleCommand implements Callable<Integer> {
             if (socket.isPresent()) {
                 var link = link(socket.get());
                 int forwarded = lab.forwardConsole((int) link.number("port"), port);
-                show(link, forwarded, true);
+                show(link, forwarded, url -> openBrowser(() -> url));
                 return ExitCode.DONE.code();
             }
         }
@@ -103,8 +101,11 @@ final class ConsoleCommand implements Callable<Integer> {
         show(
                 link,
                 local,
-                local == remote,
-                "from another host, first forward the port: ssh -N -L %d:127.0.0.1:%d %s"
+                _ -> false,
+                // Without the option and the address, ssh continues if another program has the
+                // local port, and that program would receive the link.
+                ("from another host, first forward the port: ssh -N -o ExitOnForwardFailure=yes"
+                                + " -L 127.0.0.1:%d:127.0.0.1:%d %s")
                         .formatted(local, remote, sshDestination(link.text("node"))));
         return ExitCode.DONE.code();
     }
@@ -136,32 +137,31 @@ final class ConsoleCommand implements Callable<Integer> {
             var link = new JsonFieldReader(JSON.std.mapFrom(answer.out()));
             // On the authority's host, the console has just started to listen on the default port.
             int local = freePort();
-            try (var forward = pods.portForward(pod, (int) link.number("port"), local)) {
-                requireConsole(forward.getLocalPort(), pod.name());
-                show(link, forward.getLocalPort(), true, "to stop forwarding the port: Ctrl-C");
+            var path = path(link);
+            var err = spec.commandLine().getErr();
+            try (var forward = pods.portForward(pod, (int) link.number("port"), local);
+                    var console = new ForwardedConsole(forward.getLocalPort(), path, err)) {
+                if (!console.isReachable()) {
+                    throw forwardFailure(pod.name());
+                }
+                // A browser that is installed as a snap cannot read /tmp or hidden files.
+                var home = Path.of(System.getProperty("user.home"));
+                show(
+                        link,
+                        forward.getLocalPort(),
+                        _ -> openBrowser(() -> console.writeRedirectPage(home).toString()),
+                        "to end the session and stop forwarding the port: Ctrl-C");
                 while (forward.isAlive()) {
                     Thread.sleep(FORWARD_CHECK_INTERVAL);
                     if (!forward.getServerThrowables().isEmpty()) {
                         forward.getServerThrowables().clear();
-                        requireConsole(forward.getLocalPort(), pod.name());
+                        if (!console.isReachable()) {
+                            break;
+                        }
                     }
                 }
             }
             throw forwardFailure(pod.name());
-        }
-    }
-
-    /** Checks that the console answers, because a forwarded port connects only when it is used. */
-    private static void requireConsole(int localPort, String pod) {
-        try (var socket = new Socket(InetAddress.getLoopbackAddress(), localPort)) {
-            socket.setSoTimeout(30_000);
-            socket.getOutputStream()
-                    .write("GET / HTTP/1.1\r\nHost: localhost\r\n\r\n".getBytes(UTF_8));
-            if (socket.getInputStream().read() < 0) {
-                throw forwardFailure(pod);
-            }
-        } catch (IOException failed) {
-            throw forwardFailure(pod);
         }
     }
 
@@ -191,13 +191,19 @@ final class ConsoleCommand implements Callable<Integer> {
         }
     }
 
-    private void show(JsonFieldReader link, int localPort, boolean reachable, String... hints) {
+    private static String path(JsonFieldReader link) {
         // Any other text, such as "@example.org/", could make the link refer to another host.
-        if (!link.text("path").startsWith("/")) {
+        if (!link.text("path").matches("/login\\?token=[\\w-]+")) {
             throw new CommandException(
                     ExitCode.FAILED, "the node returned an invalid link; run 'selvedge doctor'");
         }
-        var url = "http://127.0.0.1:%d%s".formatted(localPort, link.text("path"));
+        return link.text("path");
+    }
+
+    /** Prints a link. {@code browser} tries to open its URL, and returns whether it did. */
+    private void show(
+            JsonFieldReader link, int localPort, Predicate<String> browser, String... hints) {
+        var url = "http://127.0.0.1:%d%s".formatted(localPort, path(link));
         var out = spec.commandLine().getOut();
         if (output.isStructured()) {
             var document = new LinkedHashMap<Object, Object>(link.fields());
@@ -210,13 +216,19 @@ final class ConsoleCommand implements Callable<Integer> {
         out.printf(
                 "  - the link works once, within %d minutes%s%n",
                 Duration.ofSeconds(link.number("validSeconds")).toMinutes(),
-                reachable && !noBrowser && openBrowser(url) ? "; opening it in a browser" : "");
+                !noBrowser && browser.test(url) ? "; opening it in a browser" : "");
         Stream.of(hints).forEach(hint -> out.println("  - " + hint));
         out.flush();
     }
 
+    /** Supplies the URL or file that a browser opens. */
+    @FunctionalInterface
+    private interface BrowserTarget {
+        String get() throws IOException;
+    }
+
     /** Starts the user's browser, and returns false if this host has no desktop. */
-    private static boolean openBrowser(String url) {
+    private static boolean openBrowser(BrowserTarget target) {
         var environment = System.getenv();
         var program = environment.getOrDefault("BROWSER", "");
         if (program.isEmpty() && System.getProperty("os.name").startsWith("Mac")) {
@@ -229,12 +241,12 @@ final class ConsoleCommand implements Callable<Integer> {
             program = "xdg-open";
         }
         try {
-            new ProcessBuilder(program, url)
+            new ProcessBuilder(program, target.get())
                     .redirectErrorStream(true)
                     .redirectOutput(ProcessBuilder.Redirect.DISCARD)
                     .start();
             return true;
-        } catch (IOException notInstalled) {
+        } catch (IOException failed) {
             return false;
         }
     }

@@ -41,6 +41,7 @@ final class ConsoleHandler implements HttpHandler {
     private static final Duration STREAM_POLL_INTERVAL = Duration.ofMillis(100);
     private static final int MIN_COMPRESSED_BYTES = 16 * 1024;
     private static final int OK = 200;
+    private static final int NO_CONTENT = 204;
     private static final int SEE_OTHER = 303;
     private static final int INTERNAL_ERROR = 500;
     private static final String COOKIE = "selvedge-console=";
@@ -124,6 +125,9 @@ final class ConsoleHandler implements HttpHandler {
         var query = "?" + Objects.toString(exchange.getRequestURI().getRawQuery(), "");
         if (path.equals("/login")) {
             login(exchange, RequestUri.parse(path + query));
+        } else if (path.equals("/logout")) {
+            sessions.logout(RequestUri.parse(path + query).required("token"));
+            exchange.sendResponseHeaders(NO_CONTENT, -1);
         } else if (path.startsWith("/api/")) {
             answer(exchange, path, query);
         } else if (ConsoleFiles.find(path) instanceof ConsoleFiles.Content(var type, var text)) {

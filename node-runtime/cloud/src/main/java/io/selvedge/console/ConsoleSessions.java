@@ -41,7 +41,8 @@ final class ConsoleSessions {
 
     record Link(String token, Instant expires) {}
 
-    record Session(String key, String cookie, Instant expires) {}
+    /** A session, with the token of the link that started it. */
+    record Session(String token, String key, String cookie, Instant expires) {}
 
     ConsoleSessions(InstantSource clock) {
         this.clock = clock;
@@ -64,9 +65,16 @@ final class ConsoleSessions {
         if (lastUse.size() == MAX_ENTRIES) {
             lastUse.pollFirstEntry();
         }
-        var session = new Session(secret(), secret(), clock.instant().plus(SESSION_LIFETIME));
+        var session =
+                new Session(token, secret(), secret(), clock.instant().plus(SESSION_LIFETIME));
         lastUse.put(session, clock.instant());
         return session;
+    }
+
+    /** Invalidates a link, or ends the session that it started. Ignores an unknown token. */
+    synchronized void logout(String token) {
+        links.removeIf(link -> isEqual(link.token(), token));
+        lastUse.keySet().removeIf(session -> isEqual(session.token(), token));
     }
 
     /** Returns whether the secrets belong to a valid session, and restarts its idle timeout. */

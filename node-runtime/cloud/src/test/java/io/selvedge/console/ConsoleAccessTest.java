@@ -50,6 +50,23 @@ class ConsoleAccessTest {
     }
 
     @Test
+    void logoutEndsOnlyTheLinkOrSessionOfItsToken() throws IOException {
+        var other = console.login();
+        var unused = console.link();
+        var used = console.link();
+        var login = console.login(used);
+        assertThat(console.get(login.api() + "step", login.cookie()).status()).isEqualTo(200);
+
+        for (var link : List.of(unused, used, "/login?token=unknown")) {
+            assertThat(console.get(link.replace("/login", "/logout")).status()).isEqualTo(204);
+        }
+
+        assertThat(console.get(unused).headers()).doesNotContainKey("set-cookie");
+        assertThat(console.get(login.api() + "step", login.cookie()).status()).isEqualTo(401);
+        assertThat(console.get(other.api() + "step", other.cookie()).status()).isEqualTo(200);
+    }
+
+    @Test
     void apiNeedsTheCookieAndTheKeyOfOneSession() throws IOException {
         var login = console.login();
         var other = console.login();

@@ -146,7 +146,11 @@ final class ConsoleFixture implements AutoCloseable {
     }
 
     Login login() throws IOException {
-        var response = get(link());
+        return login(link());
+    }
+
+    Login login(String link) throws IOException {
+        var response = get(link);
         return new Login(
                 "/api/%s/".formatted(response.header("location").replace("/?session=", "")),
                 "Cookie: " + response.header("set-cookie").split(";", -1)[0]);

@@ -10,6 +10,8 @@ import { Icon, capitalize, formatCount } from './status.js';
 const TYPING_DELAY_MILLIS = 200;
 const COPIED_MILLIS = 3000;
 const CONTROL_CHARACTERS = /[\p{Cc}\p{Cf}]/gu;
+/** Matches a command that only reads, and that has no options and no shell syntax. */
+const READ_ONLY_COMMAND = /^selvedge (?:doctor|status|nodes|get|describe|history|why-not|explain|service|resolve|cluster list)(?: \w[\w./:-]*)*$/;
 
 /** Shows the heading of a view, and sets the title of the browser tab. */
 export function Heading({ title, parent, children }) {
@@ -86,16 +88,20 @@ export function Command({ text }) {
   </div>`;
 }
 
-/** Shows a fix, and the commands that it mentions. */
+/**
+ * Shows a fix, and offers its commands for copying. The text can come from a stolen edge, so a
+ * command that it mentions is offered only if it is harmless.
+ */
 export function Remedy({ text, command }) {
   const sentence = useRef();
-  const mentioned = splitCommands(text).filter((_, index) => index % 2);
+  const parts = splitCommands(text);
+  const mentioned = parts.filter((part, index) => index % 2 && READ_ONLY_COMMAND.test(part));
   const commands = [...new Set([...mentioned, command].filter(Boolean))];
   if (!text && !command) return null;
   return html`<div class="remedy">
     ${text && html`<p>
       <b>Fix:</b> <span ref=${sentence}><${Prose} text=${text} /></span>
-      ${!commands.length && html` <${CopyButton} source=${sentence} title="Copy the fix" kind="link" />`}
+      ${!commands.length && parts.length === 1 && html` <${CopyButton} source=${sentence} title="Copy the fix" kind="link" />`}
     </p>`}
     ${commands.map((line) => html`<${Command} key=${line} text=${line} />`)}
   </div>`;
