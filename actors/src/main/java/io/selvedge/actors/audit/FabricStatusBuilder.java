@@ -14,11 +14,9 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
-import java.util.HashMap;
-import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Supplier;
@@ -28,6 +26,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Builds the fabric's status from the pieces of entity state ({@link AuditFact}) that the audit log
  * has for one point in time. The pieces may be added in any order.
+ *
+ * <p>The console builds a status for each step of its time slider, so the code for each node and
+ * tunnel avoids streams, which are slow with the JVM's client compiler.
  */
 final class FabricStatusBuilder {
     private static final String CONNECTOR = Role.CONNECTOR.toString();
@@ -43,35 +44,73 @@ final class FabricStatusBuilder {
         }
     }
 
-    private final Map<String, AuditFact.NodeAllocation> allocations = new HashMap<>();
-    private final Map<String, Instant> allocatedSince = new HashMap<>();
-    private final Map<String, String> problems = new HashMap<>();
-    private final Map<String, DatedFact> declaredNodes = new HashMap<>();
-    private final Map<String, List<End>> ends = new HashMap<>();
-    private final Set<List<String>> undated = new HashSet<>();
+    /** The facts about one node id, which need not belong to a declared node. */
+    private static final class NodeFacts {
+        private final String id;
+        private final ReportedHealth health = new ReportedHealth();
+        private AuditFact.@Nullable OfNode declared;
+        private AuditFact.@Nullable NodeAllocation addresses;
+        private @Nullable String problem;
+        private Instant since = Instant.EPOCH;
+        private boolean connector;
+
+        /** The position of the node in the order of names. */
+        private int rank;
+
+        /** The declared name, or the id ({@code cluster/uid}) if the node is not declared. */
+        private String name;
+
+        NodeFacts(String id) {
+            this.id = id;
+            this.name = id;
+        }
+    }
+
+    /** A tunnel with a number that sorts it by the names of its nodes. */
+    private record RankedTunnel(long rank, Tunnel tunnel) {}
+
+    /** One node's report about a tunnel. */
+    private record EndReport(NodeFacts node, End end, boolean undated) {}
+
+    /** An unhealthy node knows the cause, whereas its peer sees only that no reply arrives. */
+    private static final Comparator<EndReport> BEST_CAUSE_FIRST =
+            Comparator.comparing((EndReport each) -> !each.node().health.hasFault())
+                    .thenComparing(each -> each.end().state())
+                    .thenComparing(each -> each.end().since())
+                    .thenComparing(each -> each.node().id);
+
+    private final Map<String, NodeFacts> nodes = new LinkedHashMap<>();
+    private final Map<String, List<DatedFact>> tunnels = new LinkedHashMap<>();
     private final List<DatedFact> communities = new ArrayList<>();
     private final SortedMap<String, Service> services = new TreeMap<>();
-    private final ReportedHealth health = new ReportedHealth();
     private AuditFact.@Nullable OfFabric fabric;
 
     void add(DatedFact dated) {
         var id = dated.entity().id();
         switch (dated.fact()) {
-            case AuditFact.OfFabric value -> fabric = value;
-            case AuditFact.OfNode _ -> declaredNodes.put(id, dated);
-            case AuditFact.NodeAllocation value -> {
-                allocations.put(id, value);
-                allocatedSince.put(id, dated.since());
-            }
-            case AuditFact.Problem value when value.health() != null -> health.add(dated, value);
-            case AuditFact.Problem value -> problems.put(id, value.message());
-            case AuditFact.TunnelEnd(var reporter, var state, var detail, var isUndated) -> {
-                ends.computeIfAbsent(id, _ -> new ArrayList<>())
-                        .add(new End(reporter, state, detail, dated.since(), null, null));
-                if (isUndated) {
-                    undated.add(List.of(id, reporter));
+            case AuditFact.TunnelEnd _ -> factsOfTunnel(id).add(dated);
+            case AuditFact.Problem value -> {
+                if (value.health() == null) {
+                    factsOfNode(id).problem = value.message();
+                } else if (value.reporter() == null) {
+                    factsOfNode(id).health.add(dated, value);
+                } else {
+                    factsOfTunnel(id).add(dated);
                 }
             }
+            case AuditFact.OfNode value -> {
+                var node = factsOfNode(id);
+                node.declared = value;
+                node.name = value.name();
+                node.connector = value.roles().contains(CONNECTOR);
+                node.since = node.addresses == null ? dated.since() : node.since;
+            }
+            case AuditFact.NodeAllocation value -> {
+                var node = factsOfNode(id);
+                node.addresses = value;
+                node.since = dated.since();
+            }
+            case AuditFact.OfFabric value -> fabric = value;
             case AuditFact.OfCommunity _ -> communities.add(dated);
             case AuditFact.OfService(var ips, var ports, var pods) ->
                     services.merge(
@@ -92,25 +131,28 @@ final class FabricStatusBuilder {
      * @param allNames returns the names of all past nodes by id; called only if a name is missing
      */
     FabricStatus at(Instant moment, Supplier<Map<String, String>> allNames) {
-        ends.forEach((id, reports) -> reports.replaceAll(end -> health.applyTo(id, end)));
-        ends.forEach(this::recordReachability);
+        var byName = new ArrayList<>(nodes.values());
+        byName.sort(FabricStatusBuilder::compareNames);
+        for (int rank = 0; rank < byName.size(); rank++) {
+            byName.get(rank).rank = rank;
+        }
+        // The tunnels come first, because they show which nodes are unreachable.
+        var ranked = new ArrayList<RankedTunnel>(tunnels.size());
+        tunnels.forEach((id, facts) -> addTunnel(id, facts, ranked));
+        ranked.sort((a, b) -> Long.compare(a.rank(), b.rank()));
+        var nodeList = new ArrayList<Node>(nodes.size());
+        byName.forEach(node -> addNode(node, nodeList));
         boolean complete =
                 communities.stream()
                         .allMatch(each ->
                                 each.fact() instanceof AuditFact.OfCommunity(var members)
-                                        && declaredNodes.keySet().containsAll(members));
+                                        && members.stream().allMatch(id -> declared(id) != null));
         var removedNames = complete ? Map.<String, String>of() : allNames.get();
         return new FabricStatus(
                 moment,
                 fabric,
-                declaredNodes.values().stream()
-                        .flatMap(this::node)
-                        .sorted(Comparator.comparing(Node::name).thenComparing(Node::subject))
-                        .toList(),
-                ends.entrySet().stream()
-                        .flatMap(tunnel -> tunnel(tunnel.getKey(), tunnel.getValue()))
-                        .sorted(Comparator.comparing(Tunnel::low).thenComparing(Tunnel::high))
-                        .toList(),
+                nodeList,
+                ranked.stream().map(RankedTunnel::tunnel).toList(),
                 communities.stream()
                         .flatMap(each -> community(each, removedNames))
                         .sorted(Comparator.comparing(Community::name))
@@ -118,37 +160,43 @@ final class FabricStatusBuilder {
                 List.copyOf(services.values()));
     }
 
-    /**
-     * Records what each node of a tunnel to a connector shows about the reachability of the other.
-     */
-    private void recordReachability(String id, List<End> reports) {
-        var ids = List.of(id.split("\\|", 2));
-        var nodes = ids.stream().flatMap(each -> Stream.ofNullable(node(each))).toList();
-        if (nodes.size() == 2
-                && nodes.stream().anyMatch(node -> node.roles().contains(CONNECTOR))) {
-            ids.forEach(node -> health.addConnectorTunnel(node, reports));
-        }
+    private static int compareNames(NodeFacts a, NodeFacts b) {
+        int order = a.name.compareTo(b.name);
+        return order != 0 ? order : a.id.compareTo(b.id);
     }
 
-    private Stream<Node> node(DatedFact dated) {
-        var id = dated.entity().id();
-        var addresses = allocations.get(id);
-        return dated.fact() instanceof AuditFact.OfNode node
-                ? Stream.of(
-                        new Node(
-                                node.name(),
-                                id,
-                                allocatedSince.getOrDefault(id, dated.since()),
-                                node.roles(),
-                                node.site(),
-                                node.zone(),
-                                node.region(),
-                                node.communities(),
-                                addresses == null ? null : addresses.fabricAddress(),
-                                addresses == null ? List.of() : addresses.podCidrs(),
-                                problems.get(id),
-                                health.ofNode(id)))
-                : Stream.of();
+    private NodeFacts factsOfNode(String id) {
+        return nodes.computeIfAbsent(id, NodeFacts::new);
+    }
+
+    private List<DatedFact> factsOfTunnel(String id) {
+        return tunnels.computeIfAbsent(id, _ -> new ArrayList<>(2));
+    }
+
+    private @Nullable NodeFacts declared(String id) {
+        var node = nodes.get(id);
+        return node == null || node.declared == null ? null : node;
+    }
+
+    private static void addNode(NodeFacts facts, List<Node> result) {
+        var node = facts.declared;
+        var addresses = facts.addresses;
+        if (node != null) {
+            result.add(
+                    new Node(
+                            node.name(),
+                            facts.id,
+                            facts.since,
+                            node.roles(),
+                            node.site(),
+                            node.zone(),
+                            node.region(),
+                            node.communities(),
+                            addresses == null ? null : addresses.fabricAddress(),
+                            addresses == null ? List.of() : addresses.podCidrs(),
+                            facts.problem,
+                            facts.health.ofNode()));
+        }
     }
 
     /**
@@ -156,61 +204,83 @@ final class FabricStatusBuilder {
      * nodes are currently declared. This filters out the tunnels of removed nodes, which never
      * report that their tunnels are gone, and tunnels to reported peers that never existed.
      */
-    private Stream<Tunnel> tunnel(String id, List<End> reports) {
-        var ends = List.of(id.split("\\|", 2));
-        var seen =
-                reports.stream().filter(end -> declaredNodes.containsKey(end.reporter())).toList();
-        if (seen.isEmpty() || !declaredNodes.keySet().containsAll(ends)) {
-            return Stream.of();
+    private void addTunnel(String id, List<DatedFact> facts, List<RankedTunnel> result) {
+        int separator = id.indexOf('|');
+        var a = separator < 0 ? null : declared(id.substring(0, separator));
+        var b = declared(id.substring(separator + 1));
+        if (a == null || b == null) {
+            return;
         }
-        var names = ends.stream().map(this::name).sorted().toList();
-        var failures = seen.stream().filter(end -> end.cause() != null).toList();
-        // An unhealthy node knows the cause, whereas its peer sees only that no reply arrives.
-        var best =
-                failures.stream()
-                        .min(
-                                Comparator.comparing((End end) -> !health.hasFault(end.reporter()))
-                                        .thenComparing(End::state)
-                                        .thenComparing(End::since)
-                                        .thenComparing(End::reporter))
-                        .orElse(null);
-        return Stream.of(
+        var low = a.rank <= b.rank ? a : b;
+        var high = low.equals(a) ? b : a;
+        var ofLow = report(low, facts);
+        var ofHigh = report(high, facts);
+        var first = ofLow == null ? ofHigh : ofLow;
+        var last = ofHigh == null ? ofLow : ofHigh;
+        if (first == null || last == null) {
+            return;
+        }
+        if (a.connector || b.connector) {
+            low.health.addConnectorTunnel(failure(ofLow) != null ? null : failure(ofHigh));
+            high.health.addConnectorTunnel(failure(ofHigh) != null ? null : failure(ofLow));
+        }
+        var one = first.end();
+        var other = last.end();
+        EndReport best = null;
+        Instant since;
+        if (one.cause() != null && other.cause() != null) {
+            best = BEST_CAUSE_FIRST.compare(first, last) <= 0 ? first : last;
+            since = one.since().isBefore(other.since()) ? one.since() : other.since();
+        } else if (one.cause() != null || other.cause() != null) {
+            best = one.cause() != null ? first : last;
+            since = best.end().since();
+        } else {
+            since = one.since().isAfter(other.since()) ? since(last, first) : since(first, last);
+        }
+        var tunnel =
                 new Tunnel(
-                        names.getFirst(),
-                        names.getLast(),
-                        seen.stream().map(End::state).min(Comparator.naturalOrder()).orElseThrow(),
-                        failures.stream()
-                                .map(End::since)
-                                .min(Comparator.naturalOrder())
-                                .orElseGet(() -> since(id, seen)),
-                        isBackbone(ends.getFirst(), ends.getLast()),
-                        seen.stream()
-                                .map(end ->
-                                        new End(
-                                                name(end.reporter()),
-                                                end.state(),
-                                                end.detail(),
-                                                end.since(),
-                                                end.cause(),
-                                                end.until()))
-                                .sorted(Comparator.comparing(End::reporter))
-                                .toList(),
-                        best == null ? null : name(best.reporter()) + ": " + best.cause(),
-                        best == null ? null : best.until()));
+                        low.name,
+                        high.name,
+                        one.state().compareTo(other.state()) <= 0 ? one.state() : other.state(),
+                        since,
+                        isBackbone(a, b),
+                        ofLow == null || ofHigh == null ? List.of(one) : List.of(one, other),
+                        best == null ? null : best.node().name + ": " + best.end().cause(),
+                        best == null ? null : best.end().until());
+        result.add(new RankedTunnel(((long) low.rank << Integer.SIZE) | high.rank, tunnel));
+    }
+
+    /** Returns what a node has reported about a tunnel, or null if it has reported no path. */
+    private static @Nullable EndReport report(NodeFacts node, List<DatedFact> facts) {
+        End path = null;
+        FabricStatus.Health health = null;
+        boolean undated = false;
+        for (var dated : facts) {
+            if (dated.fact() instanceof AuditFact.TunnelEnd end && node.id.equals(end.reporter())) {
+                path = new End(node.name, end.health(), end.detail(), dated.since(), null, null);
+                undated = end.undated();
+            } else if (dated.fact() instanceof AuditFact.Problem problem
+                    && node.id.equals(problem.reporter())) {
+                health = ReportedHealth.of(dated, problem);
+            }
+        }
+        return path == null
+                ? null
+                : new EndReport(node, node.health.applyTo(path, health), undated);
+    }
+
+    private static @Nullable End failure(@Nullable EndReport report) {
+        return report != null && ReportedHealth.isFailure(report.end()) ? report.end() : null;
     }
 
     /**
-     * Returns the time of the tunnel's last state change, normally the time of the latest report.
-     * If the latest report merely confirms the state that the peer had already reported, returns
-     * the time of the peer's report instead.
+     * Returns the time of the tunnel's last state change, normally the time of the later report. If
+     * that report merely confirms the state that the peer had already reported, returns the time of
+     * the peer's report instead.
      */
-    private Instant since(String id, List<End> reports) {
-        var byTime = reports.stream().sorted(Comparator.comparing(End::since)).toList();
-        var last = byTime.getLast();
-        boolean confirms =
-                undated.contains(List.of(id, last.reporter()))
-                        && last.state() == byTime.getFirst().state();
-        return (confirms ? byTime.getFirst() : last).since();
+    private static Instant since(EndReport earlier, EndReport later) {
+        boolean confirms = later.undated() && later.end().state() == earlier.end().state();
+        return (confirms ? earlier : later).end().since();
     }
 
     private static boolean mayListPeer(AuditFact.OfNode node, String peer) {
@@ -222,14 +292,14 @@ final class FabricStatusBuilder {
      * is the case if one node lists the other as a backbone peer, neither node is a connector, and
      * the nodes share no Community.
      */
-    private boolean isBackbone(String one, String other) {
-        var a = node(one);
-        var b = node(other);
+    private static boolean isBackbone(NodeFacts one, NodeFacts other) {
+        var a = one.declared;
+        var b = other.declared;
         return a != null
                 && b != null
-                && (mayListPeer(a, other) || mayListPeer(b, one))
-                && !a.roles().contains(CONNECTOR)
-                && !b.roles().contains(CONNECTOR)
+                && !one.connector
+                && !other.connector
+                && (mayListPeer(a, other.id) || mayListPeer(b, one.id))
                 && Collections.disjoint(a.communities(), b.communities());
     }
 
@@ -251,14 +321,8 @@ final class FabricStatusBuilder {
      * such node is declared at the queried time.
      */
     private String name(String subject) {
-        var node = node(subject);
-        return node == null ? subject : node.name();
-    }
-
-    private AuditFact.@Nullable OfNode node(String subject) {
-        return declaredNodes.get(subject) instanceof DatedFact(_, _, AuditFact.OfNode node, _)
-                ? node
-                : null;
+        var node = nodes.get(subject);
+        return node == null ? subject : node.name;
     }
 
     private static Service mergeParts(Service part, Service other) {

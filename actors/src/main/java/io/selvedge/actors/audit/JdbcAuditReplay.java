@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -25,14 +26,17 @@ import org.jspecify.annotations.Nullable;
 /**
  * Mirrors the audit facts that are currently valid in memory.
  *
- * <p>An update reads the facts that started recently, together with a checksum of all valid facts.
- * A late report can start at any earlier time, so the update reads longer periods until the
- * checksum matches. The status at a past time combines the mirror with the facts that have ended
+ * <p>An update reads the facts that started recently. A late report can start at any earlier time,
+ * so an update also reads a checksum of all valid facts, and then longer periods until the checksum
+ * matches. The checksum needs a scan, so a large fabric verifies it less often. The status at a past time combines the mirror with the facts that have ended
  * since then, which are always read from the database.
  */
 public final class JdbcAuditReplay implements AuditReplay {
-    private static final long FIRST_WINDOW_MILLIS = 5_000;
+    private static final long FIRST_WINDOW_MILLIS = 30_000;
     private static final int WINDOW_GROWTH = 8;
+
+    /** The number of facts that adds one second to the interval between two checksums. */
+    private static final int CHECKED_FACTS_PER_SECOND = 10_000;
 
     /**
      * The interval of complete reloads. The checksum misses a late report that replaces a fact with
@@ -51,18 +55,22 @@ public final class JdbcAuditReplay implements AuditReplay {
     private final DataSource database;
     private final JdbcAuditTrail trail;
     private final long maxFacts;
+    private final int checkedFactsPerSecond;
 
     /** Caches parsed facts by their JSON, because a node reports equal facts for many tunnels. */
     private final Map<String, AuditFact> parsed = new ConcurrentHashMap<>();
 
     private volatile @Nullable Mirror mirror;
 
-    private record Part(String kind, String entity, String name) {}
+    /** The time at which the mirror was last known to be complete. Guarded by this. */
+    private Instant verified = Instant.EPOCH;
+
+    private record Part(EntityId entity, String name) {}
 
     /** An immutable copy of the valid facts, with the status that they describe. */
     private record Mirror(Map<Part, DatedFact> facts, FabricStatus status, Instant loaded) {}
 
-    /** The facts that one query returned, in which null marks a removal, and the checksum. */
+    /** The facts that one query returned, in which null marks a removal, and the checksum or 0. */
     private record Changes(Map<Part, @Nullable DatedFact> facts, long count, long startSum) {
         boolean matches(Map<Part, DatedFact> all) {
             return all.size() == count
@@ -81,10 +89,14 @@ public final class JdbcAuditReplay implements AuditReplay {
      * @param database a source of connections in auto-commit mode
      */
     public JdbcAuditReplay(DataSource database) {
-        this(database, Runtime.getRuntime().maxMemory() / HEAP_BYTES_PER_FACT);
+        this(
+                database,
+                Runtime.getRuntime().maxMemory() / HEAP_BYTES_PER_FACT,
+                CHECKED_FACTS_PER_SECOND);
     }
 
-    JdbcAuditReplay(DataSource database, long maxFacts) {
+    JdbcAuditReplay(DataSource database, long maxFacts, int checkedFactsPerSecond) {
+        this.checkedFactsPerSecond = checkedFactsPerSecond;
         this.maxFacts = maxFacts;
         this.database = database;
         this.trail = new JdbcAuditTrail(database);
@@ -110,13 +122,18 @@ public final class JdbcAuditReplay implements AuditReplay {
     }
 
     private Mirror update(Mirror known, Instant now) {
+        boolean verify =
+                Duration.between(verified, now).abs().toSeconds()
+                        >= known.facts().size() / checkedFactsPerSecond;
         for (long window = FIRST_WINDOW_MILLIS;
                 window < now.toEpochMilli();
                 window *= WINDOW_GROWTH) {
-            var changes = changesSince(now.toEpochMilli() - window);
+            var changes = changesSince(now.toEpochMilli() - window, verify);
             requireRoom(changes.count());
             var facts = apply(known.facts(), changes);
-            if (changes.matches(facts)) {
+            requireRoom(facts.size());
+            if (!verify || changes.matches(facts)) {
+                verified = verify ? now : verified;
                 return facts.equals(known.facts()) ? known : mirror(facts, now, known.loaded());
             }
         }
@@ -124,8 +141,9 @@ public final class JdbcAuditReplay implements AuditReplay {
     }
 
     private Mirror load(Instant now) {
-        requireRoom(changesSince(RelationalIntervalTree.NEVER).count());
-        var facts = new HashMap<Part, DatedFact>();
+        requireRoom(changesSince(RelationalIntervalTree.NEVER, true).count());
+        // The order of the rows is also their order in memory, which makes a scan faster.
+        var facts = new LinkedHashMap<Part, DatedFact>();
         streamRows(
                 "SELECT %s FROM standing WHERE fork = %d"
                         .formatted(COLUMNS, RelationalIntervalTree.OPEN),
@@ -133,6 +151,7 @@ public final class JdbcAuditReplay implements AuditReplay {
                     var part = part(row);
                     facts.put(part, fact(part, row));
                 });
+        verified = now;
         return mirror(facts, now, now);
     }
 
@@ -156,7 +175,7 @@ public final class JdbcAuditReplay implements AuditReplay {
                 .allMatch(each -> Objects.equals(each.getValue(), known.get(each.getKey())))) {
             return known;
         }
-        var facts = new HashMap<>(known);
+        var facts = new LinkedHashMap<>(known);
         for (var change : changes.facts().entrySet()) {
             var fact = change.getValue();
             if (fact == null) {
@@ -169,7 +188,7 @@ public final class JdbcAuditReplay implements AuditReplay {
     }
 
     /** Reads the changes and the checksum in one statement, so that they are consistent. */
-    private Changes changesSince(long millis) {
+    private Changes changesSince(long millis, boolean withChecksum) {
         var select = "SELECT %s FROM standing WHERE begins >= %d AND ".formatted(COLUMNS, millis);
         var sql =
                 String.join(
@@ -179,20 +198,24 @@ public final class JdbcAuditReplay implements AuditReplay {
                                 + "fork = %d AND ends = %d"
                                         .formatted(
                                                 RelationalIntervalTree.NO_FACT,
-                                                RelationalIntervalTree.NEVER),
-                        ("SELECT '', '', '', CAST(COALESCE(SUM(MOD(begins, %d)), 0) AS BIGINT), '',"
-                                        + " COUNT(*) FROM standing WHERE fork = %d")
-                                .formatted(Integer.MAX_VALUE, RelationalIntervalTree.OPEN));
+                                                RelationalIntervalTree.NEVER));
+        if (withChecksum) {
+            sql +=
+                    (" UNION ALL SELECT '', '', '', CAST(COALESCE(SUM(MOD(begins, %d)), 0) AS"
+                                    + " BIGINT), '', COUNT(*) FROM standing WHERE fork = %d")
+                            .formatted(Integer.MAX_VALUE, RelationalIntervalTree.OPEN);
+        }
         var facts = new HashMap<Part, @Nullable DatedFact>();
         var checksum = new long[2];
         forEachRow(
                 sql,
                 row -> {
-                    var part = part(row);
-                    if (part.kind().isEmpty()) {
+                    if (row.getString(1).isEmpty()) {
                         checksum[0] = row.getLong(6);
                         checksum[1] = row.getLong(4);
                     } else {
+                        requireRoom(facts.size());
+                        var part = part(row);
                         facts.put(part, row.getString(5) == null ? null : fact(part, row));
                     }
                 });
@@ -265,7 +288,9 @@ public final class JdbcAuditReplay implements AuditReplay {
     }
 
     private static Part part(ResultSet row) throws SQLException {
-        return new Part(row.getString(1), row.getString(2), row.getString(3));
+        return new Part(
+                new EntityId(EntityKind.valueOf(row.getString(1)), row.getString(2)),
+                row.getString(3));
     }
 
     private DatedFact fact(Part part, ResultSet row) throws SQLException {
@@ -274,7 +299,7 @@ public final class JdbcAuditReplay implements AuditReplay {
         }
         long ends = row.getLong(6);
         return new DatedFact(
-                new EntityId(EntityKind.valueOf(part.kind()), part.entity()),
+                part.entity(),
                 Instant.ofEpochMilli(row.getLong(4)),
                 parsed.computeIfAbsent(row.getString(5), AuditJson::fact),
                 ends == RelationalIntervalTree.NEVER ? null : Instant.ofEpochMilli(ends));

@@ -3,53 +3,42 @@
 package io.selvedge.actors.audit;
 
 import io.selvedge.model.HealthChange;
-import java.util.ArrayList;
 import java.util.Collections;
-import java.util.Comparator;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Combines the health that nodes had reported at one point in time. Not thread-safe. */
+/** Combines the reports about the health of one node at one point in time. Not thread-safe. */
 final class ReportedHealth {
-    private final Map<String, FabricStatus.Health> nodes = new HashMap<>();
-    private final Set<String> notReporting = new HashSet<>();
+    private FabricStatus.@Nullable Health own;
+    private boolean notReporting;
+    private int connectorTunnels;
 
-    /** The health of each tunnel, by the ids of the tunnel and of the reporting node. */
-    private final Map<List<String>, FabricStatus.Health> tunnels = new HashMap<>();
+    /** The number of failures that a peer has reported but the node itself has not. */
+    private int unnoticedFailures;
 
-    private final Map<String, Integer> connectorTunnels = new HashMap<>();
+    private FabricStatus.@Nullable End firstUnnoticed;
 
-    /** For each node, the failures that a peer has reported but the node itself has not. */
-    private final Map<String, List<FabricStatus.End>> unnoticedFailures = new HashMap<>();
-
+    /** Adds the health that the node has reported for itself. */
     void add(FabricStatusBuilder.DatedFact dated, AuditFact.Problem fact) {
-        var id = dated.entity().id();
-        var health =
-                new FabricStatus.Health(
-                        String.valueOf(fact.health()),
-                        fact.health() == HealthChange.Level.HEALTHY ? null : fact.message(),
-                        dated.since(),
-                        dated.until());
-        if (fact.reporter() != null) {
-            tunnels.put(List.of(id, fact.reporter()), health);
-        } else if (fact.equals(AuditFact.Problem.NOT_REPORTED)) {
-            notReporting.add(id);
+        if (fact.equals(AuditFact.Problem.NOT_REPORTED)) {
+            notReporting = true;
         } else {
-            nodes.put(id, health);
+            own = of(dated, fact);
         }
     }
 
-    /**
-     * Returns the state of one end of a tunnel, combined with the health that its node reported.
-     */
-    FabricStatus.End applyTo(String tunnel, FabricStatus.End path) {
-        var health = tunnels.get(List.of(tunnel, path.reporter()));
-        if (health == null || notReporting.contains(path.reporter())) {
+    static FabricStatus.Health of(FabricStatusBuilder.DatedFact dated, AuditFact.Problem fact) {
+        return new FabricStatus.Health(
+                String.valueOf(fact.health()),
+                fact.health() == HealthChange.Level.HEALTHY ? null : fact.message(),
+                dated.since(),
+                dated.until());
+    }
+
+    /** Returns the node's end of a tunnel, combined with the health that it reported for it. */
+    FabricStatus.End applyTo(FabricStatus.End path, FabricStatus.@Nullable Health health) {
+        if (health == null || notReporting) {
             return path;
         }
         if (health.cause() == null) {
@@ -67,39 +56,43 @@ final class ReportedHealth {
                 health.until());
     }
 
-    /** Records the ends of a tunnel that a node has to a connector, or as a connector. */
-    void addConnectorTunnel(String node, List<FabricStatus.End> ends) {
-        connectorTunnels.merge(node, 1, Integer::sum);
-        var failed =
-                ends.stream()
-                        .filter(end -> end.state().compareTo(TunnelHealth.DOWN) <= 0)
-                        .filter(end -> end.cause() != null || end.state() == TunnelHealth.LOST)
-                        .toList();
-        if (failed.size() == 1 && !failed.getFirst().reporter().equals(node)) {
-            unnoticedFailures.computeIfAbsent(node, _ -> new ArrayList<>()).addAll(failed);
-        }
-    }
-
-    boolean hasFault(String node) {
-        var health = nodes.get(node);
-        return health != null && health.cause() != null;
+    static boolean isFailure(FabricStatus.End end) {
+        return end.state().compareTo(TunnelHealth.DOWN) <= 0
+                && (end.cause() != null || end.state() == TunnelHealth.LOST);
     }
 
     /**
-     * Returns the health of a node, or null if it is not recorded. A node that is switched off
+     * Records a tunnel that the node has to a connector, or as a connector.
+     *
+     * @param unnoticed the peer's end, if only the peer has reported a failure; otherwise null
+     */
+    void addConnectorTunnel(FabricStatus.@Nullable End unnoticed) {
+        connectorTunnels++;
+        if (unnoticed != null) {
+            unnoticedFailures++;
+            if (firstUnnoticed == null || unnoticed.since().isBefore(firstUnnoticed.since())) {
+                firstUnnoticed = unnoticed;
+            }
+        }
+    }
+
+    boolean hasFault() {
+        return own != null && own.cause() != null;
+    }
+
+    /**
+     * Returns the health of the node, or null if it is not recorded. A node that is switched off
      * cannot report, so its health is unknown if its peers report most of its connector tunnels as
      * failed and the node itself does not.
      */
-    FabricStatus.@Nullable Health ofNode(String node) {
-        var failures = unnoticedFailures.getOrDefault(node, List.of());
-        if (hasFault(node) || 2 * failures.size() <= connectorTunnels.getOrDefault(node, 0)) {
-            return nodes.get(node);
+    FabricStatus.@Nullable Health ofNode() {
+        if (firstUnnoticed == null || hasFault() || 2 * unnoticedFailures <= connectorTunnels) {
+            return own;
         }
-        var first = Collections.min(failures, Comparator.comparing(FabricStatus.End::since));
         return new FabricStatus.Health(
                 HealthChange.Level.UNKNOWN.toString(),
                 FabricStatus.Health.UNREACHABLE,
-                first.since(),
-                first.until());
+                firstUnnoticed.since(),
+                firstUnnoticed.until());
     }
 }

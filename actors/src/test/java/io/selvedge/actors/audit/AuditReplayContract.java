@@ -57,6 +57,24 @@ abstract class AuditReplayContract {
     }
 
     @Test
+    void largeFabricShowsRecentReportsAtOnceAndLateReportsAtTheNextChecksum() throws Exception {
+        try (var journal = open()) {
+            var replay = new JdbcAuditReplay(journal.reads(), 100, 1);
+            for (int node = 0; node < 3; node++) {
+                write(journal, factory.declared(node, "n" + node, "site", 0));
+            }
+            var now = minute(100);
+            assertThat(replay.current(now).tunnels()).isEmpty();
+
+            write(journal, factory.reported(0, 1, Stage.LOST, 50));
+            write(journal, factory.reported(0, 2, Stage.LOST, 99.9));
+
+            assertThat(replay.current(now.plusSeconds(1)).tunnels()).hasSize(1);
+            assertThat(replay.current(now.plusSeconds(10)).tunnels()).hasSize(2);
+        }
+    }
+
+    @Test
     void countsChangesAndFindsTheNearestChange() throws Exception {
         try (var journal = open()) {
             var replay = new JdbcAuditReplay(journal.reads());
@@ -112,7 +130,7 @@ abstract class AuditReplayContract {
             write(journal, factory.declared(1, "edge1", "", 0));
             write(journal, factory.declared(2, "edge2", "", 0));
 
-            assertThatThrownBy(() -> new JdbcAuditReplay(journal.reads(), 1).current(minute(1)))
+            assertThatThrownBy(() -> new JdbcAuditReplay(journal.reads(), 1, 1).current(minute(1)))
                     .isInstanceOf(AuditUnavailable.class)
                     .hasMessageContaining("-Xmx");
         }

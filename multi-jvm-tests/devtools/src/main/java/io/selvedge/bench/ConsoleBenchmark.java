@@ -74,7 +74,12 @@ final class ConsoleBenchmark implements Benchmark {
                         new ArrayList<>(
                                 JvmCommand.of(getClass().getName(), List.of(directory.toString())));
                 command.addAll(1, List.of("-Xmx%dm".formatted(heapMebibytes), "-Xmn64m"));
-                var lines = ProcessRunner.runOrThrow(command, "").lines().toList();
+                // Log messages can precede and follow the results.
+                var lines =
+                        ProcessRunner.runOrThrow(command, "")
+                                .lines()
+                                .filter(line -> line.startsWith("[{"))
+                                .toList();
                 return List.of(JSON.readValue(lines.getLast(), Measurement[].class));
             } finally {
                 ProcessRunner.runOrThrow(List.of("rm", "-rf", directory.toString()), "");

@@ -20,10 +20,12 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.stream.Gatherers;
 import java.util.stream.IntStream;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
@@ -38,10 +40,10 @@ final class SyntheticAuditLog {
     static final Duration HISTORY = Duration.ofHours(1);
 
     private static final int CONNECTOR = -1;
-    private static final int BATCH_SIZE = 2_000;
+    private static final int BATCH_SIZE = 500;
 
     private final DataSource database;
-    private final List<AuditEvent> batch = new ArrayList<>();
+    private final List<AuditEvent> pending = new ArrayList<>();
     private final Map<EntityId, Long> sequences = new HashMap<>();
 
     SyntheticAuditLog(DataSource database) {
@@ -63,9 +65,6 @@ final class SyntheticAuditLog {
                 tunnel(edge, CONNECTOR, TunnelHealth.LOST, cut, edge, CONNECTOR);
                 var healed = cut.plusSeconds(300);
                 tunnel(edge, CONNECTOR, TunnelHealth.ESTABLISHED, healed, edge, CONNECTOR);
-            }
-            if (batch.size() >= BATCH_SIZE) {
-                commit();
             }
         }
         commit();
@@ -132,17 +131,21 @@ final class SyntheticAuditLog {
                         null,
                         null,
                         "{}");
-        batch.add(new AuditEvent(entry, changes, name));
+        pending.add(new AuditEvent(entry, changes, name));
     }
 
     private void commit() throws SQLException {
+        // In a random order of keys, H2 would rewrite most pages of its indexes for each batch.
+        pending.sort(Comparator.comparing(AuditEvent::entity));
         try (var connection = database.getConnection()) {
             connection.setAutoCommit(false);
-            new JdbcAuditRecorder(connection).record(batch);
-            connection.commit();
+            for (var batch : pending.stream().gather(Gatherers.windowFixed(BATCH_SIZE)).toList()) {
+                new JdbcAuditRecorder(connection).record(batch);
+                connection.commit();
+            }
             connection.setAutoCommit(true);
         }
-        batch.clear();
+        pending.clear();
     }
 
     private static EntityId tunnelId(int one, int other) {

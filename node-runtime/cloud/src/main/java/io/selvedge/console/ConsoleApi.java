@@ -116,10 +116,11 @@ final class ConsoleApi implements AutoCloseable {
     /** Returns the state at the requested time, after rejecting all other unlisted parameters. */
     private ConsoleState state(RequestUri request, String... parameters) {
         var at = request.allowOnly(with(parameters, "at")).instant("at");
-        var present = live.get();
         if (at == null) {
-            return present;
+            return live.get();
         }
+        // A past state is derived from the present facts, which must therefore stay current.
+        var _ = live.start();
         if (at.isAfter(sources.clock().instant().plus(MAX_CLOCK_SKEW))) {
             throw new IllegalArgumentException(
                     "%s is in the future: choose an earlier time".formatted(at));

@@ -178,6 +178,7 @@ final class ConsoleSnapshot {
     private static final class Draft {
         private final FabricStatus.Node node;
         private final String site;
+        private final ConsoleSiteSums sums;
         private final boolean connector;
         private final List<TunnelRow> tunnels = new ArrayList<>();
         private final List<Draft> neighbors = new ArrayList<>();
@@ -191,9 +192,13 @@ final class ConsoleSnapshot {
         private @Nullable Instant contactLost;
         private @Nullable String partition;
 
-        Draft(FabricStatus.Node node) {
+        Draft(FabricStatus.Node node, Map<String, ConsoleSiteSums> sites) {
             this.node = node;
-            this.site = !node.site().isEmpty() ? node.site() : isEdge() ? NO_SITE : CLOUD_SITE;
+            this.sums =
+                    sites.computeIfAbsent(
+                            !node.site().isEmpty() ? node.site() : isEdge() ? NO_SITE : CLOUD_SITE,
+                            name -> new ConsoleSiteSums(name, node.region()));
+            this.site = sums.name();
             this.connector = node.roles().contains(Role.CONNECTOR.toString());
             this.since = node.since();
         }
@@ -286,7 +291,8 @@ final class ConsoleSnapshot {
 
     ConsoleSnapshot(FabricStatus status, Contact contact) {
         this.status = status;
-        status.nodes().forEach(node -> drafts.put(node.name(), new Draft(node)));
+        var sums = new HashMap<String, ConsoleSiteSums>();
+        status.nodes().forEach(node -> drafts.put(node.name(), new Draft(node, sums)));
         for (var tunnel : status.tunnels()) {
             var a = draft(tunnel.low());
             var b = draft(tunnel.high());
@@ -301,8 +307,21 @@ final class ConsoleSnapshot {
         status.tunnels().forEach(this::addTunnel);
         tunnels.sort(Comparator.comparing(TunnelRow::state));
         drafts.values().forEach(this::findPartition);
-        drafts.forEach((name, draft) -> nodes.put(name, draft.row(contact)));
-        sumBySite();
+        drafts.forEach((name, draft) -> {
+            var row = draft.row(contact);
+            nodes.put(name, row);
+            draft.sums.addNode(row, draft.isEdge());
+        });
+        sums.values().forEach(site -> sites.add(site.row()));
+        sites.sort(
+                Comparator.comparing((SiteRow site) -> !site.cloud()).thenComparing(SiteRow::name));
+        var byState = new EnumMap<TunnelState, List<SiteLink>>(TunnelState.class);
+        sums.values().stream()
+                .flatMap(ConsoleSiteSums::links)
+                .sorted(Comparator.comparing(SiteLink::a).thenComparing(SiteLink::b))
+                .forEach(link ->
+                        byState.computeIfAbsent(link.worst(), _ -> new ArrayList<>()).add(link));
+        byState.values().forEach(links::addAll);
     }
 
     FabricStatus status() {
@@ -359,7 +378,7 @@ final class ConsoleSnapshot {
         return counts;
     }
 
-    private static <S extends Enum<S>> Map<S, Integer> zeros(Class<S> type) {
+    static <S extends Enum<S>> Map<S, Integer> zeros(Class<S> type) {
         var counts = new EnumMap<S, Integer>(type);
         for (var state : type.getEnumConstants()) {
             counts.put(state, 0);
@@ -391,6 +410,12 @@ final class ConsoleSnapshot {
         tunnels.add(row);
         a.tunnels.add(row);
         b.tunnels.add(row);
+        if (a.sums.equals(b.sums)) {
+            a.sums.addInnerTunnel(row.state());
+        } else {
+            a.sums.addTunnelTo(b.site, b.connector, row.state());
+            b.sums.addTunnelTo(a.site, a.connector, row.state());
+        }
         // A relayed tunnel needs a connector, so it does not hold a partition together.
         if (reported == TunnelState.DIRECT && a.contactLost != null && b.contactLost != null) {
             a.neighbors.add(b);
@@ -429,53 +454,5 @@ final class ConsoleSnapshot {
                                 .max(Comparator.naturalOrder())
                                 .orElseThrow(),
                         members.stream().noneMatch(each -> each.state == NodeState.UNRESPONSIVE)));
-    }
-
-    private void sumBySite() {
-        var bySite = new HashMap<String, List<Draft>>();
-        drafts.values()
-                .forEach(each ->
-                        bySite.computeIfAbsent(each.site, _ -> new ArrayList<>()).add(each));
-        bySite.forEach(this::addSite);
-        sites.sort(
-                Comparator.comparing((SiteRow site) -> !site.cloud()).thenComparing(SiteRow::name));
-        links.sort(Comparator.comparing(SiteLink::a).thenComparing(SiteLink::b));
-        var byState = new EnumMap<TunnelState, List<SiteLink>>(TunnelState.class);
-        links.forEach(
-                link -> byState.computeIfAbsent(link.worst(), _ -> new ArrayList<>()).add(link));
-        links.clear();
-        byState.values().forEach(links::addAll);
-    }
-
-    private void addSite(String site, List<Draft> members) {
-        var inside = zeros(TunnelState.class);
-        var uplinks = zeros(TunnelState.class);
-        var outgoing = new HashMap<String, Map<TunnelState, Integer>>();
-        for (var member : members) {
-            for (var tunnel : member.tunnels) {
-                boolean isFirst = tunnel.a().equals(member.node.name());
-                var peer = draft(isFirst ? tunnel.b() : tunnel.a());
-                if (peer.site.equals(site)) {
-                    inside.merge(tunnel.state(), isFirst ? 1 : 0, Integer::sum);
-                } else if (peer.connector) {
-                    uplinks.merge(tunnel.state(), 1, Integer::sum);
-                }
-                if (site.compareTo(peer.site) < 0) {
-                    outgoing.computeIfAbsent(peer.site, _ -> zeros(TunnelState.class))
-                            .merge(tunnel.state(), 1, Integer::sum);
-                }
-            }
-        }
-        outgoing.forEach((other, counts) -> links.add(new SiteLink(site, other, counts)));
-        sites.add(
-                new SiteRow(
-                        site,
-                        members.getFirst().node.region(),
-                        members.stream().anyMatch(each -> !each.isEdge()),
-                        members.size(),
-                        count(members, each -> each.state, NodeState.class),
-                        inside,
-                        uplinks,
-                        (int) members.stream().filter(each -> each.partition != null).count()));
     }
 }
