@@ -20,6 +20,9 @@ import java.util.function.Function;
  * operator resumes at the same point.
  */
 public final class AgentRollingUpdate {
+    private static final String UP_TO_DATE = "all pods are up to date";
+    private static final String DEFERRED = "rolling update paused until the offline nodes reconnect";
+    private static final int MAX_LISTED_NODES = 10;
 
     /** The health that a node reports when the operator polls it over the fabric. */
     public enum NodeHealth {
@@ -57,6 +60,7 @@ public final class AgentRollingUpdate {
     private final List<AgentPod> pods;
     private final Function<AgentPod, String> hash;
     private final Function<String, NodeHealth> health;
+    private final boolean isAnyNodeOffline;
     private final List<KubeWriteRequest> deletions = new ArrayList<>();
 
     /**
@@ -75,6 +79,20 @@ public final class AgentRollingUpdate {
         this.pods = pods;
         this.hash = hash;
         this.health = health;
+        this.isAnyNodeOffline = !nodes.values().stream().allMatch(NodeFacts::kubeletReachable);
+    }
+
+    /**
+     * Returns whether the state in the operator's ConfigMap shows that no further pod can be
+     * replaced, because all pods are up to date or wait for an offline node.
+     */
+    public static boolean isSettled(String state) {
+        return state.startsWith(UP_TO_DATE) || isDeferred(state);
+    }
+
+    /** Returns whether the state shows that all outdated pods wait for an offline node. */
+    public static boolean isDeferred(String state) {
+        return state.startsWith(DEFERRED);
     }
 
     Step nextStep(Replacement replacement) {
@@ -98,7 +116,9 @@ public final class AgentRollingUpdate {
                 deletions.add(oldPod.get().deletion());
                 return waiting(replacement);
             }
-        } else if (nodes.containsKey(replacement.node()) && !hasRecovered(replacement.node())) {
+        } else if (nodes.containsKey(replacement.node())
+                && !wentOfflineBeforeUpdate(replacement)
+                && !hasRecovered(replacement.node())) {
             return waiting(replacement);
         }
         return next(outdated);
@@ -128,15 +148,53 @@ public final class AgentRollingUpdate {
         if (next.isPresent()) {
             return waiting(new Replacement(next.get().node(), next.get().uid()));
         }
-        return outdated.isEmpty()
-                ? new Step(Replacement.NONE, deletions, "all pods are up to date", false)
-                : new Step(
-                        Replacement.NONE,
-                        deletions,
-                        ("rolling update paused: %d agent pods are on unhealthy"
+        if (outdated.isEmpty()) {
+            return new Step(Replacement.NONE, deletions, UP_TO_DATE, false);
+        }
+        boolean noNodeCanTestImage =
+                !isImageTested
+                        && pods.stream()
+                                .filter(pod -> !pod.isConnectorOrCloudPod())
+                                .allMatch(this::waitsForOfflineNode);
+        var unhealthy =
+                outdated.stream()
+                        .filter(pod -> !waitsForOfflineNode(pod))
+                        .filter(pod -> !(noNodeCanTestImage && pod.isConnectorOrCloudPod()))
+                        .toList();
+        var message =
+                unhealthy.isEmpty()
+                        ? describeDeferred(outdated)
+                        : ("rolling update paused: %d agent pods are on unhealthy"
                                         + " nodes (first: %s); run 'selvedge doctor' for details")
-                                .formatted(outdated.size(), outdated.getFirst().node()),
-                        true);
+                                .formatted(outdated.size(), unhealthy.getFirst().node());
+        return new Step(Replacement.NONE, deletions, message, true);
+    }
+
+    /** A peer that misses a poll is not considered offline while all kubelets are reporting. */
+    private boolean waitsForOfflineNode(AgentPod pod) {
+        return !nodeOf(pod).kubeletReachable()
+                || (isAnyNodeOffline && health.apply(pod.node()) == NodeHealth.PEERS_OFFLINE);
+    }
+
+    private static String describeDeferred(List<AgentPod> outdated) {
+        var names = outdated.stream().map(AgentPod::node).distinct().sorted().toList();
+        int listed = Math.min(names.size(), MAX_LISTED_NODES);
+        return "%s; these nodes are updated then: %s%s"
+                .formatted(
+                        DEFERRED,
+                        String.join(", ", names.subList(0, listed)),
+                        listed < names.size() ? " and %d more".formatted(names.size() - listed) : "");
+    }
+
+    /**
+     * Returns whether a node went offline before it had a new pod. A node that goes offline later
+     * pauses the update, because the new release may be the cause.
+     */
+    private boolean wentOfflineBeforeUpdate(Replacement replacement) {
+        return !Objects.requireNonNull(nodes.get(replacement.node())).kubeletReachable()
+                && pods.stream()
+                        .filter(pod -> pod.node().equals(replacement.node()))
+                        .allMatch(pod -> pod.uid().equals(replacement.pod()));
     }
 
     private Step waiting(Replacement replacement) {
@@ -144,7 +202,8 @@ public final class AgentRollingUpdate {
                 replacement,
                 deletions,
                 ("replacing the pod on %s and waiting for that node to become"
-                                + " healthy; %s; to continue without waiting, delete this ConfigMap")
+                                + " healthy; %s; to continue without waiting, run"
+                                + " 'kubectl -n selvedge delete configmap operator'")
                         .formatted(replacement.node(), waitReason(replacement)),
                 true);
     }
