@@ -27,3 +27,22 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata: { name: selvedge-kubelets }
 spec: { policyName: selvedge-kubelets, validationActions: [Deny] }
+---
+# A kubelet can create a mirror pod with any name and labels. This policy prevents such a pod from
+# taking the name of another node's agent pod or of a Helm hook.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata: { name: selvedge-mirror-pods }
+spec:
+  matchConstraints:
+    namespaceSelector: { matchLabels: { kubernetes.io/metadata.name: selvedge } }
+    resourceRules:
+    - { apiGroups: [""], apiVersions: [v1], operations: [CREATE], resources: [pods] }
+  validations:
+  - expression: "!('kubernetes.io/config.mirror' in object.metadata.?annotations.orValue({}))"
+    message: the namespace selvedge accepts no mirror pods; move the static pod to another namespace
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata: { name: selvedge-mirror-pods }
+spec: { policyName: selvedge-mirror-pods, validationActions: [Deny] }

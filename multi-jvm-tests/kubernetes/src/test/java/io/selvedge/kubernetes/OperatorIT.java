@@ -16,6 +16,7 @@ import io.selvedge.intent.kubernetes.KubernetesIntentSource;
 import io.selvedge.kube.client.KubeApiClient;
 import io.selvedge.kube.client.KubeApiConnectionConfig;
 import io.selvedge.kube.model.KubeWriteRequest;
+import io.selvedge.kube.model.ManagedResourceKind;
 import io.selvedge.kube.operator.ClusterObjects;
 import io.selvedge.kube.operator.Operator;
 import io.selvedge.kube.resource.KubeResourceClient;
@@ -112,6 +113,7 @@ class OperatorIT {
             checkSwitchBetweenDaemonSetAndBarePods();
             checkLoopFixesDriftAndThenIdles();
             checkCleanupRemovesOnlyOwnFields();
+            checkMirrorPodsAreRejectedAndIgnored();
         }
         RbacAssertions.assertLeastPrivilege(kubernetes, "selvedge-operator");
         System.out.printf(
@@ -164,6 +166,29 @@ class OperatorIT {
         }
         assertThat(get("nodes", "{..annotations.fabedge\\.io/subnets}")).isEqualTo("10.245.8.0/24");
         assertThat(get("node/edge8", "{.status.conditions[*].type}")).isEqualTo("Ready");
+    }
+
+    private void checkMirrorPodsAreRejectedAndIgnored() throws IOException {
+        var mirror =
+                """
+                apiVersion: v1
+                kind: Pod
+                metadata:
+                  name: forged
+                  namespace: selvedge
+                  labels: { selvedge.io/placement: Pods }
+                  annotations: { kubernetes.io/config.mirror: "" }
+                spec: { nodeName: edge1, containers: [{ name: node, image: two }] }
+                """;
+        assertThatThrownBy(() -> kubernetes.apply(mirror))
+                .hasMessageContaining("accepts no mirror pods");
+        kubernetes.kubectl("delete", "validatingadmissionpolicybinding/selvedge-mirror-pods");
+        await().atMost(TIMEOUT).ignoreExceptions().untilAsserted(() -> kubernetes.apply(mirror));
+        try (var api = new KubeResourceClient(access)) {
+            assertThat(api.list(Set.of(ManagedResourceKind.POD)).pods())
+                    .isNotEmpty()
+                    .noneMatch(pod -> pod.name().equals("forged"));
+        }
     }
 
     private void checkBrokenImagePausesRolloutAtFirstNode() throws IOException {

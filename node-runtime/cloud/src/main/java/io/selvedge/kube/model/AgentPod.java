@@ -73,6 +73,14 @@ public record AgentPod(
                 failure(pod));
     }
 
+    /**
+     * Returns whether a kubelet created a pod. A kubelet can give such a mirror pod any name, labels
+     * and status, so the pod must not be taken for one of Selvedge's pods.
+     */
+    public static boolean isMirror(JsonNode pod) {
+        return pod.at("/metadata/annotations").has("kubernetes.io/config.mirror");
+    }
+
     private static String failure(JsonNode pod) {
         for (var kind : List.of("initContainerStatuses", "containerStatuses")) {
             var status = pod.path("status").path(kind).path(0);

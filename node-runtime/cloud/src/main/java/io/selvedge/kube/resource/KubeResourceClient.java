@@ -53,11 +53,11 @@ public final class KubeResourceClient implements AutoCloseable {
                     each -> {
                         each.getMetadata().setManagedFields(null);
                         var object = json.convertValue(each, JsonNode.class);
-                        if (kind == ManagedResourceKind.POD) {
-                            pods.add(AgentPod.of(object));
-                        } else {
+                        if (kind != ManagedResourceKind.POD) {
                             objects.computeIfAbsent(kind, _ -> new TreeMap<>())
                                     .put(each.getMetadata().getName(), object);
+                        } else if (!AgentPod.isMirror(object)) {
+                            pods.add(AgentPod.of(object));
                         }
                     };
             versions.put(kind, client.list(kind, PAGE_SIZE, collect));

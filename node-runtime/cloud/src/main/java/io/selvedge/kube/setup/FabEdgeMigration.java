@@ -183,6 +183,7 @@ public record FabEdgeMigration(KubeApiClient cluster, String namespace) {
                         PODS
                                 + "?labelSelector=selvedge.io/placement&fieldSelector=spec.nodeName%3D"
                                 + node);
+        pods.removeIf(AgentPod::isMirror);
         if (pods.isEmpty()) {
             return "the Selvedge agent pod to be created";
         }
@@ -202,6 +203,11 @@ public record FabEdgeMigration(KubeApiClient cluster, String namespace) {
     public @Nullable String pollRollback(String node) throws IOException {
         var path = PODS + "/give-back-" + node;
         var pod = cluster.send("GET", path, null);
+        if (AgentPod.isMirror(pod)) {
+            throw new IOException(
+                    "the pod give-back-%s was created by the kubelet of %s and cannot be trusted; check that node"
+                            .formatted(node, AgentPod.of(pod).node()));
+        }
         if (pod.at("/status/phase").asText().equals("Succeeded")) {
             label(node, FabEdgeOperator.PENDING, false);
             cluster.send("DELETE", path, null);
