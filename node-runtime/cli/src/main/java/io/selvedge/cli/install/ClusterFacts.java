@@ -95,27 +95,40 @@ final class ClusterFacts {
                 .toList();
     }
 
-    /** Returns the last value of a command-line flag of a control plane pod, or an empty string. */
+    /**
+     * Returns the last value of a command-line flag of a control plane pod, or an empty string. A
+     * pod on another node is ignored, because any kubelet can create a pod with these labels.
+     */
     String controlPlaneFlag(String component, String flag) {
         var words = new ArrayList<String>();
         for (var pod : all("Pod")) {
-            if (labels(pod).path("component").asText().equals(component)) {
+            if (labels(pod).path("component").asText().equals(component)
+                    && namespace(pod).equals("kube-system")
+                    && isControlPlane(named("Node", pod.at("/spec/nodeName").asText()))) {
                 words.addAll(texts(pod.at("/spec/containers/0/command")));
                 words.addAll(texts(pod.at("/spec/containers/0/args")));
             }
         }
-        return flag(words, flag);
+        return last(flagValues(words, flag));
     }
 
-    /** Returns the value of a flag with which the k3s servers were started, or an empty string. */
+    /** Returns the last value of a flag of the k3s servers, or an empty string. */
     String k3sFlag(String flag) {
-        for (var node : nodes()) {
-            var words = texts(ChartValues.parseLeniently(annotation(node, "k3s.io/node-args")));
-            if (words.contains("server") && !flag(words, flag).isEmpty()) {
-                return flag(words, flag);
-            }
-        }
-        return "";
+        return last(k3sFlagValues(flag));
+    }
+
+    /**
+     * Returns all values of a flag of the k3s servers. A list in the configuration file becomes a
+     * repeated flag. Only control plane nodes count, because a kubelet can annotate its own Node.
+     */
+    List<String> k3sFlagValues(String flag) {
+        return nodes().stream()
+                .filter(ClusterFacts::isControlPlane)
+                .map(node -> ChartValues.parseLeniently(annotation(node, "k3s.io/node-args")))
+                .map(words -> flagValues(texts(words), flag))
+                .filter(values -> !values.isEmpty())
+                .findFirst()
+                .orElse(List.of());
     }
 
     /** Parses one YAML or JSON entry of a ConfigMap. Returns a missing node if that fails. */
@@ -124,18 +137,22 @@ final class ClusterFacts {
                 named("ConfigMap", configMap).path("data").path(key).asText());
     }
 
-    private static String flag(List<String> words, String name) {
-        var value = "";
+    private static List<String> flagValues(List<String> words, String name) {
+        var values = new ArrayList<String>();
         for (int at = 0; at < words.size(); at++) {
             var word = words.get(at);
             if (word.startsWith("--" + name + "=")) {
-                value = word.substring(word.indexOf('=') + 1);
+                values.add(word.substring(word.indexOf('=') + 1));
             } else if (word.equals("--" + name)) {
                 boolean hasValue = at + 1 < words.size() && !words.get(at + 1).startsWith("-");
-                value = hasValue ? words.get(at + 1) : "true";
+                values.add(hasValue ? words.get(at + 1) : "true");
             }
         }
-        return value;
+        return values;
+    }
+
+    private static String last(List<String> values) {
+        return values.isEmpty() ? "" : values.getLast();
     }
 
     static JsonNode labels(JsonNode object) {

@@ -373,10 +373,11 @@ final class PreflightChecks {
                     "the built-in Flannel of k3s runs on the edges",
                     "restart the k3s servers with --flannel-backend=none --disable-network-policy --disable-kube-proxy");
         }
+        var builtIn = facts.k3sFlag("flannel-backend");
         var backend =
                 facts.document("kube-flannel-cfg", "net-conf.json")
                         .at("/Backend/Type")
-                        .asText("vxlan");
+                        .asText(List.of("", "none").contains(builtIn) ? "vxlan" : builtIn);
         if (values.text("cluster.cniType").equals("flannel")
                 && !List.of("vxlan", "host-gw").contains(backend)) {
             fail(

@@ -186,6 +186,12 @@ final class ValueDetector {
                 "kubeadm-config");
         values.detect("cluster.name", dnsLabel(facts.contextCluster()), "the kubeconfig");
         var name = values.text("cluster.name");
+        if (values.source("cluster.name").equals("the kubeconfig")
+                && List.of("default", "kubernetes").contains(name)) {
+            notes.add(
+                    "the name '%s' cannot be changed later; if this cluster may join others, pass --name with a unique name"
+                            .formatted(name));
+        }
         if (require("cluster.name", "the name of the fabric", "--name NAME")
                 && !dnsLabel(name).equals(name)) {
             problems.add(
@@ -281,8 +287,8 @@ final class ValueDetector {
                 kubeadm().at("/networking/serviceSubnet").asText(),
                 "kubeadm-config");
         if (isK3s(framework)) {
-            detectList(POD_CIDRS, facts.k3sFlag("cluster-cidr"), "the arguments of k3s");
-            detectList(SERVICE_CIDRS, facts.k3sFlag("service-cidr"), "the arguments of k3s");
+            detectList(POD_CIDRS, String.join(",", facts.k3sFlagValues("cluster-cidr")), "the arguments of k3s");
+            detectList(SERVICE_CIDRS, String.join(",", facts.k3sFlagValues("service-cidr")), "the arguments of k3s");
             detectList(POD_CIDRS, "10.42.0.0/16", "the default of k3s");
             detectList(SERVICE_CIDRS, "10.43.0.0/16", "the default of k3s");
         }
@@ -295,9 +301,14 @@ final class ValueDetector {
         }
     }
 
+    /** Returns the pools from which Calico assigns addresses to pods. */
     static List<ObjectNode> calicoPools(ClusterFacts facts) {
         return facts.all("IPPool").stream()
                 .filter(pool -> !pool.at("/spec/disabled").asBoolean())
+                .filter(pool -> {
+                    var uses = ClusterFacts.texts(pool.at("/spec/allowedUses"));
+                    return uses.isEmpty() || uses.contains("Workload");
+                })
                 .toList();
     }
 
@@ -433,7 +444,15 @@ final class ValueDetector {
                         label(more.path("node").asText(), CONNECTOR);
                     }
                 });
-        values.detect(ADDRESSES, publicAddresses(node), "the public address of Node " + name);
+        var detected = publicAddresses(node);
+        if (!values.has(ADDRESSES)
+                && !detected.isEmpty()
+                && detected.stream().allMatch(address -> address.contains(":"))) {
+            notes.add(
+                    "only an IPv6 address of %s is public; if an edge has no IPv6, pass --connector-address with an IPv4 address too"
+                            .formatted(name));
+        }
+        values.detect(ADDRESSES, detected, "the public address of Node " + name);
         // KubeEdge's edges connect to CloudCore, so the API server's address proves nothing there.
         var server =
                 facts.document("cluster-info", "kubeconfig")
@@ -513,6 +532,10 @@ final class ValueDetector {
         boolean hasProxy =
                 !facts.daemonSets("kube-proxy.*").isEmpty()
                         || facts.all("Pod").stream()
+                                .filter(pod ->
+                                        pod.at("/spec/nodeName")
+                                                .asText()
+                                                .equals(authorityNode(values)))
                                 .anyMatch(pod -> KubeApiClient.name(pod).startsWith("kube-proxy"))
                         || (isK3s(framework)
                                 && !facts.k3sFlag("disable-kube-proxy").equals("true"));

@@ -37,6 +37,20 @@ class PreflightChecksTest {
     }
 
     @Test
+    void rejectsAnUnsupportedBackendOfTheBuiltInFlannelOfK3s() {
+        var cluster =
+                InstallFixture.withoutCni()
+                        .version("v1.33.1+k3s1")
+                        .add(
+                                "Node",
+                                "server",
+                                "metadata: { labels: { node-role.kubernetes.io/control-plane: 'true' },"
+                                        + " annotations: { k3s.io/node-args: '[server, --flannel-backend, wireguard-native]' } }");
+        assertThat(findings(cluster, "", PASSING, PreflightFinding.Outcome.FAILED))
+                .contains("the backend wireguard-native");
+    }
+
+    @Test
     void taintKeepsADaemonSetOffAnEdge() {
         var cluster =
                 InstallFixture.typical()

@@ -128,6 +128,7 @@ class ValueDetectorTest {
                         .daemonSet("calico-node", "{}")
                         .add("IPPool", "v4", "spec: { cidr: 10.244.0.0/16 }")
                         .add("IPPool", "v6", "spec: { cidr: 'fd10:245::/64' }")
+                        .add("IPPool", "lb", "spec: { cidr: 10.2.0.0/16, allowedUses: [LoadBalancer] }")
                         .add("IPPool", "disabled", "spec: { cidr: 10.1.0.0/16, disabled: true }")
                         .add(
                                 "ServiceCIDR",
@@ -152,8 +153,8 @@ class ValueDetectorTest {
                                 "Node",
                                 "server",
                                 """
-                                metadata: { annotations: { k3s.io/node-args:
-                                  '["server", "--flannel-backend", "none", "--disable-kube-proxy", "--cluster-cidr=10.50.0.0/16"]' } },
+                                metadata: { labels: { node-role.kubernetes.io/control-plane: 'true' }, annotations: { k3s.io/node-args:
+                                  '["server", "--flannel-backend", "none", "--disable-kube-proxy", "--cluster-cidr=10.50.0.0/16", "--cluster-cidr", "fd50::/56"]' } },
                                 status: { addresses: [{ type: InternalIP, address: 10.0.0.1 }] }\
                                 """)
                         .node("agent", "{}", "")
@@ -167,10 +168,41 @@ class ValueDetectorTest {
         assertThat(plan.values().toYaml())
                 .contains(
                         "10.50.0.0/16",
+                        "fd50::/56",
                         "10.43.0.0/16",
                         "cniType: \"\"",
                         "apiServer: \"10.0.0.1:6443\"",
                         "[\"10.0.0.1\"]");
+    }
+
+    @Test
+    void onlyControlPlaneNodesProvideFlags() {
+        var pod =
+                "metadata: { labels: { component: kube-controller-manager } }, spec: { nodeName: %s, containers: [{ args: [--cluster-cidr=10.9.0.0/16] }] }";
+        var cluster =
+                InstallFixture.typical()
+                        .add("Pod", "manager", pod.formatted("edge1"))
+                        .add(
+                                "Node",
+                                "forged",
+                                "metadata: { annotations: { k3s.io/node-args: '[server, --flannel-backend=none]' } }");
+        assertThat(cluster.facts().k3sFlag("flannel-backend")).isEmpty();
+        assertThat(cluster.plan("").values().list("cluster.clusterCIDR"))
+                .containsExactly("10.244.0.0/16");
+        cluster.add("Pod", "manager", pod.formatted("cloud1"));
+        assertThat(cluster.plan("").values().list("cluster.clusterCIDR"))
+                .containsExactly("10.9.0.0/16");
+    }
+
+    @Test
+    void notesAConnectorWithoutAPublicIpv4Address() {
+        var cluster =
+                InstallFixture.typical()
+                        .node(
+                                "cloud1",
+                                "{ node-role.kubernetes.io/connector: '' }",
+                                "status: { addresses: [{ type: InternalIP, address: 10.0.0.5 }, { type: InternalIP, address: '2001:db8::5' }] }");
+        assertThat(cluster.plan("").notes()).anyMatch(note -> note.contains("only an IPv6"));
     }
 
     @Test
