@@ -2,6 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.install;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.MissingNode;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.selvedge.cli.kube.ConfirmationPrompt;
 import io.selvedge.cli.support.CommandException;
@@ -39,8 +41,15 @@ public final class UninstallCommand implements Callable<Integer> {
             """
             spec:
               updateStrategy: { rollingUpdate: { maxUnavailable: 100% } }
-              template: { spec: { initContainers: [{ name: leave, env: [{ name: SELVEDGE_PURGE, value: "yes" }] }] } }
+              template:
+                spec:
+                  nodeSelector: { selvedge.io/nowhere: null }
+                  initContainers: [{ name: leave, env: [{ name: SELVEDGE_PURGE, value: "yes" }] }]
             """;
+
+    /** Removes the cleanup pods, and retains their DaemonSet for a later purge. */
+    private static final String SUSPEND_PATCH =
+            "spec: { template: { spec: { nodeSelector: { selvedge.io/nowhere: '' } } } }";
 
     @Option(
             names = "--purge",
@@ -64,7 +73,7 @@ public final class UninstallCommand implements Callable<Integer> {
             values.override(release.values(), "");
             boolean deletesAuthority = purge || values.get("uninstall.authority").asBoolean();
             var secret = cluster.get(FabricKeys.SECRET_PATH);
-            boolean hasCleanup = !cluster.get(CLEANUP).isMissingNode();
+            boolean hasCleanup = !readCleanup(cluster, deletesAuthority).isMissingNode();
             requireOwnFabric(facts, release);
             if (purge && release.exists() && !values.get("uninstall.hosts").asBoolean(true)) {
                 throw new CommandException(
@@ -113,7 +122,7 @@ public final class UninstallCommand implements Callable<Integer> {
                         /* runHooks= */ !InstallProgress.hasNeverStarted(cluster.readProgress()));
             }
             var remains = new ArrayList<String>();
-            var cleanup = cluster.get(CLEANUP);
+            var cleanup = readCleanup(cluster, deletesAuthority);
             boolean hasNoAuthority =
                     cleanup.isMissingNode()
                             && (!FabricKeys.isInCluster(facts)
@@ -130,9 +139,11 @@ public final class UninstallCommand implements Callable<Integer> {
             } else if (deletesAuthority && !FabricKeys.isPurging(cleanup)) {
                 cluster.patch(cleanup, PatchType.STRATEGIC_MERGE, ChartValues.parse(PURGE_PATCH));
             }
+            boolean retainsAuthority = false;
             if (deletesAuthority || FabricKeys.isPurging(cleanup)) {
                 cluster.delete(FabricKeys.RECORD_PATH);
             } else if (!cluster.get(FabricKeys.RECORD_PATH).isMissingNode()) {
+                retainsAuthority = true;
                 remains.add(
                         "the authority's keys and the audit log on %s, and the ConfigMap kube-system/%s; 'selvedge install' reuses them"
                                 .formatted(node, FabricKeys.RECORD));
@@ -149,7 +160,11 @@ public final class UninstallCommand implements Callable<Integer> {
                 var offline =
                         session.await(() -> InstallProgress.ofCleanup(cluster.readProgress()))
                                 .notes();
-                if (offline.isEmpty()) {
+                if (offline.isEmpty() && retainsAuthority) {
+                    cluster.patch(cleanup, PatchType.JSON_MERGE, ChartValues.parse(SUSPEND_PATCH));
+                    remains.add(
+                            "the DaemonSet selvedge/uninstall without pods, which a later 'selvedge uninstall --purge' needs");
+                } else if (offline.isEmpty()) {
                     cluster.delete(CLEANUP);
                 }
                 remains.addAll(offline);
@@ -166,6 +181,17 @@ public final class UninstallCommand implements Callable<Integer> {
                     remains.toArray(String[]::new));
         }
         return ExitCode.DONE.code();
+    }
+
+    /** Returns the cleanup DaemonSet, or a missing node if it is absent or stays suspended. */
+    private static JsonNode readCleanup(InstallCluster cluster, boolean purges) throws IOException {
+        var cleanup = cluster.get(CLEANUP);
+        var pod = cleanup.at("/spec/template/spec");
+        // The chart's pre-install hook has the same name and selector, but cannot clean a host.
+        boolean resumes = purges && pod.has("initContainers");
+        return pod.path("nodeSelector").has("selvedge.io/nowhere") && !resumes
+                ? MissingNode.getInstance()
+                : cleanup;
     }
 
     /** Rejects a fabric that would continue to run, because no Helm release contains it. */
